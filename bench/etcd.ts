@@ -3,6 +3,7 @@
  * running and are loaded one at a time in each round, in reverse order every other round.
  *
  *   npm run bench -- etcd [--rounds 5 --seconds 4 --warmup 30 --only put,range,txn,lease,watch,check-perf --out race.json]
+ *   npm run bench -- etcd [--only rest,rate,values,kubernetes,large --window 20 --keys 100000,1000000,3000000]
  *
  * The subjects are etcd over gRPC, NitroState over gRPC with the same load generator, and NitroState with its own
  * client. Loads are clients/connections, and go to the leader unless their title says otherwise. Each load is warmed up
@@ -11,6 +12,9 @@
  *
  * `check-perf` runs etcd's own tool for a minute on each cluster. It runs if it is selected, or in a full run in which
  * the generator was the bottleneck for puts. `--budgets` measures only the rows that have a budget.
+ *
+ * The second line names the trials, which a full run includes. Each runs once on a new cluster of each system. Steady loads are
+ * measured for `--window` seconds, and `large` runs for each number of `--keys`. The last table has all figures with an aim.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
@@ -19,6 +23,7 @@ import { etcdVersion, startEtcd } from './cluster/etcd.ts'
 import { fillKeys } from './cluster/measure.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import { loadPerCore, residentBytes } from './cluster/proc.ts'
+import { aimTable, loadsWithAims } from './etcd/aims.ts'
 import { hasEtcdctl, runCheckPerf } from './etcd/check-perf.ts'
 import type { CheckPerf } from './etcd/check-perf.ts'
 import { goalsOf, memoryGoals } from './etcd/goals.ts'
@@ -33,6 +38,9 @@ import type { Figures, Subject } from './etcd/measure.ts'
 import { openNative } from './etcd/native.ts'
 import { checkPerfTable, costTable, isGeneratorBound, ratioTable, speedTable } from './etcd/report.ts'
 import type { LoadRounds } from './etcd/report.ts'
+import { runTrials, trialNames } from './etcd/trials/run.ts'
+import type { Start } from './etcd/trials/run.ts'
+import type { Measurement } from './etcd/trials/trial.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
@@ -43,6 +51,8 @@ const { values } = scriptArgs('bench/etcd.ts', {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
     warmup: { type: 'string', default: '30' },
+    window: { type: 'string', default: '20' },
+    keys: { type: 'string', default: '100000,1000000,3000000' },
     only: { type: 'string' },
     out: { type: 'string' },
     budgets: { type: 'boolean', default: false },
@@ -53,7 +63,12 @@ if (!Number.isInteger(rounds)) throw new Error(`--rounds: ${rounds} is not a who
 const measureMs = positive('--seconds', values.seconds) * 1000
 const times = { warmupMs: measureMs / 2, measureMs }
 const warmupMs = positive('--warmup', values.warmup) * 1000
-const choices: readonly string[] = [...sections, 'check-perf']
+const windowMs = positive('--window', values.window) * 1000
+const keys = values.keys
+  .split(',')
+  .map((text) => Math.ceil(positive('--keys', text)))
+  .sort((a, b) => a - b)
+const choices: readonly string[] = [...sections, 'check-perf', ...trialNames]
 const only = values.only?.split(',')
 const unknown = only?.find((name) => !choices.includes(name))
 if (unknown !== undefined) throw new Error(`--only: ${unknown} is none of ${choices.join(', ')}`)
@@ -61,6 +76,8 @@ if (unknown !== undefined) throw new Error(`--only: ${unknown} is none of ${choi
 const mainPath = 'dist/src/cli/main.js'
 /** How often a measurement is repeated if the leader changes during it. */
 const retries = 3
+/** With its defaults, etcd would run out of quota, and send a new member its whole log instead of a snapshot. */
+const flagsForLargeStore = ['--quota-backend-bytes', String(8 * 2 ** 30), '--snapshot-count', '1000']
 const restMs = 30_000
 const native = 'NitroState, native'
 const grpc = 'NitroState, gRPC'
@@ -71,6 +88,7 @@ const protocols: ReadonlyMap<string, Protocol> = new Map([
 
 const results: LoadRounds[] = []
 const checks: CheckPerf[] = []
+let trials: readonly (readonly Measurement[])[] = []
 const machine = {
   cpu: cpus()[0]?.model ?? 'unknown',
   cores: cpus().length,
@@ -83,15 +101,34 @@ const version = etcdVersion()
 
 if (!existsSync(mainPath))
   throw new Error(`${mainPath} is not there: run npm run build first, in the root of the project`)
-await withDirectory(race)
+printMachine()
+try {
+  if (only?.every((name) => trialNames.includes(name)) !== true) await withDirectory(race)
+  if (!values.budgets) await compareWithAims()
+} finally {
+  if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(json(), undefined, 2)}\n`)
+}
 
-async function race(directory: string): Promise<void> {
+async function compareWithAims(): Promise<void> {
+  const systems: Start[] = [(directory) => startNitrostate({ directory, mainPath })]
+  if (version !== undefined)
+    systems.push((directory, isLarge) => startEtcd(directory, version, isLarge ? flagsForLargeStore : []))
+  trials = await runTrials(systems, { names: only ?? trialNames, keys, windowMs })
+  const ours = [...(trials[0] ?? []), ...loadsWithAims(results, (protocol) => (protocol === 'native' ? native : grpc))]
+  const theirs = [...(trials[1] ?? []), ...loadsWithAims(results, () => `etcd ${version}`)]
+  if (ours.length > 0) print(`\n### Aims\n\n${aimTable(ours, theirs)}`)
+}
+
+function printMachine(): void {
   print(
     `${machine.cores} cores of ${machine.cpu}, Linux ${machine.kernel}, node ${machine.node}, etcd ${version ?? 'none'}`,
   )
   print(`${significant(machine.runnablePerCoreBefore)} runnable processes per core before`)
   if (version === undefined)
     print('etcd is not installed (no `etcd` in PATH): NitroState is measured alone, without ratios')
+}
+
+async function race(directory: string): Promise<void> {
   const clusters: Cluster[] = []
   try {
     const ours = await startNitrostate({ directory: join(directory, 'nitrostate'), mainPath })
@@ -120,7 +157,6 @@ async function race(directory: string): Promise<void> {
     if (only === undefined) await printMemoryAtRest(clusters)
     if (wantsCheckPerf()) await checkPerf(clusters)
   } finally {
-    if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(json(), undefined, 2)}\n`)
     await Promise.all(clusters.map(({ target }) => target.stop()))
   }
 }
@@ -223,6 +259,7 @@ function json(): unknown {
       })),
     })),
     checkPerf: checks,
+    trials: { nitrostate: trials[0], etcd: trials[1] },
   }
 }
 

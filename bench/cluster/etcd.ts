@@ -8,7 +8,7 @@ import { numberedKey } from '../../src/cli/index.ts'
 import { GrpcConnection } from './grpc.ts'
 import { ServerProcess, eventually, freePorts } from './process.ts'
 import { keyBytes, rangeKeys, txnPuts } from './target.ts'
-import type { Connections, Target } from './target.ts'
+import type { Connections, Member, Target } from './target.ts'
 
 const startTimeoutMs = 30_000
 const names = ['e1', 'e2', 'e3']
@@ -16,6 +16,7 @@ const paths = {
   put: '/etcdserverpb.KV/Put',
   range: '/etcdserverpb.KV/Range',
   txn: '/etcdserverpb.KV/Txn',
+  memberAdd: '/etcdserverpb.Cluster/MemberAdd',
   status: '/etcdserverpb.Maintenance/Status',
 }
 
@@ -28,23 +29,33 @@ export function etcdVersion(): string | undefined {
 /** The cluster, with its addresses for other clients. */
 export interface EtcdTarget extends Target {
   readonly addresses: readonly string[]
+  /** Kills the member with this index, and starts it again. */
+  readonly restart: (at: number) => Promise<Member>
+  /** Starts one more member without a vote, and returns its address. */
+  readonly addLearner: () => Promise<string>
 }
 
-/** Starts a cluster and waits until it has a leader. All settings are etcd's defaults: fsync is on. */
-export async function startEtcd(directory: string, version: string): Promise<EtcdTarget> {
-  const ports = await freePorts(2 * names.length)
-  const clientAddress = (at: number): string => `127.0.0.1:${ports[at]}`
-  const peerUrl = (at: number): string => `http://127.0.0.1:${ports[names.length + at]}`
-  const members = names.map((name, at) => {
+/** Starts a cluster and waits until it has a leader. Without `flags`, all settings are etcd's defaults: fsync is on. */
+export async function startEtcd(
+  directory: string,
+  version: string,
+  flags: readonly string[] = [],
+): Promise<EtcdTarget> {
+  const ports = await freePorts(2 * (names.length + 1))
+  const clientAddress = (at: number): string => `127.0.0.1:${ports[2 * at]}`
+  const peerUrl = (at: number): string => `http://127.0.0.1:${ports[2 * at + 1]}`
+  const start = (at: number, all: readonly string[]): ServerProcess => {
+    const name = all[at] as string
     const client = `http://${clientAddress(at)}`
-    const cluster = names.map((other, index) => `${other}=${peerUrl(index)}`).join(',')
+    const cluster = all.map((other, index) => `${other}=${peerUrl(index)}`).join(',')
     return new ServerProcess(name, 'etcd', [
       ...['--name', name, '--data-dir', join(directory, name), '--log-level', 'error', '--logger', 'zap'],
       ...['--listen-client-urls', client, '--advertise-client-urls', client],
       ...['--listen-peer-urls', peerUrl(at), '--initial-advertise-peer-urls', peerUrl(at)],
-      ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+      ...['--initial-cluster', cluster, '--initial-cluster-state', at < names.length ? 'new' : 'existing', ...flags],
     ])
-  })
+  }
+  const members = names.map((_, at) => start(at, names))
   const stop = async (): Promise<void> => void (await Promise.all(members.map((member) => member.stop())))
   const leader = async (): Promise<string> => names[await leaderAt(names.map((_, at) => clientAddress(at)))] as string
   const connect = async (count: number): Promise<Connections> =>
@@ -56,7 +67,24 @@ export async function startEtcd(directory: string, version: string): Promise<Etc
     throw error
   }
   const addresses = names.map((_, at) => clientAddress(at))
-  return { name: `etcd ${version}`, members, addresses, leader, connect, stop }
+  const restart = async (at: number): Promise<Member> => {
+    await members[at]?.stop()
+    return (members[at] = start(at, names))
+  }
+  const addLearner = async (): Promise<string> => {
+    const at = names.length
+    const connection = await GrpcConnection.open(clientAddress(0))
+    // MemberAddRequest {peerURLs = 1, isLearner = 2}. etcd refuses it in a cluster's first seconds.
+    const request = message([
+      [1, Buffer.from(peerUrl(at))],
+      [2, 1],
+    ])
+    await eventually(startTimeoutMs, () => connection.call(paths.memberAdd, request))
+    connection.close()
+    members.push(start(at, [...names, 'learner']))
+    return clientAddress(at)
+  }
+  return { name: `etcd ${version}`, members, addresses, leader, connect, restart, addLearner, stop }
 }
 
 /**

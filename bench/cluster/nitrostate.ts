@@ -13,7 +13,8 @@ import { decodeInvite, nodeCertificates } from '../../src/identity/index.ts'
 import { ownerOf } from '../../src/node/index.ts'
 import { ServerProcess, eventually, freePorts } from './process.ts'
 import { keyBytes, rangeKeys, txnPuts } from './target.ts'
-import type { Connections, Target } from './target.ts'
+import type { EtcdTarget } from './etcd.ts'
+import type { Connections, Member } from './target.ts'
 
 const startTimeoutMs = 30_000
 const allNames = ['n1', 'n2', 'n3', 'n4']
@@ -37,9 +38,8 @@ export interface NitrostateOptions {
 type Login = Pick<ConnectOptions, 'identity' | 'token'>
 
 /** A running cluster, with access to its processes and their output. */
-export interface NitrostateTarget extends Target {
+export interface NitrostateTarget extends EtcdTarget {
   readonly processes: readonly ServerProcess[]
-  readonly addresses: readonly string[]
   readonly login: Login
 }
 
@@ -56,13 +56,23 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
     mkdirSync(directory, { recursive: true })
     writeFileSync(secretPath, randomBytes(32).toString('hex'), { mode: 0o600 })
   }
-  const processes = names.map((name) => {
-    const own = ['--name', name, '--data-dir', join(directory, name), '--peers', peers, '--log-level', 'warn']
+  const start = (name: string, entry: readonly string[] = ['--peers', peers]): ServerProcess => {
+    const own = ['--name', name, '--data-dir', join(directory, name), ...entry, '--log-level', 'warn']
     if (consensus === 'bft') own.push('--consensus', consensus)
     if (isEncrypted) own.push('--tls', 'on', '--founding-secret', secretPath)
     const args = [...serverFlags, ...nodeArgs, mainPath, 'server', ...own]
     return new ServerProcess(name, process.execPath, args, serverEnvironment(process.env))
-  })
+  }
+  const processes = names.map((name) => start(name))
+  const restart = async (at: number): Promise<Member> => {
+    await processes[at]?.stop()
+    return (processes[at] = start(names[at] as string))
+  }
+  const addLearner = async (): Promise<string> => {
+    const address = `127.0.0.1:${(await freePorts(1))[0]}`
+    processes.push(start('learner', ['--listen', address, '--join', addresses.join(), '--learner']))
+    return address
+  }
   const stop = async (): Promise<void> => void (await Promise.all(processes.map((server) => server.stop())))
   let login: Login = {}
   const leader = (): Promise<string> => leaderOf(addresses, login)
@@ -78,7 +88,7 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
   const open = (count: number): Promise<Connections> => connections(addresses, count, login)
   const variant = consensus === 'bft' ? ', BFT' : ''
   const name = isEncrypted ? 'NitroState, encrypted' : `NitroState${variant}`
-  return { name, members: processes, processes, addresses, login, leader, connect: open, stop }
+  return { name, members: processes, processes, addresses, login, leader, connect: open, restart, addLearner, stop }
 }
 
 /** Issues an identity with the role `root`, acting as the cluster's owner. */

@@ -42,10 +42,10 @@ function statSeconds(path: string, wanted: readonly number[] = ownFields): numbe
   return wanted.reduce((sum, field) => sum + Number(fields[field]), 0) / ticksPerSecond
 }
 
-/** Resident memory of a process and its children in bytes. Pages that they share count for each. */
-export function residentBytes(pid: number): number {
-  const match = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))
-  return childrenOf(pid).reduce((sum, child) => sum + residentBytes(child), Number(match?.[1] ?? 0) * 1024)
+/** Resident memory of a process and its children in bytes. Pages that they share count for each. `RssAnon` leaves out mapped files. */
+export function residentBytes(pid: number, field: 'VmRSS' | 'RssAnon' = 'VmRSS'): number {
+  const match = new RegExp(String.raw`^${field}:\s+(\d+) kB$`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'latin1'))
+  return childrenOf(pid).reduce((sum, child) => sum + residentBytes(child, field), Number(match?.[1] ?? 0) * 1024)
 }
 
 /** The one-minute load average per core. Above 1, other processes compete with the benchmark. */
