@@ -108,6 +108,7 @@ const furtherEntries = new Set([
   'src/documents/offline/memory.ts',
   'src/documents/fold-task.ts',
   'src/documents/observe.ts',
+  'src/platform/gateway/etcd/copy/copy.ts',
   'src/platform/gateway/http/listening.ts',
   'src/platform/mesh/web.ts',
   'src/node/trust/operator-certificates.ts',

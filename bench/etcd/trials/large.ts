@@ -35,10 +35,12 @@ export function largeStore(keys: number): Trial {
   return async (context) => {
     const { target, leader, leaderAddress, connection, windowMs } = context
     const term = async (): Promise<number> => (await callKv(connection, 'Range', probe)).header?.raft_term ?? Number.NaN
+    // The garbage of the start must not count as the memory of an empty store.
+    await sleep(windowMs)
     const [firstTerm, emptyBytes] = [await term(), residentBytes(leader.pid, 'RssAnon')]
     const bytesPerKey = ({ pid }: Member): number => (residentBytes(pid, 'RssAnon') - emptyBytes) / keys
     const loading = await measure(context, target.members, () => load(connection, keys))
-    await sleep(windowMs / 2)
+    await sleep(windowMs)
     const loadedBytes = bytesPerKey(leader)
     const saving = await measure(context, [leader], () => saveSnapshot(leaderAddress))
     const savedBytes = bytesPerKey(leader)

@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { NitroError, decodeInput, isNitroError, messageOf } from '../../../base/index.ts'
 import { auditStream } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
-import type { CopyOptions } from '../../platform/gateway/etcd/index.ts'
+import type { CopyOptions } from '../../platform/gateway/etcd/copy/copy.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
@@ -40,7 +40,7 @@ export function copyToEtcdCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async (typed: string, flags: Flags, command: Command) => {
       const target = await targetOf(typed, flags)
-      const { copyToEtcd } = await import('../../platform/gateway/etcd/index.ts')
+      const { copyToEtcd } = await import('../../platform/gateway/etcd/copy/copy.ts')
       await withClient(context, command, async (client, { output, timeoutMs }) => {
         const leftBehind = await whatStays(client)
         const options = {

@@ -2,7 +2,7 @@
 import { hashSync } from 'bcryptjs'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { frameOf } from '../../../net/grpc/index.ts'
-import { copyToEtcd } from '../../../src/platform/gateway/etcd/index.ts'
+import { copyToEtcd } from '../../../src/platform/gateway/etcd/copy/copy.ts'
 import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
 import { lease, message, put, restore, snapshot } from '../../storage/etcd/snapshot-file.ts'
 import { openWorld } from './world.ts'
