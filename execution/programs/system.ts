@@ -24,6 +24,8 @@ interface SystemContext {
  * was held back by `flagsUpTo: 0`, and is being upgraded.
  */
 const newRevisionsMax = 1000
+/** Discovered replicas take their first revision from the clock. No cluster gets this far by writing. */
+const clockRevisionMin = 2 ** 45
 
 /** The arguments of `activate`. Throws `MalformedFrame`. */
 export function readActivateArgs(bytes: Uint8Array, at: number, end: number): ProgramSet {
@@ -39,7 +41,8 @@ export function activate(
   { bytes, at, end }: ByteReader,
 ): Uint8Array {
   const changes = readActivateArgs(bytes, at, end)
-  const isNew = activation.active.flags.length === 0 && state.revision <= newRevisionsMax
+  const firstRevision = state.revision < clockRevisionMin ? 0 : state.history.compactRevision
+  const isNew = activation.active.flags.length === 0 && state.revision - firstRevision <= newRevisionsMax
   // A BFT cluster that is upgraded has flags already.
   if (activation.active.flags.length === 0 && changes.flags.includes(signedBatchesFlag)) buckets.limitsAll = true
   activation.activate(changes)

@@ -43,6 +43,11 @@ export class Settings {
     this.values = this.defaults
   }
 
+  /** False in a cluster that was founded by release 0.2.0 or earlier. */
+  get hasDefaultsOfNewCluster(): boolean {
+    return this.stored?.defaultValueBytes !== undefined
+  }
+
   /** The settings that have ever been set or reset. */
   get chosen(): CheckedChanges {
     return this.stored?.chosen ?? {}

@@ -45,7 +45,7 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
     wallMs,
     certificates,
     operator,
-    certByAddress: options.certByAddress,
+    certByAddress: options.certByAddress ?? (options.trustedCaUser === undefined ? undefined : 'auto'),
   })
 }
 

@@ -63,8 +63,9 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   /** The user of every certificate that `trustedCaFile` has issued, in place of its common name. It may be `root`. Needs `tls`. */
   readonly trustedCaUser?: string | undefined
   /**
-   * Whether clients other than NitroState's get `certFile` when they dial an IP address. With `auto`, the default, they do
+   * Whether clients other than NitroState's get `certFile` when they dial an IP address. With `auto` they do
    * if it names that address and an authority of `trustedCaFile` has issued it. `always` shuts out clients of 0.2.0.
+   * Default: `auto`, but `never` in a cluster that release 0.2.0 or earlier has founded, unless `trustedCaUser` is given.
    */
   readonly certByAddress?: 'auto' | 'always' | 'never' | undefined
   /** Allow plain text beyond loopback addresses. */

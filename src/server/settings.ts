@@ -137,7 +137,7 @@ export const settings = {
     'text',
     '--cert-by-address <mode>',
     'NITROSTATE_CERT_BY_ADDRESS',
-    "whether clients other than NitroState's get --cert-file when they dial an IP address: always, never or auto, which is if it names the address and comes from --trusted-ca-file (default: auto)",
+    "whether clients other than NitroState's get --cert-file when they dial an IP address: always, never or auto, which is if it names the address and comes from --trusted-ca-file (default: auto in a new cluster)",
   ),
   trustedCaFile: setting(
     'text',

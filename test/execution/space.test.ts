@@ -43,6 +43,19 @@ describe('settings', () => {
     expect(configured({}, { limits: { historyRevisions: 1e9 } }).machine.settings.values.historyBytes).toBe(0)
   })
 
+  test("a new cluster without limits takes values of etcd's size, also if its revisions begin at the clock", () => {
+    const defaultsAt = (revision, options = {}) => {
+      const harness = new Harness(options)
+      harness.machine.raiseRevision(revision)
+      harness.run(activateAll)
+      const { valueBytes, historyBytes } = harness.machine.settings.values
+      return [valueBytes, historyBytes]
+    }
+    for (const revision of [0, 1.8e15]) expect(defaultsAt(revision)).toEqual([1_564_672, 256 << 20])
+    expect(defaultsAt(0, { limits: { leases: 5 } })).toEqual([1 << 20, 256 << 20])
+    expect(defaultsAt(5_000)).toEqual([1 << 20, 0])
+  })
+
   test('a setting overrides its limit until it is reset, takes no revision and survives a restart', () => {
     const harness = configured({ valueBytes: 10 }, { limits: { valueBytes: 20 } })
     harness.flush()
