@@ -45,7 +45,7 @@ describe('settings', () => {
 
   test("a new cluster without limits takes values of etcd's size, also if its revisions begin at the clock", () => {
     const defaultsAt = (revision, options = {}) => {
-      const harness = new Harness(options)
+      const harness = new StreamHarness(options, [])
       harness.machine.raiseRevision(revision)
       harness.run(activateAll)
       const { valueBytes, historyBytes } = harness.machine.settings.values
