@@ -8,7 +8,8 @@ const all = { key: bytes('k'), range_end: bytes('l') }
 let world
 beforeAll(async () => {
   world = await openWorld({ limits: { rangeRecords: 3 } })
-  for (let at = 0; at < 10; at++) await world.node.store.put(`k${at}`, new Uint8Array(600_000))
+  for (let at = 0; at < 10; at++) await world.time.until(world.node.store.put(`k${at}`, new Uint8Array(600_000)))
+  await world.time.pass(5_000)
 })
 afterAll(() => world.close())
 
