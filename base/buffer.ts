@@ -5,7 +5,7 @@
  * bound and throws `MalformedFrame`; callers that read from disk turn that into an error of their own.
  */
 import { assert } from './assert.ts'
-import { emptyBytes, latin1, plainBytes, strictText, utf8 } from './bytes.ts'
+import { copyBytes, emptyBytes, latin1, plainBytes, strictText, utf8 } from './bytes.ts'
 import { NitroError } from './errors.ts'
 
 const two32 = 0x1_0000_0000
@@ -131,6 +131,14 @@ export class ByteWriter {
     this.raw(value)
   }
 
+  /** Like {@link blob}, for `source[start, end)`. */
+  blobOf(source: Uint8Array, start: number, end: number): void {
+    this.uint(end - start)
+    this.reserve(end - start)
+    copyBytes(source, start, end, this.bytes, this.length)
+    this.length += end - start
+  }
+
   /** A byte length and then UTF-8. */
   string(value: string): void {
     if (!this.ascii(value)) this.blob(utf8(value))
@@ -167,6 +175,12 @@ export class ByteWriter {
   /** A copy of what has been written. */
   take(): Uint8Array {
     return this.bytes.slice(0, this.length)
+  }
+
+  /** Forgets the first bytes, and moves the others to the front. */
+  drop(count: number): void {
+    this.bytes.copyWithin(0, count, this.length)
+    this.length -= count
   }
 
   /** Forgets what was written and keeps the arena. */

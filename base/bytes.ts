@@ -1,7 +1,7 @@
 /**
  * Byte helpers that import nothing from `node:`: UTF-8, latin1 key strings, comparison.
  *
- * Keys live in indexes as latin1 strings (one char per byte), so that `<` on strings is byte order.
+ * Keys are passed around as latin1 strings (one char per byte), so that `<` on strings is byte order.
  */
 
 declare const TextEncoder: { new (): { encode(text: string): Uint8Array } }
@@ -101,6 +101,12 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0
+}
+
+/** Copies `source[start, end)` to `target` at `at`. For a few bytes, a loop costs less than making a view. */
+export function copyBytes(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
+  if (end - start > 48) target.set(source.subarray(start, end), at)
+  else for (let from = start, to = at; from < end; from++, to++) target[to] = source[from] as number
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {

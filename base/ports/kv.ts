@@ -22,7 +22,7 @@ export type KvRecord = readonly [key: Uint8Array, value: Uint8Array]
 
 /** Records that can be read in pages. */
 export interface KvView {
-  /** Records in key order, in pages of bounded size. */
+  /** Records in key order, in pages of bounded size. The bytes of a page are valid until the next page is asked for. */
   pages(range?: KvRange): AsyncIterable<readonly KvRecord[]>
 }
 

@@ -23,7 +23,7 @@ import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { StateFlush } from '../keys/flush.ts'
 import type { Rewrite } from '../keys/flush.ts'
-import { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { RevisionWindow } from '../keys/revision-window.ts'
 import type { CountMark } from '../keys/revision-window.ts'
 import type { LeaseKeys } from '../keys/lease-keys.ts'
@@ -43,16 +43,18 @@ export const firstDocumentBlock: number = 2 ** 31
  */
 export interface Tail {
   /** In the order of their revisions. */
-  readonly updates: KeyEntry[]
+  readonly updates: KeyId[]
   /** The total size of the updates. */
   bytes: number
-  hold: KeyEntry | undefined
+  hold: KeyId | undefined
 }
 
 /** The current state of a document. */
 export interface DocumentHead {
   readonly name: string
-  readonly base: KeyEntry
+  /** The key of the base, as latin1. */
+  readonly key: string
+  readonly base: KeyId
   /** One of `documentKinds`. */
   readonly kind: number
   readonly created: number
@@ -147,44 +149,45 @@ export class Documents {
     return head === undefined ? created === 0 : head.created === created && head.changed <= revision
   }
 
-  headOf(records: Records, name: string, base: KeyEntry): DocumentHead {
-    const tail = this.tails.get(base.key)
+  headOf(records: Records, name: string, base: KeyId): DocumentHead {
+    const key = baseKey(name)
+    const tail = this.tails.get(key)
     const last = tail?.updates.at(-1)
-    const { record } = base
+    const record = records.keys.record(base)
     const created = records.create(record)
     const lease = records.lease(record)
     const upTo = records.version(record)
-    const changed = last === undefined ? upTo : records.mod(last.record)
+    const changed = last === undefined ? upTo : revisionOf(records, last)
     const kind = this.opaque.has(created) ? documentKinds.yjs : documentKinds.nitro
-    return { name, base, kind, created, upTo, changed, lease, tail }
+    return { name, key, base, kind, created, upTo, changed, lease, tail }
   }
 
   /** Creates a document. Its first update must follow in the same revision. `lease` is 0 for none. */
   begin(name: string, kind: number, lease: number, revision: number): void {
     const state = this.open()
-    const base = new KeyEntry(baseKey(name))
+    const base = state.newKey(baseKey(name))
     const value = encodeDocumentBase({ kind, upTo: 0, document: emptyBytes })
-    base.record = this.add(base, value, { create: revision, version: 0, lease }, revision)
+    this.add(base, value, { create: revision, version: 0, lease }, revision)
     state.index.add(base)
     if (kind === documentKinds.yjs) this.opaque.add(revision)
-    if (lease !== 0) this.leaseKeys.move(base.key, 0, lease)
+    if (lease !== 0) this.leaseKeys.move(baseKey(name), 0, lease)
   }
 
   /** Stores an update. `key` is the base key of an existing document. */
   merge(key: string, kind: number, update: Uint8Array, revision: number): void {
-    const entry = new KeyEntry(updateKey(key, revision))
-    entry.record = this.add(entry, update, { create: revision, version: kind, lease: 0 }, revision)
+    const entry = this.open().newKey(updateKey(key, revision))
+    this.add(entry, update, { create: revision, version: kind, lease: 0 }, revision)
     const tail = this.tailOf(key)
     tail.updates.push(entry)
     tail.bytes += update.length
   }
 
   /** Blocks changes to the document until it is folded. */
-  hold({ name, base, created, tail }: DocumentHead, revision: number): void {
+  hold({ name, key, created, tail }: DocumentHead, revision: number): void {
     if (tail?.hold !== undefined) return
-    const entry = new KeyEntry(holdKey(name))
-    entry.record = this.add(entry, emptyBytes, { create: created, version: 1, lease: 0 }, revision)
-    this.tailOf(base.key).hold = entry
+    const entry = this.open().newKey(holdKey(name))
+    this.add(entry, emptyBytes, { create: created, version: 1, lease: 0 }, revision)
+    this.tailOf(key).hold = entry
   }
 
   /** Replaces the base and the updates up to revision `upTo` with a new base. */
@@ -194,38 +197,38 @@ export class Documents {
     const { base, created: create, lease, tail } = head
     const updates = tail?.updates ?? []
     let folded = 0
-    while (folded < updates.length && records.mod((updates[folded] as KeyEntry).record) <= upTo) folded++
+    while (folded < updates.length && revisionOf(records, updates[folded] as KeyId) <= upTo) folded++
     const last = updates[folded - 1]
-    const version = last === undefined ? head.upTo : records.mod(last.record)
+    const version = last === undefined ? head.upTo : revisionOf(records, last)
     const value = encodeDocumentBase({ kind: head.kind, upTo: version, document })
-    const before = base.record
-    base.record = this.add(base, value, { create, version, lease }, revision)
+    const before = records.keys.record(base)
+    this.add(base, value, { create, version, lease }, revision)
     state.retire(before, revision, isWatchable(records, before))
     if (tail === undefined) return
     for (const update of updates.splice(0, folded)) {
       tail.bytes -= valueBytes(records, update)
       this.retire(update, revision)
     }
-    this.dropEmptyTail(base.key, tail)
+    this.dropEmptyTail(head.key, tail)
   }
 
   /** The revision of a document's hold; 0 for none. */
   heldAt({ tail }: DocumentHead): number {
-    return tail?.hold === undefined ? 0 : this.open().records.mod(tail.hold.record)
+    return tail?.hold === undefined ? 0 : revisionOf(this.open().records, tail.hold)
   }
 
   /** The revision of a document's latest fold or of its hold; 0 if there is no such document. */
   versionOf(name: string): number {
     const head = this.find(name)
-    return head === undefined ? 0 : Math.max(this.open().records.mod(head.base.record), this.heldAt(head))
+    return head === undefined ? 0 : Math.max(revisionOf(this.open().records, head.base), this.heldAt(head))
   }
 
   /** Ends a hold. */
-  release({ base, tail }: DocumentHead, revision: number): void {
+  release({ key, tail }: DocumentHead, revision: number): void {
     if (tail?.hold === undefined) return
     this.end(tail.hold, revision)
     tail.hold = undefined
-    this.dropEmptyTail(base.key, tail)
+    this.dropEmptyTail(key, tail)
   }
 
   /** Deletes the document with this base key, including its updates and hold. Returns whether it existed. */
@@ -233,10 +236,11 @@ export class Documents {
     const base = this.keySpace?.index.get(key)
     if (this.keySpace === undefined || base === undefined) return false
     const tail = this.tails.get(key)
-    const lease = this.keySpace.records.lease(base.record)
+    const { records } = this.keySpace
+    const lease = records.lease(records.keys.record(base))
     if (lease !== 0) this.leaseKeys.move(key, lease, 0)
     this.keySpace.index.remove(base)
-    this.opaque.delete(this.keySpace.records.create(base.record))
+    this.opaque.delete(records.create(records.keys.record(base)))
     this.end(base, revision)
     for (const update of tail?.updates ?? []) this.retire(update, revision)
     if (tail?.hold !== undefined) this.retire(tail.hold, revision)
@@ -245,13 +249,14 @@ export class Documents {
   }
 
   /** Completes the loading of documents. Their tails must already be restored. */
-  resumed(bases: readonly KeyEntry[]): void {
+  resumed(bases: readonly KeyId[]): void {
     const { records, history } = this.open()
-    const settle = ({ record }: KeyEntry): void => {
+    const settle = (key: KeyId): void => {
+      const record = records.keys.record(key)
       if (records.mod(record) < history.freedRevision) records.settle(record)
     }
     for (const base of bases) {
-      this.leaseKeys.move(base.key, 0, records.lease(base.record))
+      this.leaseKeys.move(records.keys.text(base), 0, records.lease(records.keys.record(base)))
       settle(base)
     }
     for (const { updates, hold } of this.tails.values()) {
@@ -297,25 +302,25 @@ export class Documents {
   }
 
   /** Retires the record of a key and adds a tombstone to the history. */
-  private end(entry: KeyEntry, revision: number): void {
-    this.add(new KeyEntry(entry.key), emptyBytes, { create: 0, version: 0, lease: 0 }, revision, recordKinds.tombstone)
+  private end(entry: KeyId, revision: number): void {
+    this.add(entry, emptyBytes, { create: 0, version: 0, lease: 0 }, revision, recordKinds.tombstone)
     this.retire(entry, revision)
   }
 
-  private retire(entry: KeyEntry, revision: number): void {
+  private retire(entry: KeyId, revision: number): void {
     const state = this.open()
-    const { record } = entry
-    entry.record = 0
+    const record = state.keys.record(entry)
+    state.keys.setRecord(entry, 0)
     state.retire(record, revision, isWatchable(state.records, record))
   }
 
   private add(
-    entry: KeyEntry,
+    entry: KeyId,
     value: Uint8Array,
     fields: Pick<RecordFields, 'create' | 'version' | 'lease'>,
     revision: number,
     kind: RecordFields['kind'] = recordKinds.put,
-  ): RecordId {
+  ): void {
     if (revision !== this.revision) {
       this.revision = revision
       this.position = 0
@@ -324,9 +329,7 @@ export class Documents {
     const state = this.open()
     const { create, version, lease } = fields
     const position = this.position++
-    const record = state.append(entry, value, { kind, create, mod: revision, version, lease, position })
-    if (kind === recordKinds.put) state.countCurrent(record, 1)
-    return record
+    state.append(entry, value, { kind, create, mod: revision, version, lease, position })
   }
 
   /** The tail of the document whose base has this key; a new one if there is none. */
@@ -345,8 +348,13 @@ export class Documents {
 }
 
 /** Returns the size of a key's value. */
-export function valueBytes(records: Records, { key, record }: KeyEntry): number {
-  return records.length(record) - recordHeaderBytes - key.length
+export function valueBytes(records: Records, key: KeyId): number {
+  return records.length(records.keys.record(key)) - recordHeaderBytes - records.keys.length(key)
+}
+
+/** The revision at which a key was last written. */
+export function revisionOf(records: Records, key: KeyId): number {
+  return records.mod(records.keys.record(key))
 }
 
 /** Whether a record is reported to watchers. Folds and new holds are not. */

@@ -43,14 +43,14 @@ export class LedgerCache {
   }
 
   /** The ledger of a document. Throws `StateDamaged`. */
-  of(state: State, { base, tail }: DocumentHead): Ledger {
-    const cached = this.cached.get(base.key)
+  of(state: State, { key, base, tail }: DocumentHead): Ledger {
+    const cached = this.cached.get(key)
     if (cached !== undefined) return cached.ledger
     const { document } = decodeDocumentBase(state.readValue(base))
     const ledger = ledgerOf(document)
     for (const update of tail?.updates ?? []) ledger.readmit(state.readValue(update))
     // Otherwise each update that is refused would have the document read again.
-    this.keep(base.key, ledger)
+    this.keep(key, ledger)
     return ledger
   }
 

@@ -8,8 +8,7 @@
  */
 import { documentKinds } from '../format/document-codec.ts'
 import { readBlock } from '../keys/blocks.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
-import { LoadedKeys, setHeader } from '../keys/loaded-keys.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { damaged, recordHeaderBytes } from '../keys/record.ts'
 import type { RecordHeader } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
@@ -23,7 +22,6 @@ import type { DocumentsLayout, DocumentsMetadata } from './metadata.ts'
 
 export class DocumentLoader {
   private readonly documents: Documents
-  private keys = new LoadedKeys()
   /** Records that are not the newest of their keys. */
   private readonly others: RecordId[] = []
   /** The records of all Yjs bases (kind 2), including dead ones. */
@@ -36,22 +34,22 @@ export class DocumentLoader {
 
   /** Loads a block. Blocks must arrive in id order. Throws `StateDamaged` or `UnsupportedFormat`. */
   load(id: number, block: Uint8Array): void {
-    const { blocks, records } = this.documents.open()
+    const { blocks, index, keys, records } = this.documents.open()
     if (this.lastBlock === 0) blocks.oldest = id
     else if (id !== this.lastBlock + 1) throw damaged(`block ${id} after block ${this.lastBlock}`)
     this.lastBlock = id
-    blocks.loaded(block)
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
       const valueAt = keyAt + header.keyLength
-      const entry = this.keys.entry(block, keyAt, valueAt)
+      const entry = index.findOrAdd(block, keyAt, valueAt)
       const record = this.recordOf(entry, header)
-      const isBase = records.kind(record) === recordKinds.put && keyKindOf(entry.key) === keyKinds.base
+      const isBase = records.kind(record) === recordKinds.put && keyKindOf(keys.text(entry)) === keyKinds.base
       if (isBase && block[valueAt + 1] === documentKinds.yjs) this.opaque.add(record)
       records.setBlock(record, id, at)
       const [h0 = 0, h1 = 0, h2 = 0, h3 = 0] = lanes.subarray(lane, lane + 4)
       records.setHash(record, h0, h1, h2, h3)
     })
+    blocks.loaded(block)
   }
 
   /**
@@ -81,21 +79,21 @@ export class DocumentLoader {
     this.documents.kept.marks = [...metadata.marks]
   }
 
-  private recordOf(entry: KeyEntry, header: RecordHeader): RecordId {
-    const { records } = this.documents.open()
+  private recordOf(entry: KeyId, header: RecordHeader): RecordId {
+    const { keys, records } = this.documents.open()
     const record = records.add(entry)
-    setHeader(records, record, header)
-    const newest = entry.record
+    records.setHeader(record, header)
+    const newest = keys.record(entry)
     if (newest !== 0 && records.mod(newest) === header.mod) throw damaged('a change of a document is stored twice')
     if (newest === 0 || records.mod(newest) < header.mod) {
-      entry.record = record
+      keys.setRecord(entry, record)
       if (newest !== 0) this.others.push(newest)
     } else this.others.push(record)
     return record
   }
 
   private fill(state: State, revision: number): void {
-    const { history, records, blocks } = state
+    const { history, index, keys, records, blocks } = state
     const events: RecordId[] = []
     const keep = (record: RecordId): void => {
       if (records.mod(record) > revision) throw damaged('a document is newer than the metadata')
@@ -109,31 +107,33 @@ export class DocumentLoader {
       keep(record)
     }
     for (const record of this.others) retire(record)
-    const bases: KeyEntry[] = []
-    const { entries } = this.keys
-    entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+    const bases: KeyId[] = []
+    // Until now the index has every key that a block names. Only live bases stay.
+    const entries: KeyId[] = []
+    index.ascend('', undefined, (entry) => entries.push(entry) > 0)
     for (const entry of entries) {
-      const { record } = entry
+      const record = keys.record(entry)
       if (!isEntryLive(records, entry, bases.at(-1))) {
-        entry.record = 0
+        index.remove(entry)
+        keys.setRecord(entry, 0)
         retire(record)
         continue
       }
       state.countCurrent(record, 1)
       keep(record)
-      if (keyKindOf(entry.key) === keyKinds.base) bases.push(entry)
-      else this.addToTail(records, bases.at(-1) as KeyEntry, entry)
+      if (keyKindOf(keys.text(entry)) === keyKinds.base) bases.push(entry)
+      else this.moveToTail(state, bases.at(-1) as KeyId, entry)
     }
-    this.keys = new LoadedKeys()
-    state.index.fill(bases)
-    for (const { record } of bases) if (this.opaque.has(record)) this.documents.opaque.add(records.create(record))
+    for (const record of bases.map((base) => keys.record(base)))
+      if (this.opaque.has(record)) this.documents.opaque.add(records.create(record))
     history.load(events)
     this.documents.resumed(bases)
   }
 
-  private addToTail(records: Records, base: KeyEntry, entry: KeyEntry): void {
-    const tail = this.documents.tailOf(base.key)
-    if (keyKindOf(entry.key) === keyKinds.hold) tail.hold = entry
+  private moveToTail({ index, keys, records }: State, base: KeyId, entry: KeyId): void {
+    index.remove(entry)
+    const tail = this.documents.tailOf(keys.text(base))
+    if (keyKindOf(keys.text(entry)) === keyKinds.hold) tail.hold = entry
     else {
       tail.updates.push(entry)
       tail.bytes += valueBytes(records, entry)
@@ -142,12 +142,11 @@ export class DocumentLoader {
 }
 
 /** Whether the newest record of a key is live. `base` is the last live base before it in key order. */
-function isEntryLive(records: Records, { key, record }: KeyEntry, base: KeyEntry | undefined): boolean {
-  return isLive(
-    key,
-    headerOf(records, record),
-    base?.key === baseKeyOf(key) ? headerOf(records, base.record) : undefined,
-  )
+function isEntryLive(records: Records, entry: KeyId, base: KeyId | undefined): boolean {
+  const { keys } = records
+  const key = keys.text(entry)
+  const hasBase = base !== undefined && keys.text(base) === baseKeyOf(key)
+  return isLive(key, headerOf(records, keys.record(entry)), hasBase ? headerOf(records, keys.record(base)) : undefined)
 }
 
 function headerOf(records: Records, record: RecordId): StoredHeader {

@@ -5,8 +5,8 @@
 import { decodeDocumentBase, documentKinds } from '../format/document-codec.ts'
 import type { DocumentBase, DocumentUpdate } from '../format/document-codec.ts'
 import { readDocumentKey } from '../format/document-key.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
-import { valueBytes } from './documents.ts'
+import type { KeyId } from '../keys/key-table.ts'
+import { revisionOf, valueBytes } from './documents.ts'
 import type { DocumentHead, Documents } from './documents.ts'
 
 /** A document with updates that are in no base yet, or with a hold. */
@@ -83,21 +83,21 @@ export function updatesOf(
   const updates: DocumentUpdate[] = []
   let at = firstAfter(documents, all, after)
   for (let bytes = 0; at < all.length; at++) {
-    const entry = all[at] as KeyEntry
+    const entry = all[at] as KeyId
     bytes += valueBytes(state.records, entry)
     if (bytes > bytesMax && updates.length > 0) break
-    updates.push({ revision: state.records.mod(entry.record), update: state.readValue(entry).slice() })
+    updates.push({ revision: revisionOf(state.records, entry), update: state.readValue(entry).slice() })
   }
   return { created: head.created, upTo: head.upTo, updates, more: at < all.length }
 }
 
 /** The position of the first update after a revision. */
-export function firstAfter({ state }: Documents, updates: readonly KeyEntry[], revision: number): number {
+export function firstAfter(documents: Documents, updates: readonly KeyId[], revision: number): number {
   let low = 0
   let high = updates.length
   while (low < high) {
     const middle = (low + high) >> 1
-    if ((state?.records.mod((updates[middle] as KeyEntry).record) ?? 0) <= revision) low = middle + 1
+    if (revisionOf(documents.open().records, updates[middle] as KeyId) <= revision) low = middle + 1
     else high = middle
   }
   return low

@@ -101,9 +101,9 @@ export class Draws {
 
   /** Whether a name is in the log and has no signature yet. */
   waits(name: string): boolean {
-    const entry = this.state.index.get(namesTag + name)
+    const record = this.state.current(namesTag + name)
     // The signature is the second version of the key. Checking the version avoids reading a block.
-    return entry !== undefined && this.state.records.version(entry.record) === 1
+    return record !== undefined && this.state.records.version(record) === 1
   }
 
   /** The signature of a name and then its public key; undefined while there is none. */
@@ -131,8 +131,8 @@ export class Draws {
     if (this.has(name)) return
     if (members.length > drawLimits.holders) throw exceeded('drawMembers', drawLimits.holders)
     const counterKey = `${tag}m${current}`
-    const counter = this.state.index.get(counterKey)
-    const used = counter === undefined ? 0 : this.state.records.version(counter.record)
+    const counter = this.state.current(counterKey)
+    const used = counter === undefined ? 0 : this.state.records.version(counter)
     if (this.count >= this.namesMax && used * members.length >= this.namesMax)
       throw exceeded('drawNames', this.namesMax)
     this.write(counterKey, emptyBytes)
@@ -160,7 +160,7 @@ export class Draws {
 
   private write(key: string, value: Uint8Array): void {
     const { state } = this
-    state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, state.revision + 1, 0)
+    state.put(fromLatin1(key), value, state.revision + 1, 0)
     state.revision++
   }
 }

@@ -172,11 +172,19 @@ class WriteSet {
 
   /** Adds the keys of an operation that runs together with these. Throws `InvalidArgument` for a key in both. */
   join(other: WriteSet): void {
-    for (const key of other.puts) {
-      if (this.puts.has(key) || this.deletes.some((range) => within(key, range))) throw duplicateKeyError()
-    }
+    for (const key of other.puts) this.checkUnchanged(key)
     for (const range of other.deletes) for (const key of this.puts) if (within(key, range)) throw duplicateKeyError()
     this.merge(other)
+  }
+
+  /** Like {@link join}, for one put. */
+  put(key: string): void {
+    this.checkUnchanged(key)
+    this.puts.add(key)
+  }
+
+  private checkUnchanged(key: string): void {
+    if (this.puts.has(key) || this.deletes.some((range) => within(key, range))) throw duplicateKeyError()
   }
 
   /** Adds the keys of a branch that never runs together with these. */
@@ -213,17 +221,19 @@ class TxnCheck {
 
   private list(ops: readonly Operation[], allowed: number, depth: number): WriteSet {
     const writes = new WriteSet()
-    for (const op of ops) writes.join(this.operation(op, allowed, depth))
+    for (const op of ops) {
+      if (op.kind === 'put') {
+        checkPut(op, this.limits, this.withProduct)
+        writes.put(latin1(op.key))
+      } else writes.join(this.operation(op, allowed, depth))
+    }
     return writes
   }
 
-  private operation(op: Operation, allowed: number, depth: number): WriteSet {
+  private operation(op: Exclude<Operation, PutOperation>, allowed: number, depth: number): WriteSet {
     if (op.kind === 'txn') return this.txn(op.txn, allowed, depth + 1)
     const writes = new WriteSet()
-    if (op.kind === 'put') {
-      checkPut(op, this.limits, this.withProduct)
-      writes.puts.add(latin1(op.key))
-    } else if (op.kind === 'delete') {
+    if (op.kind === 'delete') {
       writes.deletes.push(checkDelete(op.range, this.limits, this.withProduct))
     } else if (op.kind === 'range') {
       checkRange(op.request, this.limits)

@@ -5,7 +5,7 @@
 import { assert } from '../../base/index.ts'
 import { BlockCache } from './block-cache.ts'
 import type { Block } from './block-cache.ts'
-import { recordBytesOf } from './blocks.ts'
+import { recordBytesOf, recordCountOf } from './blocks.ts'
 import { damaged } from './record.ts'
 import type { RecordId, Records } from './records.ts'
 
@@ -16,11 +16,9 @@ export interface BlockInfo {
   parts: number
   /** The bytes of all its records, kept or not. */
   readonly recordBytes: number
-  /**
-   * Ids of the records here. Some may be dropped or used again since: see {@link BlockStore.keptIn}. Unlike key entries,
-   * ids keep no deleted key in memory.
-   */
-  readonly records: RecordId[]
+  /** Ids of the records here, in the first `listed` slots. Some may be dropped or used again since: see {@link BlockStore.keptIn}. */
+  readonly records: Int32Array
+  listed: number
 }
 
 /**
@@ -103,7 +101,7 @@ export class BlockStore {
 
   infoOf(id: number): BlockInfo {
     const info = this.infos[id - this.oldest]
-    assert(info !== undefined, () => `block ${id} is known`)
+    assert(info !== undefined, 'a block in use is known')
     return info
   }
 
@@ -118,10 +116,11 @@ export class BlockStore {
     this.cache.addWritten(id, block)
   }
 
-  /** Adds a block of a loaded state, without keeping its bytes. */
+  /** Adds a verified block of a loaded state, without keeping its bytes. */
   loaded(block: Uint8Array): void {
     const recordBytes = recordBytesOf(block)
-    this.infos.push({ sizeBytes: block.length, parts: 0, recordBytes, records: [] })
+    const records = new Int32Array(recordCountOf(block))
+    this.infos.push({ sizeBytes: block.length, parts: 0, recordBytes, records, listed: 0 })
     this.storedBytes += block.length
     this.recordBytes += recordBytes
   }
@@ -129,12 +128,13 @@ export class BlockStore {
   /** Registers a retained record with the block that now stores it. */
   hold(record: RecordId): void {
     this.liveBytes += this.records.length(record)
+    this.records.setSlot(record, this.infoOf(this.records.block(record)).listed++)
     this.list(record)
   }
 
   private list(record: RecordId): void {
     const block = this.records.block(record)
-    if (block !== 0) this.infoOf(block).records.push(record)
+    if (block !== 0) this.infoOf(block).records[this.records.slot(record)] = record
   }
 
   /** A record leaves its block: it moves to another one, or is dropped. */
@@ -150,10 +150,9 @@ export class BlockStore {
   /** The kept records of a block, in offset order. */
   keptIn(id: number): RecordId[] {
     const { records } = this
-    const kept = new Set<RecordId>()
-    for (const record of this.infoOf(id).records) {
-      if (records.block(record) === id && !records.isDropped(record)) kept.add(record)
-    }
+    const kept = this.infoOf(id).records.filter(
+      (record, slot) => records.block(record) === id && records.slot(record) === slot && !records.isDropped(record),
+    )
     return [...kept].sort((a, b) => records.offset(a) - records.offset(b))
   }
 

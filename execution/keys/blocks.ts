@@ -43,6 +43,11 @@ export function recordBytesOf(block: Uint8Array): number {
   return block.length - blockHeaderBytes - blockTrailerBytes - endings * endingBytes
 }
 
+/** The number of records in a block, which is not verified. */
+export function recordCountOf(block: Uint8Array): number {
+  return viewOf(block).getUint32(4, true)
+}
+
 /** Fills one block with records whose hashes are known. */
 export class BlockBuilder {
   readonly id: number

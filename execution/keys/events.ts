@@ -22,6 +22,7 @@ export function visitEvents(state: State, fromRevision: number, visit: EventVisi
   const view = new HistoryView(state)
   for (let index = history.events.placeOf(fromRevision); index < history.events.length; index++) {
     view.index = index
+    view.keyText = undefined
     view.record = history.events.at(index)
     if (!visit(view)) return
   }
@@ -32,6 +33,7 @@ const kindNames: readonly EventKind[] = ['put', 'delete', 'emit']
 class HistoryView implements EventView {
   record: RecordId = 0
   index = 0
+  keyText: string | undefined
   private readonly state: State
   private readonly records: Records
 
@@ -53,7 +55,7 @@ class HistoryView implements EventView {
   }
 
   get key(): string {
-    return this.records.entry(this.record).key
+    return (this.keyText ??= this.state.keys.text(this.records.key(this.record)))
   }
 
   get createRevision(): number {

@@ -16,7 +16,8 @@
  * between nodes.
  */
 import { EventLog } from './event-log.ts'
-import type { KeyEntry, KeyIndex } from './key-index.ts'
+import type { KeyIndex } from './key-index.ts'
+import type { KeyId } from './key-table.ts'
 import { damaged } from './record.ts'
 import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
@@ -131,6 +132,7 @@ export class History {
     }
     const budget = Math.max(this.sliceEvents, 2 * this.added)
     this.added = 0
+    this.records.defragment()
     if (this.freedRevision === this.compactRevision) return
     const upTo = this.reachable(budget)
     if (upTo === this.freedRevision) return
@@ -197,10 +199,10 @@ export class History {
       }
       return
     }
-    const entry = records.entry(event)
+    const key = records.key(event)
+    if (kind === recordKinds.tombstone && records.keys.record(key) === event) this.gone.remove(key)
     this.forget(event)
     records.drop(event)
-    if (kind === recordKinds.tombstone && entry.record === event) this.gone.remove(entry)
   }
 
   /** Stops keeping a record, if it is still kept. */
@@ -214,11 +216,11 @@ export class History {
 /** Visits the retained records of a key, newest first, by the rule above for this compact revision. */
 export function visitVersions(
   records: Records,
-  entry: KeyEntry,
+  key: KeyId,
   compactRevision: number,
   visit: (record: RecordId) => boolean,
 ): void {
-  let { record } = entry
+  let record = records.keys.record(key)
   for (; record !== 0 && records.mod(record) > compactRevision; record = records.older(record)) {
     if (!visit(record)) return
   }

@@ -1,179 +1,233 @@
 /**
- * An index of keys: a map (key-map.ts) to find one key, sorted chunks for ranges. One index holds the keys that exist, another index the
- * deleted keys whose history is kept.
+ * An ordered index of keys: a B+ tree of two levels, with a cache of recently found keys before it. One index holds the
+ * keys that exist, another the deleted keys whose history is kept.
  *
- * Keys are latin1 strings, one char per byte, so `<` is byte order. Nothing here depends on the order in which keys came,
- * which differs between a node that ran the log and one that loaded a snapshot.
+ * Bounds are latin1 strings, one char per byte. No answer depends on the order in which keys came, which differs between
+ * a node that ran the log and one that loaded a snapshot.
  */
 import { assert } from '../../base/index.ts'
-import { KeyMap } from './key-map.ts'
-import type { RecordId } from './records.ts'
+import { KeyChunk } from './key-chunk.ts'
+import type { KeyId, KeyTable } from './key-table.ts'
 
-/** A key that exists, or of which history is kept. It lives as long as any record of the key does. */
-export class KeyEntry {
-  readonly key: string
-  /** The newest record of the key: its state if it is a put, its end if it is a delete. 0 only until the key has its first record. */
-  record: RecordId = 0
+/** How many bytes at the end of a key choose its slot in the cache. */
+const hashedBytes = 16
 
-  constructor(key: string) {
-    this.key = key
-  }
-}
+type Visitor = (key: KeyId) => boolean
+type Place = readonly [chunk: number, position: number]
 
 export class KeyIndex {
-  private readonly points: KeyMap
-  private chunks: KeyEntry[][] = []
+  size = 0
   /** The total length of the keys. */
   keyBytes = 0
+  private readonly keys: KeyTable
+  /** Only a sole chunk may be empty. */
+  private readonly chunks: KeyChunk[]
+  /** A chunk takes the keys from its separator up to the next one. */
+  private readonly separators: string[] = ['']
+  /** Pairs of a hash and a key. */
+  private readonly recent: Int32Array
   private readonly chunkKeys: number
 
-  /** A chunk holds two keys or more; `recentSlots` as in {@link KeyMap}. */
-  constructor(chunkKeys = 512, recentSlots?: number) {
+  /** A chunk holds two keys or more. The cache has as many slots as the greatest power of two up to `recentSlots`. */
+  constructor(keys: KeyTable, chunkKeys = 512, recentSlots = 1) {
+    this.keys = keys
     this.chunkKeys = chunkKeys
-    this.points = new KeyMap(recentSlots)
+    this.chunks = [this.newChunk()]
+    this.recent = new Int32Array(2 << (31 - Math.clz32(recentSlots)))
   }
 
-  get size(): number {
-    return this.points.size
+  get(text: string): KeyId | undefined {
+    return this.find(borrowBytes(text), 0, text.length)
   }
 
-  get(key: string): KeyEntry | undefined {
-    return this.points.get(key)
+  /** Finds the key in `bytes[start, end)`. */
+  find(bytes: Uint8Array, start = 0, end: number = bytes.length): KeyId | undefined {
+    if (this.size === 0) return undefined
+    const { recent } = this
+    const hash = hashOf(bytes, start, end)
+    const slot = hash & (recent.length - 2)
+    const known = recent[slot + 1] as KeyId
+    if (recent[slot] === hash && known !== 0 && this.keys.compare(known, bytes, start, end) === 0) return known
+    const chunk = this.chunk(this.chunkOf(bytes, start, end))
+    const position = chunk.search(bytes, start, end)
+    if (position < 0) return undefined
+    recent[slot] = hash
+    recent[slot + 1] = chunk.at(position)
+    return chunk.at(position)
   }
 
-  /** Finds the entry for the key in `bytes[start, end)`. */
-  find(bytes: Uint8Array, start: number, end: number): KeyEntry | undefined {
-    return this.points.find(bytes, start, end)
+  /** Finds the key in `bytes[start, end)`. If it is missing, it is added to this index and the table, without a record. */
+  findOrAdd(bytes: Uint8Array, start: number, end: number): KeyId {
+    const at = this.chunkOf(bytes, start, end)
+    const position = this.chunk(at).search(bytes, start, end)
+    if (position >= 0) return this.chunk(at).at(position)
+    const key = this.keys.add(bytes, start, end)
+    this.insert(at, ~position, key)
+    return key
   }
 
-  /** Adds an entry whose key is not there yet. */
-  add(entry: KeyEntry): void {
-    this.points.set(entry)
-    this.keyBytes += entry.key.length
-    if (this.chunks.length === 0) {
-      this.chunks.push([entry])
-      return
-    }
-    const at = this.chunkOf(entry.key)
-    const chunk = this.chunks[at] as KeyEntry[]
-    chunk.splice(lowerBound(chunk, entry.key), 0, entry)
-    if (chunk.length > this.chunkKeys) {
-      // Keys often arrive in order: a split at the end leaves full chunks behind.
-      const last = at === this.chunks.length - 1 && chunk[chunk.length - 1] === entry
-      this.chunks.splice(at + 1, 0, chunk.splice(last ? this.chunkKeys : this.chunkKeys >> 1))
-    }
+  /** Adds a key that is not there yet. */
+  add(key: KeyId): void {
+    const bytes = this.keys.bytes(key)
+    const start = this.keys.start(key)
+    const end = start + this.keys.length(key)
+    const at = this.chunkOf(bytes, start, end)
+    const position = this.chunk(at).search(bytes, start, end)
+    assert(position < 0, 'an added key was not in the index')
+    this.insert(at, ~position, key)
   }
 
-  /** Removes an entry that is there. */
-  remove(entry: KeyEntry): void {
-    const known = this.points.delete(entry.key)
-    assert(known, 'a removed key was in the index')
-    this.keyBytes -= entry.key.length
-    const at = this.chunkOf(entry.key)
-    const chunk = this.chunks[at] as KeyEntry[]
-    if (chunk.length === 1) this.chunks.splice(at, 1)
-    else chunk.splice(lowerBound(chunk, entry.key), 1)
-  }
-
-  /** Replaces everything; for loading. */
-  fill(entries: KeyEntry[]): void {
-    assert(this.points.size === 0, 'an index is filled once')
-    entries.sort((a, b) => (a.key < b.key ? -1 : 1))
-    for (const entry of entries) {
-      this.points.set(entry)
-      this.keyBytes += entry.key.length
-    }
-    const { chunkKeys } = this
-    for (let at = 0; at < entries.length; at += chunkKeys) this.chunks.push(entries.slice(at, at + chunkKeys))
+  /** Removes a key that is there. */
+  remove(key: KeyId): void {
+    const bytes = this.keys.bytes(key)
+    const start = this.keys.start(key)
+    const end = start + this.keys.length(key)
+    const at = this.chunkOf(bytes, start, end)
+    const position = this.chunk(at).search(bytes, start, end)
+    assert(position >= 0, 'a removed key was in the index')
+    this.chunk(at).remove(position)
+    this.recent[(hashOf(bytes, start, end) & (this.recent.length - 2)) + 1] = 0
+    this.size--
+    this.keyBytes -= end - start
+    if (at + 1 < this.chunks.length) this.mergeIfSparse(at)
+    if (at > 0) this.mergeIfSparse(at - 1)
   }
 
   /** The number of keys in `[start, end)`; `end` undefined means without end. */
   count(start: string, end: string | undefined): number {
-    if (this.chunks.length === 0 || (end !== undefined && end <= start)) return 0
-    // Only the first and the last chunk are searched; for the chunks between, their lengths are enough.
-    const from = this.chunkOf(start)
-    const to = end === undefined ? this.chunks.length - 1 : this.chunkOf(end)
-    const last = this.chunks[to] as KeyEntry[]
-    let count = end === undefined ? last.length : lowerBound(last, end)
-    for (let at = from; at < to; at++) count += (this.chunks[at] as KeyEntry[]).length
-    return count - lowerBound(this.chunks[from] as KeyEntry[], start)
+    if (this.size === 0 || (end !== undefined && end <= start)) return 0
+    const [first, from] = this.placeOf(start)
+    const [last, to] = this.placeOf(end)
+    let count = to - from
+    for (let at = first; at < last; at++) count += this.chunk(at).size
+    return count
   }
 
-  /**
-   * Visits the keys of `[start, end)` in order until the visitor returns false; the index must not change meanwhile.
-   */
-  ascend(start: string, end: string | undefined, visit: (entry: KeyEntry) => boolean): void {
-    let at = this.chunkOf(start)
-    let i = at < this.chunks.length ? lowerBound(this.chunks[at] as KeyEntry[], start) : 0
-    for (; at < this.chunks.length; at++, i = 0) {
-      const chunk = this.chunks[at] as KeyEntry[]
-      for (; i < chunk.length; i++) {
-        const entry = chunk[i] as KeyEntry
-        if ((end !== undefined && entry.key >= end) || !visit(entry)) return
-      }
-    }
+  /** Visits the keys of `[start, end)` in order until the visitor returns false; the index must not change meanwhile. */
+  ascend(start: string, end: string | undefined, visit: Visitor): void {
+    visitAll(this.cursor(start, end, false), visit)
   }
 
   /** As {@link ascend}, from the greatest key down. */
-  descend(start: string, end: string | undefined, visit: (entry: KeyEntry) => boolean): void {
-    if (this.chunks.length === 0) return
-    let at = end === undefined ? this.chunks.length - 1 : this.chunkOf(end)
-    let chunk = this.chunks[at] as KeyEntry[]
-    let i = (end === undefined ? chunk.length : lowerBound(chunk, end)) - 1
-    for (;;) {
-      for (; i >= 0; i--) {
-        const entry = chunk[i] as KeyEntry
-        if (entry.key < start || !visit(entry)) return
+  descend(start: string, end: string | undefined, visit: Visitor): void {
+    visitAll(this.cursor(start, end, true), visit)
+  }
+
+  /** Returns a function that gives the keys of `[start, end)` one by one; the index must not change meanwhile. */
+  cursor(start: string, end: string | undefined, reverse: boolean): () => KeyId | undefined {
+    if (end !== undefined && end <= start) return () => undefined
+    let [at, position] = this.placeOf(reverse ? end : start)
+    const [last, stop] = this.placeOf(reverse ? start : end)
+    return () => {
+      if (at !== last && position === (reverse ? 0 : this.chunk(at).size)) {
+        at += reverse ? -1 : 1
+        position = reverse ? this.chunk(at).size : 0
       }
-      if (--at < 0) return
-      chunk = this.chunks[at] as KeyEntry[]
-      i = chunk.length - 1
+      if (at === last && position === stop) return undefined
+      return this.chunk(at).at(reverse ? --position : position++)
     }
   }
 
-  /** The entries of `[start, end)` one by one, for a walk over two indexes at once; the index must not change meanwhile. */
-  *entries(start: string, end: string | undefined, reverse: boolean): Generator<KeyEntry> {
-    if (this.chunks.length === 0 || (end !== undefined && end <= start)) return
-    const step = reverse ? -1 : 1
-    let at =
-      reverse && end === undefined ? this.chunks.length - 1 : this.chunkOf(reverse && end !== undefined ? end : start)
-    let chunk = this.chunks[at] as KeyEntry[]
-    let i = lowerBound(chunk, start)
-    if (reverse) i = (end === undefined ? chunk.length : lowerBound(chunk, end)) - 1
-    for (;;) {
-      for (; i >= 0 && i < chunk.length; i += step) {
-        const entry = chunk[i] as KeyEntry
-        if (reverse ? entry.key < start : end !== undefined && entry.key >= end) return
-        yield entry
-      }
-      at += step
-      if (at < 0 || at >= this.chunks.length) return
-      chunk = this.chunks[at] as KeyEntry[]
-      i = reverse ? chunk.length - 1 : 0
-    }
+  private insert(at: number, position: number, key: KeyId): void {
+    const { chunkKeys, keys } = this
+    const chunk = this.chunk(at)
+    chunk.insert(position, key)
+    this.size++
+    this.keyBytes += keys.length(key)
+    if (chunk.size <= chunkKeys) return
+    // Keys often arrive in order: a split at the end leaves full chunks behind.
+    const kept = at === this.chunks.length - 1 && position === chunkKeys ? chunkKeys : chunkKeys >> 1
+    const upper = this.newChunk()
+    chunk.moveTo(upper, kept)
+    const first = keys.text(upper.at(0))
+    this.chunks.splice(at + 1, 0, upper)
+    this.separators.splice(at + 1, 0, first.slice(0, sharedLength(keys.text(chunk.at(kept - 1)), first) + 1))
+    chunk.setPrefix(this.prefixOf(at))
+    upper.setPrefix(this.prefixOf(at + 1))
   }
 
-  /** The chunk that contains a key, or would contain it: the last chunk that starts at or before the key. */
-  private chunkOf(key: string): number {
+  /** Joins a chunk and the next one, if one is empty or both fill only half a chunk. */
+  private mergeIfSparse(at: number): void {
+    const lower = this.chunk(at)
+    const upper = this.chunk(at + 1)
+    if (lower.size > 0 && upper.size > 0 && 2 * (lower.size + upper.size) > this.chunkKeys) return
+    this.chunks.splice(at + 1, 1)
+    this.separators.splice(at + 1, 1)
+    for (const chunk of [lower, upper]) chunk.setPrefix(this.prefixOf(at))
+    upper.moveTo(lower, 0)
+  }
+
+  /** Every key between two separators begins with what these share. */
+  private prefixOf(at: number): number {
+    return sharedLength(this.separators[at] as string, this.separators[at + 1] ?? '')
+  }
+
+  /** The place before the first key that is not below a bound. */
+  private placeOf(bound: string | undefined): Place {
+    if (bound === undefined) return [this.chunks.length - 1, this.chunk(this.chunks.length - 1).size]
+    const bytes = borrowBytes(bound)
+    const at = this.chunkOf(bytes, 0, bound.length)
+    const position = this.chunk(at).search(bytes, 0, bound.length)
+    return [at, position < 0 ? ~position : position]
+  }
+
+  /** The last chunk whose separator is not above a key. */
+  private chunkOf(bytes: Uint8Array, start: number, end: number): number {
+    const { separators } = this
     let low = 0
-    let high = this.chunks.length - 1
-    while (low < high) {
-      const middle = (low + high + 1) >> 1
-      if ((this.chunks[middle] as KeyEntry[])[0]!.key <= key) low = middle
-      else high = middle - 1
+    let high = separators.length
+    // The bytes that the key shares with the separators at both ends are not compared again.
+    let lowShared = 0
+    let highShared = 0
+    while (high - low > 1) {
+      const middle = (low + high) >> 1
+      const separator = separators[middle] as string
+      const shorter = Math.min(separator.length, end - start)
+      let at = Math.min(lowShared, highShared)
+      while (at < shorter && separator.charCodeAt(at) === bytes[start + at]) at++
+      if (at < shorter ? separator.charCodeAt(at) < (bytes[start + at] as number) : at === separator.length) {
+        low = middle
+        lowShared = at
+      } else {
+        high = middle
+        highShared = at
+      }
     }
     return low
   }
+
+  private chunk(at: number): KeyChunk {
+    return this.chunks[at] as KeyChunk
+  }
+
+  /** A chunk has room for the key that makes it split. */
+  private newChunk(): KeyChunk {
+    return new KeyChunk(this.keys, this.chunkKeys + 1)
+  }
 }
 
-/** The first position whose key is not below `key`. */
-function lowerBound(chunk: readonly KeyEntry[], key: string): number {
-  let low = 0
-  let high = chunk.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((chunk[middle] as KeyEntry).key < key) low = middle + 1
-    else high = middle
-  }
-  return low
+function visitAll(next: () => KeyId | undefined, visit: Visitor): void {
+  for (let key = next(); key !== undefined; key = next()) if (!visit(key)) return
+}
+
+function sharedLength(a: string, b: string): number {
+  let at = 0
+  while (at < a.length && a[at] === b[at]) at++
+  return at
+}
+
+function hashOf(bytes: Uint8Array, start: number, end: number): number {
+  let hash = 0
+  for (let at = Math.max(start, end - hashedBytes); at < end; at++)
+    hash = Math.imul(hash ^ (bytes[at] as number), 0x9e3779b1)
+  return hash ^ (hash >>> 15)
+}
+
+const borrowed = new Uint8Array(1024)
+
+/** Memory that begins with the bytes of a latin1 string, until the next call. */
+function borrowBytes(text: string): Uint8Array {
+  const bytes = text.length > borrowed.length ? new Uint8Array(text.length) : borrowed
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+  return bytes
 }

@@ -5,13 +5,13 @@
  * order, and last the limit. {@link checkRangeRequest} finds every reason to refuse a request beforehand; after that check only damage
  * can throw, so a transaction may read between its changes.
  */
-import { NitroError, compareBytes } from '../../base/index.ts'
+import { NitroError, compareBytes, fromLatin1 } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import type { Bounds } from '../format/bounds.ts'
 import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
 import { compacted, futureRevision } from './events.ts'
-import type { KeyEntry } from './key-index.ts'
+import type { KeyId } from './key-table.ts'
 import type { RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { recordKinds } from './records.ts'
@@ -60,13 +60,13 @@ export function checkRangeRequest(state: State, limits: MachineLimits, request: 
 
 /** Counts the deleted keys of a range that are history. `gone` has compacted ones too, which each node frees at its own pace. */
 function countGone(state: State, bounds: Bounds): number {
-  const { gone, history, records } = state
+  const { gone, history, keys, records } = state
   // Earlier releases count them all.
   const isExact = state.hasProgramsFlag() || state.hasSignedBatches()
   if (history.freedRevision === history.compactRevision || !isExact) return gone.count(...bounds)
   let count = 0
-  gone.ascend(...bounds, ({ record }) => {
-    if (records.mod(record) >= history.compactRevision) count++
+  gone.ascend(...bounds, (key) => {
+    if (records.mod(keys.record(key)) >= history.compactRevision) count++
     return true
   })
   return count
@@ -110,7 +110,7 @@ export function selectRange(
   let more = false
   let sizeBytes = 0
   const take = (record: RecordId): boolean => {
-    sizeBytes += request.keysOnly ? state.records.entry(record).key.length : state.records.length(record)
+    sizeBytes += request.keysOnly ? state.records.keyLength(record) : state.records.length(record)
     more = records.length >= limit || (sizeBytes > budgetBytes && (records.length > 0 || budgetBytes === 0))
     if (!more) records.push(record)
     return !more
@@ -173,7 +173,7 @@ function isPast({ history: { events }, records }: State, revision: number): bool
 function countRange(state: State, bounds: Bounds, revision: number): number {
   const now = state.index.count(...bounds)
   if (!isPast(state, revision)) return now
-  const { history, records } = state
+  const { history, keys, records } = state
   const { events } = history
   const from = events.placeOf(revision + 1)
   let count = 0
@@ -182,11 +182,12 @@ function countRange(state: State, bounds: Bounds, revision: number): number {
     return count
   }
   count = now
-  const [start, stop] = bounds
+  const start = fromLatin1(bounds[0])
+  const stop = bounds[1] === undefined ? undefined : fromLatin1(bounds[1])
   for (let index = from; index < events.length; index++) {
     const event = events.at(index)
-    const { key } = records.entry(event)
-    if (key < start || (stop !== undefined && key >= stop)) continue
+    const key = records.key(event)
+    if (keys.compare(key, start) < 0 || (stop !== undefined && keys.compare(key, stop) >= 0)) continue
     const kind = records.kind(event)
     if (kind === recordKinds.tombstone) count++
     else if (kind === recordKinds.put && records.version(event) === 1) count--
@@ -196,29 +197,28 @@ function countRange(state: State, bounds: Bounds, revision: number): number {
 
 /** Visits the records of a range at a revision in the order of keys, until the visitor returns false. */
 function visitRange(state: State, [start, stop]: Bounds, revision: number, reverse: boolean, visit: Visit): void {
-  const { index, gone, records } = state
-  if (!isPast(state, revision)) {
-    const visitEntry = ({ record }: KeyEntry): boolean => visit(record)
-    if (reverse) index.descend(start, stop, visitEntry)
-    else index.ascend(start, stop, visitEntry)
-    return
-  }
-  const entries = merge(index.entries(start, stop, reverse), gone.entries(start, stop, reverse), reverse)
-  for (const entry of entries) {
-    const record = records.at(entry.record, revision)
+  const { index, keys, records } = state
+  const isCurrent = !isPast(state, revision)
+  const next = isCurrent ? index.cursor(start, stop, reverse) : cursorWithGone(state, [start, stop], reverse)
+  for (let key = next(); key !== undefined; key = next()) {
+    const record = isCurrent ? keys.record(key) : records.at(keys.record(key), revision)
     if (record !== 0 && records.kind(record) === recordKinds.put && !visit(record)) return
   }
 }
 
-/** Merges two runs of entries that are in the order of keys; no key is in both. */
-function* merge(a: Iterator<KeyEntry>, b: Iterator<KeyEntry>, reverse: boolean): Generator<KeyEntry> {
-  let left = a.next()
-  let right = b.next()
-  while (left.done !== true || right.done !== true) {
-    const isLeft = right.done === true || (left.done !== true && left.value.key < right.value.key !== reverse)
-    yield (isLeft ? left.value : right.value) as KeyEntry
-    if (isLeft) left = a.next()
-    else right = b.next()
+/** Merges the existing and the deleted keys of a range. */
+function cursorWithGone({ index, gone, keys }: State, bounds: Bounds, reverse: boolean): () => KeyId | undefined {
+  const nextLive = index.cursor(...bounds, reverse)
+  const nextGone = gone.cursor(...bounds, reverse)
+  let live = nextLive()
+  let deleted = nextGone()
+  return () => {
+    const isLive =
+      deleted === undefined || (live !== undefined && keys.compare(live, keys.view(deleted)) < 0 !== reverse)
+    const key = isLive ? live : deleted
+    if (isLive) live = nextLive()
+    else deleted = nextGone()
+    return key
   }
 }
 

@@ -10,20 +10,21 @@
  *    i32  chunk of memory (overlay.ts) that holds it; 0 if none does
  *    i32  length of the whole record; position among the changes of its revision, from 0
  *    i32  older: the record this one replaced; 0 when there was none or it is not kept
- *    i32  flags: kind, and what still refers to it
+ *    i32  flags: kind, what still refers to it, and its slot in the list of its block
+ *    i32  key (key-table.ts); 0 in a free row
  *
  * A record that is dropped is no longer part of the state or its history. It is freed when nothing refers to it: no
  * newer record of its key, and no flush in progress.
  *
- * Records are laid out in log order, because cache misses are the largest cost of a put. New records take consecutive
- * rows, a page at a time, and a page is reused when all its records are freed. A record that is still current after its
- * event was compacted would pin its page for a long time. Such a record is settled: it moves to pages whose rows are
- * reused individually.
+ * A record that is still current after its event was compacted would pin its page for a long time. Such a record is
+ * settled: it moves to pages for long-lived records (record-pages.ts).
  */
 import { assert } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
-import type { KeyEntry } from './key-index.ts'
-import { RecordPages, rowFloats, rowInts } from './record-pages.ts'
+import { KeyTable } from './key-table.ts'
+import type { KeyId } from './key-table.ts'
+import type { RecordHeader } from './record.ts'
+import { RecordPages, rowBits, rowFloats, rowInts, rowMask } from './record-pages.ts'
 
 /** The kinds of records. An emitted record is only an event, never the state of a key. */
 export const recordKinds = { put: 0, tombstone: 1, emit: 2 } as const
@@ -32,10 +33,6 @@ export type RecordKind = (typeof recordKinds)[keyof typeof recordKinds]
 
 /** A record's number in the table; 0 is none. */
 export type RecordId = number
-
-/** The number of a record holds its page and, in the last `rowBits` bits, its row. This is so for pages with fewer rows, too. */
-const rowBits = 10
-const rowMask = (1 << rowBits) - 1
 
 const createAt = 0
 const modAt = 1
@@ -51,11 +48,13 @@ const chunkAt = 17
 const lengthAt = 18
 const positionAt = 19
 const olderAt = 20
+const keyAt = 21
 
 const kindBits = 3
 const droppedBit = 4
 const replacedBit = 8
 const sealedBit = 16
+const slotShift = 5
 
 /** The records of one key space. */
 export class Records {
@@ -64,27 +63,14 @@ export class Records {
   private readonly pages: RecordPages
   private readonly ints: readonly Int32Array[]
   private readonly floats: readonly Float64Array[]
-  private readonly entries: readonly (KeyEntry | undefined)[][]
-  /** For each page the number of its records; -1 for a page of settled records. */
-  private readonly counts: number[] = []
-  /** The number of the next new record, and the end of the page that it goes to. */
-  private next = 1
-  private end: number
-  /** The head of the free list of rows for settled records, linked through `older`. */
-  private free = 0
-  private readonly pageRows: number
+  readonly keys: KeyTable
 
-  /** A page holds `pageRows` records, 1 to 1024; `sparePages` free pages keep their memory. */
-  constructor(pageRows = 1 << rowBits, sparePages = 8) {
-    assert(pageRows >= 1 && pageRows <= 1 << rowBits, 'rows are numbered in ten bits')
-    this.pageRows = pageRows
+  /** `pageRows` and `sparePages` as in {@link RecordPages}. */
+  constructor(keys = new KeyTable(), pageRows?: number, sparePages?: number) {
+    this.keys = keys
     this.pages = new RecordPages(pageRows, sparePages)
     this.ints = this.pages.ints
     this.floats = this.pages.floats
-    this.entries = this.pages.entries
-    this.end = pageRows
-    // The number 0 means no record, so its row stays taken.
-    this.counts[this.page()] = 1
   }
 
   /** Releases the memory of free pages. */
@@ -92,38 +78,40 @@ export class Records {
     this.pages.releaseSpareMemory()
   }
 
-  /** A blank record of a key. */
-  add(entry: KeyEntry): RecordId {
-    if (this.next === this.end) this.startPage()
-    const record = this.next++
-    const page = record >> rowBits
-    this.counts[page] = (this.counts[page] as number) + 1
-    ;(this.entries[page] as (KeyEntry | undefined)[])[record & rowMask] = entry
+  /** A blank record of a key. One that `isSettled` must never become an event of the history. */
+  add(key: KeyId, isSettled = false): RecordId {
+    const record = isSettled ? this.pages.takeSettled() : this.pages.take()
+    this.setInt(record, keyAt, key)
+    this.keys.retain(key)
     return record
   }
 
   /** Moves a current record whose event was compacted to a page for long-lived records. */
   settle(record: RecordId): void {
-    const page = record >> rowBits
-    if (this.counts[page] === -1 || (this.int(record, flagsAt) & sealedBit) !== 0) return
-    const entry = this.entry(record)
-    const to = this.settledRow()
-    const ints = this.ints[page] as Int32Array
-    const from = (record & rowMask) * rowInts
-    ;(this.ints[to >> rowBits] as Int32Array).set(ints.subarray(from, from + rowInts), (to & rowMask) * rowInts)
-    ;(this.entries[to >> rowBits] as (KeyEntry | undefined)[])[to & rowMask] = entry
-    entry.record = to
+    if (this.pages.isSettled(record) || (this.int(record, flagsAt) & sealedBit) !== 0) return
+    const key = this.key(record)
+    const to = this.add(key, true)
+    for (let at = 0; at < rowInts; at++) this.setInt(to, at, this.int(record, at))
+    this.keys.setRecord(key, to)
     this.renumbered?.(to)
     this.freeRow(record)
   }
 
-  /**
-   * Adds the record that replaces an entry's newest one at this revision. Only `create`, `version` and `older` are set.
-   */
-  succeed(entry: KeyEntry, revision: number): RecordId {
-    const before = entry.record
-    const record = this.add(entry)
-    entry.record = record
+  /** Frees a page of records and a segment of keys, if deletes have left much unused room. Settled records may get new numbers. */
+  defragment(): void {
+    this.keys.defragment()
+    const first = this.pages.unsettleSparsest()
+    if (first === undefined) return
+    for (let record = first; record < first + this.pages.pageRows; record++) {
+      if (this.key(record) > 0 && this.isCurrent(record)) this.settle(record)
+    }
+  }
+
+  /** Adds the record that replaces a key's newest one at this revision. Only `create`, `version` and `older` are set. */
+  succeed(key: KeyId, revision: number): RecordId {
+    const before = this.keys.record(key)
+    const record = this.add(key)
+    this.keys.setRecord(key, record)
     const beforeFloats = this.floats[before >> rowBits] as Float64Array
     const beforeFloat = (before & rowMask) * rowFloats
     beforeFloats[beforeFloat + untilAt] = revision
@@ -136,8 +124,12 @@ export class Records {
     return record
   }
 
-  entry(record: RecordId): KeyEntry {
-    return (this.entries[record >> rowBits] as (KeyEntry | undefined)[])[record & rowMask] as KeyEntry
+  key(record: RecordId): KeyId {
+    return this.int(record, keyAt) as KeyId
+  }
+
+  keyLength(record: RecordId): number {
+    return this.keys.length(this.key(record))
   }
 
   create(record: RecordId): number {
@@ -195,9 +187,9 @@ export class Records {
 
   /** Whether the record is the state of its key, not history. */
   isCurrent(record: RecordId): boolean {
-    // Most records tested here were replaced. Their own flags show that, which saves a cache miss on the key entry.
+    // Most records tested here were replaced. Their own flags show that, which saves a cache miss on the key.
     const isPut = (this.int(record, flagsAt) & (kindBits | replacedBit)) === recordKinds.put
-    return isPut && this.entry(record).record === record
+    return isPut && this.keys.record(this.key(record)) === record
   }
 
   /** One lane of the record's hash, as a signed integer. */
@@ -231,6 +223,27 @@ export class Records {
 
   setLength(record: RecordId, value: number): void {
     this.setInt(record, lengthAt, value)
+  }
+
+  /** Where the list of its block has the record. */
+  slot(record: RecordId): number {
+    return this.int(record, flagsAt) >> slotShift
+  }
+
+  setSlot(record: RecordId, slot: number): void {
+    this.setInt(record, flagsAt, (this.int(record, flagsAt) & ((1 << slotShift) - 1)) | (slot << slotShift))
+  }
+
+  /** Copies the fields of a stored header into the record's row. */
+  setHeader(record: RecordId, header: RecordHeader): void {
+    this.setKind(record, header.kind)
+    this.setCreate(record, header.create)
+    this.setMod(record, header.mod)
+    this.setPosition(record, header.position)
+    this.setUntil(record, header.until)
+    this.setVersion(record, header.version)
+    this.setLease(record, header.lease)
+    this.setLength(record, header.length)
   }
 
   setKind(record: RecordId, kind: RecordKind): void {
@@ -337,51 +350,16 @@ export class Records {
   private release(record: RecordId, bit: number): void {
     const flags = this.int(record, flagsAt) & ~bit
     this.setInt(record, flagsAt, flags)
-    if ((flags & ~kindBits) !== droppedBit) return
+    if ((flags & (droppedBit | replacedBit | sealedBit)) !== droppedBit) return
     assert(this.older(record) === 0, 'a record goes after those that it replaced')
     this.freeRow(record)
   }
 
-  /** Frees the row of a record. */
   private freeRow(record: RecordId): void {
-    const page = record >> rowBits
-    ;(this.entries[page] as (KeyEntry | undefined)[])[record & rowMask] = undefined
+    this.keys.release(this.key(record))
+    this.setInt(record, keyAt, 0)
     this.setInt(record, blockAt, 0)
-    const count = this.counts[page] as number
-    if (count === -1) {
-      this.setInt(record, olderAt, this.free)
-      this.free = record
-      return
-    }
-    this.counts[page] = count - 1
-    if (count === 1 && page !== (this.next - 1) >> rowBits) this.pages.release(page)
-  }
-
-  /** Sends new records to another page from now on. */
-  private startPage(): void {
-    const full = (this.next - 1) >> rowBits
-    if (this.counts[full] === 0) this.pages.release(full)
-    this.next = this.page() << rowBits
-    this.end = this.next + this.pageRows
-  }
-
-  /** Allocates a row for a settled record. */
-  private settledRow(): RecordId {
-    if (this.free === 0) {
-      const page = this.page(true)
-      this.counts[page] = -1
-      for (let row = this.pageRows - 1; row >= 0; row--) this.freeRow((page << rowBits) + row)
-    }
-    const record = this.free
-    this.free = this.older(record)
-    return record
-  }
-
-  /** A blank page. */
-  private page(isLongLived = false): number {
-    const page = this.pages.take(isLongLived)
-    this.counts[page] = 0
-    return page
+    this.pages.free(record)
   }
 
   private int(record: RecordId, at: number): number {

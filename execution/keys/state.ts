@@ -5,13 +5,15 @@
  * Every change is encoded once (record.ts) and hashed. The hash goes to three places: the sum over current records, where it takes the
  * place of its predecessor's hash; the chain; and the row of the record, so that the bytes can be checked when they are read back.
  */
-import { emptyBytes, hash128View, latin1 } from '../../base/index.ts'
+import { copyBytes, emptyBytes, fromLatin1, hash128View } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import { BlockStore } from './block-store.ts'
 import type { BlockReader } from './block-store.ts'
 import { bytesFor } from './capacity.ts'
 import { History } from './history.ts'
-import { KeyEntry, KeyIndex } from './key-index.ts'
+import { KeyIndex } from './key-index.ts'
+import { KeyTable } from './key-table.ts'
+import type { KeyId } from './key-table.ts'
 import { LeaseKeys } from './lease-keys.ts'
 import { Moves } from './moves.ts'
 import { Overlay } from './overlay.ts'
@@ -38,6 +40,7 @@ const mixer2 = 0x85ebca77
 
 /** The key space of a machine. */
 export class State {
+  readonly keys: KeyTable
   /** The keys that exist. */
   readonly index: KeyIndex
   /** The deleted keys whose history is kept. */
@@ -76,10 +79,11 @@ export class State {
 
   /** Makes an empty state; `capacity` is that of the machine. */
   constructor(readStored: BlockReader, cacheBytesMax: number, capacity?: number) {
-    this.index = new KeyIndex(capacity, capacity)
-    this.gone = new KeyIndex(capacity, capacity)
+    this.keys = new KeyTable(bytesFor(capacity))
+    this.index = new KeyIndex(this.keys, capacity, capacity ?? 1 << 16)
+    this.gone = new KeyIndex(this.keys, capacity)
     this.overlay = new Overlay(bytesFor(capacity), capacity)
-    this.records = new Records(capacity)
+    this.records = new Records(this.keys, capacity)
     const blocks = new BlockStore(this.records, readStored, cacheBytesMax, bytesFor(capacity), capacity)
     this.blocks = blocks
     this.history = new History(this.records, this.gone, (record) => blocks.dropHistory(record), capacity, capacity)
@@ -87,43 +91,27 @@ export class State {
   }
 
   /**
-   * Sets a key to a value; `source` holds the key at `at` and the value right behind it. `position` counts the changes of
-   * this revision, from 0; a revision changes a key once at most. Without a lease the key is detached from the lease that it had.
-   * The caller has checked the limits.
+   * Sets a key to a value. `position` counts the changes of this revision, from 0; a revision changes a key once at most.
+   * Without a lease the key is detached from the lease that it had. The caller has checked the limits.
    */
-  put(
-    key: string,
-    source: Uint8Array,
-    at: number,
-    valueLength: number,
-    revision: number,
-    position: number,
-    lease = 0,
-  ): void {
-    const known = this.index.get(key)
-    const record = known === undefined ? this.createKey(key, revision) : this.changeKey(known, revision)
-    this.records.setPosition(record, position)
+  put(key: Uint8Array, value: Uint8Array, revision: number, position: number, lease = 0): void {
+    const { records } = this
+    const record = this.nextRecord(key, 0, key.length, revision)
+    records.setPosition(record, position)
     if (lease !== 0) {
-      this.records.setLease(record, lease)
-      this.leaseKeys.move(key, 0, lease)
+      records.setLease(record, lease)
+      this.leaseKeys.move(this.keys.text(records.key(record)), 0, lease)
     }
-    this.makeCurrent(record, source, at, valueLength, revision)
+    this.write(record, value)
+    this.countCurrent(record, 1)
   }
 
-  /** Like {@link put}, for the only change of a revision. It makes no string of the key unless the key is new. */
+  /** Like {@link put}, for the only change of a revision. `source` holds the key at `at` and the value right behind it. */
   putAt(source: Uint8Array, at: number, keyLength: number, valueLength: number, revision: number): void {
-    const known = this.index.find(source, at, at + keyLength)
-    const record =
-      known === undefined
-        ? this.createKey(latin1(source, at, at + keyLength), revision)
-        : this.changeKey(known, revision)
-    this.makeCurrent(record, source, at, valueLength, revision)
-  }
-
-  /** Makes the record the current one of its key from this revision on. */
-  private makeCurrent(record: RecordId, source: Uint8Array, at: number, valueLength: number, revision: number): void {
-    this.records.setMod(record, revision)
-    this.write(record, source, at, valueLength)
+    const record = this.nextRecord(source, at, at + keyLength, revision)
+    const to = this.begin(record, keyLength, valueLength)
+    copyBytes(source, at, at + keyLength + valueLength, this.overlay.chunk.bytes, to)
+    this.finish(record)
     this.countCurrent(record, 1)
   }
 
@@ -139,29 +127,28 @@ export class State {
   }
 
   /** Deletes a key that is there. */
-  remove(entry: KeyEntry, revision: number, position: number): void {
-    this.index.remove(entry)
-    this.gone.add(entry)
+  remove(key: KeyId, revision: number, position: number): void {
+    this.index.remove(key)
+    this.gone.add(key)
     const { records } = this
-    const record = this.changeKey(entry, revision)
+    const record = this.changeKey(key, revision)
     records.setKind(record, recordKinds.tombstone)
     records.setCreate(record, 0)
     records.setVersion(record, 0)
     records.setMod(record, revision)
     records.setPosition(record, position)
-    this.beginKeyed(record, 0)
-    this.finish(record)
+    this.write(record, emptyBytes)
     this.history.count++
   }
 
-  /** Adds an event that changes no key. `source`, `at`, `revision` and `position` as in {@link put}. */
-  emit(key: string, source: Uint8Array, at: number, valueLength: number, revision: number, position: number): void {
+  /** Adds an event that changes no key. The arguments are those of {@link put}. */
+  emit(key: Uint8Array, value: Uint8Array, revision: number, position: number): void {
     const { records } = this
-    const record = addFirstRecord(records, new KeyEntry(key))
+    const record = records.add(this.keys.add(key))
     records.setKind(record, recordKinds.emit)
     records.setMod(record, revision)
     records.setPosition(record, position)
-    this.write(record, source, at, valueLength)
+    this.write(record, value)
     this.history.count++
   }
 
@@ -196,13 +183,13 @@ export class State {
   valueOf(record: RecordId): Uint8Array {
     this.readRecord(record)
     const { foundAt, records } = this
-    const start = foundAt + recordHeaderBytes + records.entry(record).key.length
+    const start = foundAt + recordHeaderBytes + records.keyLength(record)
     return this.foundBytes.subarray(start, foundAt + records.length(record))
   }
 
   /** The current value of a key that exists, a view. Throws `StateDamaged`. */
-  readValue(entry: KeyEntry): Uint8Array {
-    return this.valueOf(entry.record)
+  readValue(key: KeyId): Uint8Array {
+    return this.valueOf(this.keys.record(key))
   }
 
   /**
@@ -230,33 +217,38 @@ export class State {
     chain[3] = (c3 ^ (c0 >>> 14)) + c2
   }
 
-  /** Finds the entry for the key in `bytes[start, end)`. */
-  lookup(bytes: Uint8Array, start: number, end: number): KeyEntry | undefined {
-    return this.index.find(bytes, start, end)
+  /** The current record of a key, which is given as latin1. */
+  current(text: string): RecordId | undefined {
+    const key = this.index.get(text)
+    return key === undefined ? undefined : this.keys.record(key)
+  }
+
+  /** Adds a key for {@link append}, outside the indexes. */
+  newKey(text: string): KeyId {
+    return this.keys.add(fromLatin1(text))
   }
 
   /**
-   * Adds a record to an unversioned key space (`history.isFlat`). The caller decides whether the record is current, and
-   * calls {@link countCurrent} if so.
+   * Adds a record to an unversioned key space (`history.isFlat`). A put becomes the current record of its key.
    */
-  append(entry: KeyEntry, value: Uint8Array, fields: RecordFields): RecordId {
+  append(key: KeyId, value: Uint8Array, fields: RecordFields): void {
     const { records } = this
-    const record = records.add(entry)
+    const record = records.add(key)
     records.setKind(record, fields.kind)
     records.setCreate(record, fields.create)
     records.setMod(record, fields.mod)
     records.setVersion(record, fields.version)
     records.setLease(record, fields.lease)
     records.setPosition(record, fields.position)
-    const to = this.beginKeyed(record, value.length)
-    this.overlay.chunk.bytes.set(value, to)
-    this.finish(record)
-    if (fields.kind !== recordKinds.put) this.history.count++
-    return record
+    this.write(record, value)
+    if (fields.kind === recordKinds.put) {
+      this.keys.setRecord(key, record)
+      this.countCurrent(record, 1)
+    } else this.history.count++
   }
 
   /**
-   * Retires a record of an unversioned key space, after its key entry has stopped pointing to it. If `isWatchable`, it
+   * Retires a record of an unversioned key space, after its key has stopped pointing to it. If `isWatchable`, it
    * is retained as an event; otherwise its bytes become garbage at once.
    */
   retire(record: RecordId, revision: number, isWatchable: boolean): void {
@@ -272,41 +264,53 @@ export class State {
     else blocks.dropHistory(record)
   }
 
+  /** Makes the record of a put of the key in `bytes[start, end)`. */
+  private nextRecord(bytes: Uint8Array, start: number, end: number, revision: number): RecordId {
+    const known = this.index.find(bytes, start, end)
+    const record = known === undefined ? this.createKey(bytes, start, end, revision) : this.changeKey(known, revision)
+    this.records.setMod(record, revision)
+    return record
+  }
+
   /** Makes the record of a new key, and adds the key to the index. */
-  private createKey(key: string, revision: number): RecordId {
-    const gone = this.gone.size === 0 ? undefined : this.gone.get(key)
-    const entry = gone ?? new KeyEntry(key)
-    const { records } = this
-    const record = gone === undefined ? addFirstRecord(records, entry) : records.succeed(gone, revision)
+  private createKey(bytes: Uint8Array, start: number, end: number, revision: number): RecordId {
+    const { keys, records } = this
+    const gone = this.gone.find(bytes, start, end)
+    const key = gone ?? keys.add(bytes, start, end)
+    const record = gone === undefined ? records.add(key) : records.succeed(gone, revision)
+    keys.setRecord(key, record)
     if (gone !== undefined) this.gone.remove(gone)
-    this.index.add(entry)
+    this.index.add(key)
     records.setCreate(record, revision)
     records.setVersion(record, 1)
     return record
   }
 
   /** Makes the record for a change of an existing key; the record before it becomes history. */
-  private changeKey(entry: KeyEntry, revision: number): RecordId {
+  private changeKey(key: KeyId, revision: number): RecordId {
     const { records } = this
-    const before = entry.record
+    const before = this.keys.record(key)
     this.countCurrent(before, -1)
     const lease = records.lease(before)
-    if (lease !== 0) this.leaseKeys.move(entry.key, lease, 0)
+    if (lease !== 0) this.leaseKeys.move(this.keys.text(key), lease, 0)
     this.history.count++
-    return records.succeed(entry, revision)
+    return records.succeed(key, revision)
   }
 
-  private write(record: RecordId, source: Uint8Array, at: number, valueLength: number): void {
-    const to = this.begin(record, valueLength)
-    const bodyLength = this.records.entry(record).key.length + valueLength
-    this.overlay.chunk.bytes.set(source.subarray(at, at + bodyLength), to + recordHeaderBytes)
+  private write(record: RecordId, value: Uint8Array): void {
+    const { keys } = this
+    const key = this.records.key(record)
+    const keyLength = keys.length(key)
+    const to = this.begin(record, keyLength, value.length)
+    const { bytes } = this.overlay.chunk
+    copyBytes(keys.bytes(key), keys.start(key), keys.start(key) + keyLength, bytes, to)
+    bytes.set(value, to + keyLength)
     this.finish(record)
   }
 
-  /** Writes the header of a record and returns its offset. Key and value follow the header. */
-  private begin(record: RecordId, valueLength: number): number {
+  /** Writes the header of a record, and returns the offset at which key and value follow. */
+  private begin(record: RecordId, keyLength: number, valueLength: number): number {
     const { overlay, records } = this
-    const keyLength = records.entry(record).key.length
     const length = recordHeaderBytes + keyLength + valueLength
     const at = overlay.reserve(length)
     writeRecordHeader(
@@ -325,16 +329,7 @@ export class State {
     records.setLength(record, length)
     this.writtenRecords++
     this.writtenBytes += length
-    return at
-  }
-
-  /** Writes the header of a record and its key, and returns the offset of the value. */
-  private beginKeyed(record: RecordId, valueLength: number): number {
-    const { key } = this.records.entry(record)
-    const to = this.begin(record, valueLength) + recordHeaderBytes
-    const { bytes } = this.overlay.chunk
-    for (let i = 0; i < key.length; i++) bytes[to + i] = key.charCodeAt(i)
-    return to + key.length
+    return at + recordHeaderBytes
   }
 
   private finish(record: RecordId): void {
@@ -349,11 +344,4 @@ export class State {
     this.mixChain(h0, h1, h2, h3)
     this.history.add(record)
   }
-}
-
-/** The first record of an entry, blank. */
-function addFirstRecord(records: Records, entry: KeyEntry): RecordId {
-  const record = records.add(entry)
-  entry.record = record
-  return record
 }

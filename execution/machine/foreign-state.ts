@@ -12,7 +12,6 @@ import { Auth } from '../auth/auth.ts'
 import { authFlag, productKeysFlag, settingsFlag } from '../format/flags.ts'
 import { defaultLimits } from '../format/limits.ts'
 import { StateFlush } from '../keys/flush.ts'
-import { KeyEntry } from '../keys/key-index.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordFields } from '../keys/state.ts'
 import { encodeSpaceMetadata } from '../space/metadata.ts'
@@ -51,9 +50,7 @@ export class ForeignState {
   /** Each key comes once, in the order of `mod`. */
   add({ key, value, ...fields }: ForeignKey): readonly KvRecord[] {
     const { state } = this.parts
-    const entry = new KeyEntry(key)
-    entry.record = state.append(entry, value, { ...fields, kind: recordKinds.put })
-    state.countCurrent(entry.record, 1)
+    state.append(state.newKey(key), value, { ...fields, kind: recordKinds.put })
     this.keyCount++
     return state.overlay.bytes < flushBytes ? [] : sorted(this.seal().changes)
   }

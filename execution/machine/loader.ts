@@ -6,7 +6,6 @@
  * is applied for the compact revision up to which the node had freed records when it wrote the metadata. The records
  * that a node must have are counted, so a missing record is noticed as surely as a wrong one.
  */
-import { latin1 } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { isGuardKey } from './downgrade-guard.ts'
@@ -15,12 +14,11 @@ import { DocumentLoader } from '../documents/loader.ts'
 import { isAuthKey } from '../auth/record.ts'
 import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
-import { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { isLeaseKey } from '../leases/lease-record.ts'
 import type { Leases } from '../leases/leases.ts'
 import { isHeadKey } from '../modules/versions.ts'
 import type { Versions } from '../modules/versions.ts'
-import { LoadedKeys, setHeader } from '../keys/loaded-keys.ts'
 import { decodeMetadata, emptyMetadata, metadataKey } from './metadata.ts'
 import type { Metadata } from './metadata.ts'
 import { damaged, recordHeaderBytes } from '../keys/record.ts'
@@ -48,10 +46,10 @@ export class Loader {
   private readonly trust: Trust
   private readonly documents: DocumentLoader
   private readonly streams: StreamLoader
-  private keys = new LoadedKeys()
-  private readonly emitted: RecordId[] = []
   /** Values from which the queues of the sync program and the versions of modules are rebuilt, before any block can be read. */
   private readonly earlyValues = new Map<RecordId, Uint8Array>()
+  /** The records among them that are settled last, because that changes their numbers. */
+  private readonly unsettled: RecordId[] = []
   private metadata: Metadata | undefined
   /** Whether the metadata was passed before all other records. It is then passed again in key order. */
   private isAhead = false
@@ -117,7 +115,7 @@ export class Loader {
     this.trust.finishLoad(metadata.trust)
     this.versions.load((record) => this.earlyValues.get(record))
     this.fillSync()
-    this.settle()
+    for (const record of this.unsettled) state.records.settle(record)
     state.revision = metadata.revision
     state.chain.set(metadata.chain)
     return metadata
@@ -132,22 +130,15 @@ export class Loader {
 
   private fillSync(): void {
     const { state, sync, earlyValues } = this
-    state.index.ascend(...entryBounds, ({ key, record }) => {
+    state.index.ascend(...entryBounds, (key) => {
+      const record = state.keys.record(key)
       const value = earlyValues.get(record)
       if (value === undefined) throw damaged('a sync entry has no value')
-      sync.load(key, value, state.records.lease(record))
+      sync.load(state.keys.text(key), value, state.records.lease(record))
       return true
     })
     sync.finishLoad()
     earlyValues.clear()
-  }
-
-  private settle(): void {
-    const { index, records, history } = this.state
-    index.ascend('', undefined, ({ record }) => {
-      if (records.mod(record) < history.freedRevision) records.settle(record)
-      return true
-    })
   }
 
   private loadMetadata(value: Uint8Array): void {
@@ -160,16 +151,15 @@ export class Loader {
     if (this.firstBlock === 0) this.firstBlock = id
     else if (id !== this.lastBlock + 1) throw damaged(`block ${id} after block ${this.lastBlock}`)
     this.lastBlock = id
-    this.state.blocks.loaded(block)
+    const { blocks, index, keys, records } = this.state
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
       const valueAt = keyAt + header.keyLength
       const isEmitted = header.kind === recordKinds.emit
-      const entry = isEmitted ? new KeyEntry(latin1(block, keyAt, valueAt)) : this.keys.entry(block, keyAt, valueAt)
-      const record = this.recordOf(entry, header)
+      const key = isEmitted ? keys.add(block, keyAt, valueAt) : index.findOrAdd(block, keyAt, valueAt)
+      const record = this.recordOf(key, header)
       if (isEntryKey(block, keyAt) || isHeadKey(block, keyAt))
         this.earlyValues.set(record, block.slice(valueAt, at + header.length))
-      const { records } = this.state
       records.setBlock(record, id, at)
       records.setHash(
         record,
@@ -179,58 +169,58 @@ export class Loader {
         lanes[lane + 3] as number,
       )
     })
+    blocks.loaded(block)
   }
 
   /** Makes a record and puts it in its place among the records of its key, newest first. */
-  private recordOf(entry: KeyEntry, header: RecordHeader): RecordId {
-    const { records } = this.state
-    const { kind } = header
-    const newest = entry.record
-    // Of a key's records up to the freed revision only the last is ever kept, so each takes the place of the one before.
-    const isReplaced =
-      newest !== 0 && header.mod <= (this.metadata?.freedRevision ?? 0) && records.mod(newest) < header.mod
-    const record = isReplaced ? newest : records.add(entry)
-    setHeader(records, record, header)
-    if (newest === 0) entry.record = record
-    else if (!isReplaced) insert(records, entry, record)
-    if (kind === recordKinds.emit) this.emitted.push(record)
+  private recordOf(key: KeyId, header: RecordHeader): RecordId {
+    const { keys, records } = this.state
+    const newest = keys.record(key)
+    const isCompacted = header.mod < (this.metadata?.freedRevision ?? 0)
+    // Of a key's compacted records only the last is ever kept, so each takes the place of the one before.
+    const isReplaced = newest !== 0 && isCompacted && records.mod(newest) < header.mod
+    const record = isReplaced ? newest : records.add(key, isCompacted)
+    records.setHeader(record, header)
+    if (newest === 0) keys.setRecord(key, record)
+    else if (!isReplaced) insert(records, key, record)
     return record
+  }
+
+  /** Until now the index has every key that a block names. */
+  private sortOut(key: KeyId, { freedRevision, revision }: Metadata, keep: (record: RecordId) => void): void {
+    const { state } = this
+    const { gone, index, keys, records } = state
+    const record = keys.record(key)
+    const kind = records.kind(record)
+    const mod = records.mod(record)
+    if (mod > revision) throw damaged('a change is newer than the metadata')
+    if (kind === recordKinds.emit) return mod < freedRevision ? records.drop(record) : keep(record)
+    const isKept = mod > freedRevision || isKeptBelow(records, record, freedRevision)
+    if (!isKept || kind !== recordKinds.put) index.remove(key)
+    retain(records, key, freedRevision, keep)
+    if (!isKept) return
+    if (kind !== recordKinds.put) return gone.add(key)
+    state.countCurrent(record, 1)
+    if (records.lease(record) !== 0) state.leaseKeys.move(keys.text(key), 0, records.lease(record))
+    if (mod >= freedRevision) return
+    if (this.earlyValues.has(record)) this.unsettled.push(record)
+    else records.settle(record)
   }
 
   private fill(metadata: Metadata): void {
     const { state } = this
-    const { history, records } = state
+    const { history, index, keys, records } = state
     history.freedRevision = metadata.freedRevision
     history.compactRevision = metadata.compactRevision
     const events: RecordId[] = []
-    const live: KeyEntry[] = []
-    const gone: KeyEntry[] = []
     const keep = (record: RecordId): void => {
       if (records.mod(record) >= metadata.freedRevision) events.push(record)
       if (!records.isCurrent(record)) history.count++
       state.blocks.hold(record)
     }
-    for (const entry of this.keys.entries) {
-      const newest = entry.record
-      if (records.mod(newest) > metadata.revision) throw damaged('a change is newer than the metadata')
-      if (!retain(records, entry, metadata.freedRevision, keep)) continue
-      if (records.kind(newest) === recordKinds.put) live.push(entry)
-      else gone.push(entry)
-    }
-    for (const record of this.emitted) {
-      if (records.mod(record) > metadata.revision) throw damaged('an event is newer than the metadata')
-      if (records.mod(record) >= metadata.freedRevision) keep(record)
-      else records.drop(record)
-    }
-    this.keys = new LoadedKeys()
+    for (let key = 1; key <= keys.highest; key++) this.sortOut(key as KeyId, metadata, keep)
     history.load(events)
-    for (const { key, record } of live) {
-      state.countCurrent(record, 1)
-      state.leaseKeys.move(key, 0, records.lease(record))
-    }
-    state.index.fill(live)
-    state.gone.fill(gone)
-    if (live.length !== metadata.keyCount) throw damaged(`${live.length} of ${metadata.keyCount} keys`)
+    if (index.size !== metadata.keyCount) throw damaged(`${index.size} of ${metadata.keyCount} keys`)
     if (history.count !== metadata.historyCount) {
       throw damaged(`${history.count} of ${metadata.historyCount} records of history`)
     }
@@ -238,10 +228,10 @@ export class Loader {
   }
 }
 
-/** Keeps the records of a key that the retention rule keeps, and frees the others; false when no record is kept. */
-function retain(records: Records, entry: KeyEntry, compactRevision: number, keep: (record: RecordId) => void): boolean {
+/** Keeps the records of a key that the retention rule keeps, and frees the others. */
+function retain(records: Records, key: KeyId, compactRevision: number, keep: (record: RecordId) => void): void {
   let last = 0
-  let { record } = entry
+  let record = records.keys.record(key)
   const take = (): void => {
     const until = last === 0 ? 0 : records.mod(last)
     // The state digest believes the stored revision.
@@ -260,7 +250,6 @@ function retain(records: Records, entry: KeyEntry, compactRevision: number, keep
     records.drop(record)
     record = older
   }
-  return last !== 0
 }
 
 /**
@@ -274,16 +263,16 @@ function isKeptBelow(records: Records, record: RecordId, compactRevision: number
 }
 
 /** Inserts a record by its revision. Blocks are read in the order they were written, so its place is nearly always in front. */
-function insert(records: Records, entry: KeyEntry, record: RecordId): void {
+function insert(records: Records, key: KeyId, record: RecordId): void {
   const mod = records.mod(record)
   let newer = 0
-  let older = entry.record
+  let older = records.keys.record(key)
   while (older !== 0 && records.mod(older) > mod) {
     newer = older
     older = records.older(older)
   }
   if (older !== 0 && records.mod(older) === mod) throw damaged('a change is stored twice')
-  if (newer === 0) entry.record = record
+  if (newer === 0) records.keys.setRecord(key, record)
   else records.setOlder(newer, record)
   records.setOlder(record, older)
 }

@@ -6,7 +6,7 @@
  *
  * Nothing is written when a version becomes active, because that follows from the log time.
  */
-import { NitroError, concatBytes, decodeValue, encodeValue, fromLatin1, keyTags, latin1 } from '../../base/index.ts'
+import { NitroError, decodeValue, encodeValue, fromLatin1, keyTags, latin1 } from '../../base/index.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import type { Deployment } from '../format/module-codec.ts'
 import { damaged } from '../keys/record.ts'
@@ -52,10 +52,10 @@ export class Versions {
 
   /** Rebuilds the versions from a loaded state, whose blocks may not be readable yet. Throws `StateDamaged`. */
   load(valueOf: (record: number) => Uint8Array | undefined): void {
-    this.state.index.ascend(headTag, afterHeads, ({ key, record }) => {
-      const value = valueOf(record)
+    this.state.index.ascend(headTag, afterHeads, (key) => {
+      const value = valueOf(this.state.keys.record(key))
       if (value === undefined) throw damaged('a deployed program has no versions')
-      this.byName.set(key.slice(headTag.length), decodeValue(value) as readonly Version[])
+      this.byName.set(this.state.keys.text(key).slice(headTag.length), decodeValue(value) as readonly Version[])
       this.changes++
       return true
     })
@@ -138,8 +138,7 @@ export class Versions {
     const { state } = this
     const revision = ++state.revision
     let position = 0
-    const put = (key: string, value: Uint8Array): void =>
-      state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, revision, position++)
+    const put = (key: string, value: Uint8Array): void => state.put(fromLatin1(key), value, revision, position++)
     const remove = (key: string): void => {
       const entry = state.index.get(key)
       if (entry !== undefined) state.remove(entry, revision, position++)

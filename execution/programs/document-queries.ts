@@ -1,6 +1,6 @@
 /** The query handlers of the built-in documents program: read a document or its recent updates, and list documents. */
 import { ByteWriter, fromLatin1, latin1 } from '../../base/index.ts'
-import { valueBytes } from '../documents/documents.ts'
+import { revisionOf, valueBytes } from '../documents/documents.ts'
 import { firstAfter } from '../documents/unfolded.ts'
 import {
   decodeDocumentBase,
@@ -14,7 +14,7 @@ import {
 import type { DocumentInfo } from '../format/document-codec.ts'
 import { baseKey, documentsBounds, readDocumentKey } from '../format/document-key.ts'
 import { okStatus } from '../format/result.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { documentName } from './documents.ts'
 import type { TxnContext } from './txn.ts'
 
@@ -41,15 +41,15 @@ export function readDocument({ state: { revision }, documents, limits }: TxnCont
   let end = first
   let bytes = 0
   for (; end < all.length; end++) {
-    const more = valueBytes(state.records, all[end] as KeyEntry)
+    const more = valueBytes(state.records, all[end] as KeyId)
     if (bytes + more > documentLimits.readBytes && end > first) break
     bytes += more
   }
   writer.reserve(headBytesMax + (base?.document.length ?? 0) + bytes + (end - first) * updateHeadBytesMax)
   writeDocumentHead(writer, { revision, created, changed, lease, base, more: end < all.length }, end - first)
   for (let at = first; at < end; at++) {
-    const entry = all[at] as KeyEntry
-    writeDocumentUpdate(writer, state.records.mod(entry.record), state.readValue(entry))
+    const entry = all[at] as KeyId
+    writeDocumentUpdate(writer, revisionOf(state.records, entry), state.readValue(entry))
   }
   return writer.view()
 }
@@ -65,10 +65,10 @@ export function listDocuments({ state: { revision }, documents, limits }: TxnCon
   let bytes = 0
   const { state } = documents
   state?.index.ascend(next > first ? next : first, end, (base) => {
-    bytes += base.key.length
+    bytes += state.keys.length(base)
     more = found.length >= most || (bytes > limits.rangeBytes && found.length > 0)
     if (more) return false
-    const name = readDocumentKey(base.key)?.name ?? ''
+    const name = readDocumentKey(state.keys.text(base))?.name ?? ''
     const { created, changed, lease, kind, tail } = documents.headOf(state.records, name, base)
     const sizeBytes = valueBytes(state.records, base) + (tail?.bytes ?? 0)
     found.push({ key: fromLatin1(name), created, changed, lease, kind, sizeBytes })

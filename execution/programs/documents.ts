@@ -5,7 +5,7 @@
 import { emptyBytes, ByteWriter, NitroError, isNitroError, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
-import { valueBytes } from '../documents/documents.ts'
+import { revisionOf, valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
 import { ledgerOf } from '../documents/ledger-cache.ts'
 import { baseOf } from '../documents/unfolded.ts'
@@ -66,7 +66,7 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   checkRoom(context.space, name, head, args.update)
   const revision = state.revision + 1
   if (head === undefined) documents.begin(name, documentKinds.nitro, args.lease, revision)
-  const key = head?.base.key ?? baseKey(name)
+  const key = head?.key ?? baseKey(name)
   documents.merge(key, documentKinds.nitro, args.update, revision)
   documents.latestMs = Math.max(documents.latestMs, judged.latestMs)
   state.revision = revision
@@ -154,7 +154,7 @@ export function fold({ state, documents, limits }: TxnContext, reader: ByteReade
     }
     const ledger = ledgerWith(documents.open(), head, args)
     documents.fold(head, document, upTo, revision)
-    documents.ledgers.keep(head.base.key, ledger)
+    documents.ledgers.keep(head.key, ledger)
   }
   // A hold that was placed after `upTo` needs another fold.
   const held = documents.heldAt(head)
@@ -172,8 +172,8 @@ export function fold({ state, documents, limits }: TxnContext, reader: ByteReade
 function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: FoldArgs): Ledger {
   const ledger = ledgerOf(document)
   try {
-    for (const { record } of tail?.updates ?? []) {
-      if (state.records.mod(record) > upTo) ledger.admit(ledger.judge(state.valueOf(record)))
+    for (const update of tail?.updates ?? []) {
+      if (revisionOf(state.records, update) > upTo) ledger.admit(ledger.judge(state.readValue(update)))
     }
   } catch (thrown) {
     if (isNitroError(thrown) && thrown.code !== 'StateDamaged') throw conflict('changed')
@@ -194,7 +194,7 @@ export function append({ state, documents, limits, space }: TxnContext, reader: 
   const revision = state.revision + 1
   if (head === undefined) documents.begin(name, documentKinds.yjs, 0, revision)
   else checkSize(documents, head, update.length)
-  documents.merge(head?.base.key ?? baseKey(name), documentKinds.yjs, update, revision)
+  documents.merge(head?.key ?? baseKey(name), documentKinds.yjs, update, revision)
   state.revision = revision
   return answer(revision, head?.created ?? revision)
 }
@@ -211,7 +211,7 @@ export function replace({ state, documents, limits }: TxnContext, reader: ByteRe
   checkLength('baseBytes', document.length)
   if (upTo > state.revision) throw new NitroError('InvalidArgument', `there is no revision ${upTo} yet`)
   const first = head.tail?.updates[0]
-  if (first === undefined || documents.open().records.mod(first.record) > upTo) return answer(state.revision, 0)
+  if (first === undefined || revisionOf(documents.open().records, first) > upTo) return answer(state.revision, 0)
   const revision = state.revision + 1
   documents.fold(head, document, upTo, revision)
   state.revision = revision

@@ -9,7 +9,7 @@ import { changedBounds } from '../format/bounds.ts'
 import { settingsFlag } from '../format/flags.ts'
 import { compacted, futureRevision } from '../keys/events.ts'
 import { visitVersions } from '../keys/history.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { decodeHistoryArgs, decodeRangeArgs, readKeyRange } from '../format/kv-codec.ts'
 import type { RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -64,10 +64,10 @@ export function kvDelete({ state, limits }: KvContext, reader: ByteReader): Uint
     const details = { name: 'transactionKeys', limit: limits.transactionKeys }
     throw new NitroError('LimitExceeded', `the range holds ${count} keys`, { details })
   }
-  const entries: KeyEntry[] = []
+  const entries: KeyId[] = []
   if (count > 0) state.index.ascend(start, stop, (entry) => entries.push(entry) < count)
   const revision = count > 0 ? state.revision + 1 : state.revision
-  for (let i = 0; i < entries.length; i++) state.remove(entries[i] as KeyEntry, revision, i)
+  for (let i = 0; i < entries.length; i++) state.remove(entries[i] as KeyId, revision, i)
   state.revision = revision
   const writer = begin(revision)
   writer.uint(count)
@@ -89,10 +89,10 @@ export function kvCompact({ state, documents, activation }: KvContext, reader: B
 /** Answers the query kv.get; the next query overwrites the answer. */
 export function kvGet({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   checkKey(args.length, limits)
-  const entry = state.lookup(args, 0, args.length)
+  const entry = state.index.find(args)
   const writer = begin(state.revision)
   writer.u8(entry === undefined ? 0 : 1)
-  if (entry !== undefined) writeEntry(writer, state, entry.record, true)
+  if (entry !== undefined) writeEntry(writer, state, state.keys.record(entry), true)
   return writer.view()
 }
 
@@ -123,8 +123,7 @@ export function kvHistory({ state, limits }: KvContext, args: Uint8Array): Uint8
   const { key, revision, limit } = decodeHistoryArgs(args)
   checkKey(key.length, limits)
   checkReadable(state, revision)
-  const name = latin1(key)
-  const entry = state.index.get(name) ?? state.gone.get(name)
+  const entry = state.index.find(key) ?? state.gone.find(key)
   const { compactRevision } = state.history
   const most = Math.min(limit || limits.rangeRecords, limits.rangeRecords)
   const { records } = state
@@ -167,8 +166,9 @@ function writeRange(
 
 /** Appends a record as results hold it. Throws `StateDamaged`. */
 export function writeEntry(writer: ByteWriter, state: State, record: RecordId, withValue: boolean): void {
-  const { records } = state
-  writer.latin1(records.entry(record).key)
+  const { keys, records } = state
+  const key = records.key(record)
+  writer.blobOf(keys.bytes(key), keys.start(key), keys.start(key) + keys.length(key))
   writer.uint(records.create(record))
   writer.uint(records.mod(record))
   writer.uint(records.version(record))

@@ -74,11 +74,11 @@ export function cell({ state }: TxnContext, args: Uint8Array): Uint8Array {
 
 /** Appends the cell under a key. Throws `StateDamaged`. */
 export function writeCell(writer: ByteWriter, state: State, key: string): void {
-  const known = state.index.get(key)
+  const known = state.current(key)
   writer.u8(known === undefined ? 0 : 1)
   if (known === undefined) return
-  writer.uint(state.records.mod(known.record))
-  writer.blob(state.readValue(known))
+  writer.uint(state.records.mod(known))
+  writer.blob(state.valueOf(known))
 }
 
 /** Appends an entry with the rest of its holding time. Throws `StateDamaged`. */

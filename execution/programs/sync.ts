@@ -2,7 +2,7 @@
  * The command handlers of the built-in sync program, which acquire and release locks, semaphores and leaderships.
  * Everything that can fail is checked before the first change.
  */
-import { ByteWriter, NitroError, concatBytes, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
+import { ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
@@ -81,7 +81,7 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   // An acquire for an expired lease fails anyway, so a cancel has to be remembered only while the lease lives.
   if (leases.find(request.lease) !== undefined && state.index.get(mark) === undefined) {
     leases.checkAttach(request.lease, 1)
-    state.put(mark, fromLatin1(mark), 0, 0, state.revision + 1, 0, request.lease)
+    state.put(fromLatin1(mark), emptyBytes, state.revision + 1, 0, request.lease)
     state.revision++
   }
   return cancelled(state.revision, 'remembered')
@@ -107,13 +107,14 @@ export function set({ state, sync, limits, space }: TxnContext, reader: ByteRead
   if (token !== 0) holderOf({ sync }, request)
   const key = cellName(resourceName(request))
   const known = state.index.get(key)
-  const isDone = ifRevision === undefined || ifRevision === (known === undefined ? 0 : state.records.mod(known.record))
+  const isDone =
+    ifRevision === undefined || ifRevision === (known === undefined ? 0 : state.records.mod(state.keys.record(known)))
   if (isDone && value !== undefined) {
     if (known === undefined && state.index.count(...cellBounds) >= limits.syncCells) {
       throw tooMany('syncCells', limits.syncCells)
     }
     space.growth()?.put(key, value.length).check()
-    state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, state.revision + 1, 0)
+    state.put(fromLatin1(key), value, state.revision + 1, 0)
     state.revision++
   } else if (isDone && known !== undefined) {
     state.remove(known, state.revision + 1, 0)

@@ -3,12 +3,12 @@
  * can fail is checked before the first change. Then the operations run in order on the state itself, so that reads see
  * the changes of the operations before them.
  */
-import { ByteWriter, NitroError, assert, compareBytes, concatBytes, latin1 } from '../../base/index.ts'
+import { ByteWriter, NitroError, assert, compareBytes, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import { valueBytes } from '../documents/documents.ts'
 import type { Documents } from '../documents/documents.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import type { KeyRange } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { prices } from '../fuel/prices.ts'
@@ -71,7 +71,7 @@ function reserveCondition({ meter, state }: TxnContext, { range, target }: Range
   meter.reserve(prices.visit * count)
   if (target !== 'value') return
   let bytes = 0
-  state.index.ascend(...boundsOf(range), ({ record }) => (bytes += state.records.length(record)) > 0)
+  state.index.ascend(...boundsOf(range), (key) => (bytes += state.records.length(state.keys.record(key))) > 0)
   meter.reserve(prices.readRecord * count + bytes)
 }
 
@@ -89,7 +89,7 @@ function holds(
   return all
 }
 
-function holdsFor(state: State, condition: RangeCondition, entry: KeyEntry | undefined): boolean {
+function holdsFor(state: State, condition: RangeCondition, entry: KeyId | undefined): boolean {
   switch (condition.target) {
     case 'value':
       return (
@@ -103,7 +103,7 @@ function holdsFor(state: State, condition: RangeCondition, entry: KeyEntry | und
     case 'mod':
     case 'lease':
       return relationHolds(
-        entry === undefined ? 0 : state.records[condition.target](entry.record),
+        entry === undefined ? 0 : state.records[condition.target](state.keys.record(entry)),
         condition.relation,
         condition.number,
       )
@@ -187,22 +187,24 @@ class TxnRun {
 
   private checkPut(op: PutOperation): void {
     const { state, leases } = this.context
-    const key = latin1(op.key)
-    const entry = state.index.get(key)
+    const entry = needsPrevious(op) || op.lease !== 0 ? state.index.find(op.key) : undefined
     this.keys++
     this.bytes += op.key.length + op.value.length
     if (entry === undefined && (op.ignoreValue || op.ignoreLease)) {
       throw new NitroError('NotFound', 'the key is not there', { details: { key: op.key.slice() } })
     }
-    const known = entry === undefined ? 0 : state.records.length(entry.record)
+    const known = entry === undefined ? 0 : state.records.length(state.keys.record(entry))
     if (op.prevKv) this.previousBytes += known
     if (op.ignoreValue) this.bytes += known
-    this.growth?.put(key, op.ignoreValue && entry !== undefined ? valueBytes(state.records, entry) : op.value.length)
+    this.growth?.put(
+      latin1(op.key),
+      op.ignoreValue && entry !== undefined ? valueBytes(state.records, entry) : op.value.length,
+    )
     if (op.lease === 0) return
     this.attached ??= new Map()
     const more =
       (this.attached.get(op.lease) ?? 0) +
-      (entry !== undefined && state.records.lease(entry.record) === op.lease ? 0 : 1)
+      (entry !== undefined && state.records.lease(state.keys.record(entry)) === op.lease ? 0 : 1)
     this.attached.set(op.lease, more)
     leases.checkAttach(op.lease, more)
   }
@@ -214,7 +216,7 @@ class TxnRun {
     if ((!prevKv && this.growth === undefined) || this.keys > limits.transactionKeys) return
     state.index.ascend(start, stop, (entry) => {
       this.context.meter.charge(prices.visit)
-      if (prevKv) this.previousBytes += state.records.length(entry.record)
+      if (prevKv) this.previousBytes += state.records.length(state.keys.record(entry))
       this.growth?.remove(entry)
       return true
     })
@@ -249,14 +251,12 @@ class TxnRun {
 
   private put(op: PutOperation): void {
     const { state } = this.context
-    const key = latin1(op.key)
-    const entry = state.index.get(key)
-    const lease = op.ignoreLease && entry !== undefined ? state.records.lease(entry.record) : op.lease
+    const entry = needsPrevious(op) ? state.index.find(op.key) : undefined
+    const lease = op.ignoreLease && entry !== undefined ? state.records.lease(state.keys.record(entry)) : op.lease
     const value = op.ignoreValue && entry !== undefined ? state.readValue(entry) : op.value
     this.writer.u8(op.prevKv && entry !== undefined ? 1 : 0)
-    if (op.prevKv && entry !== undefined) writeEntry(this.writer, state, entry.record, true)
-    const source = concatBytes([op.key, value])
-    state.put(key, source, 0, value.length, this.revision, this.position++, lease)
+    if (op.prevKv && entry !== undefined) writeEntry(this.writer, state, state.keys.record(entry), true)
+    state.put(op.key, value, this.revision, this.position++, lease)
   }
 
   private remove({ range, prevKv }: DeleteOperation): void {
@@ -264,7 +264,7 @@ class TxnRun {
     const entries = this.entriesOf(range)
     this.writer.uint(entries.length)
     this.writer.uint(prevKv ? entries.length : 0)
-    if (prevKv) for (const entry of entries) writeEntry(this.writer, state, entry.record, true)
+    if (prevKv) for (const entry of entries) writeEntry(this.writer, state, state.keys.record(entry), true)
     for (const entry of entries) state.remove(entry, this.revision, this.position++)
   }
 
@@ -281,12 +281,16 @@ class TxnRun {
     this.writer.blob(run())
   }
 
-  private entriesOf(range: KeyRange): KeyEntry[] {
+  private entriesOf(range: KeyRange): KeyId[] {
     const [start, stop] = boundsOf(range)
-    const entries: KeyEntry[] = []
+    const entries: KeyId[] = []
     this.context.state.index.ascend(start, stop, (entry) => entries.push(entry) > 0)
     return entries
   }
+}
+
+function needsPrevious({ prevKv, ignoreValue, ignoreLease }: PutOperation): boolean {
+  return prevKv || ignoreValue || ignoreLease
 }
 
 function tooMany(name: keyof MachineLimits, limit: number): NitroError {

@@ -1,5 +1,5 @@
 /** Adds up by how much one command would grow the state, so that it can be refused before it changes anything. */
-import type { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import { recordHeaderBytes } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
 import { shareOfLease, shareOfPut, shares } from './allowance.ts'
@@ -15,7 +15,7 @@ export class Growth {
   share: number = shares.control
   private writes = false
   /** The ranges that one transaction deletes may overlap. */
-  private removed: Set<KeyEntry> | undefined
+  private removed: Set<KeyId> | undefined
   private readonly state: State
   private readonly admit: (growth: Growth) => void
 
@@ -54,11 +54,11 @@ export class Growth {
   }
 
   /** Counts the deletion of a key, if it exists. */
-  remove(entry: KeyEntry | undefined): this {
+  remove(entry: KeyId | undefined): this {
     if (entry === undefined || this.removed?.has(entry) === true) return this
     this.removed ??= new Set()
     this.removed.add(entry)
-    this.freedBytes += this.state.records.length(entry.record)
+    this.freedBytes += this.state.records.length(this.state.keys.record(entry))
     this.keys--
     return this
   }

@@ -10,7 +10,7 @@
  * two, even before the entry is swept. After every command and every sweep, no resource is free for the head of its own
  * queue.
  */
-import { concatBytes, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
+import { fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import { DeadlineHeap } from '../leases/deadline-heap.ts'
 import type { KeyRemovalListener, Leases } from '../leases/leases.ts'
 import { damaged } from '../keys/record.ts'
@@ -230,7 +230,7 @@ export class Sync implements KeyRemovalListener {
   private write({ key, lease }: QueueEntry, content: SyncEntry, revision: number): void {
     const { state } = this
     const value = encodeSyncEntry(content)
-    state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, revision, 0, lease)
+    state.put(fromLatin1(key), value, revision, 0, lease)
     state.revision = revision
   }
 

@@ -6,7 +6,7 @@ import { ByteWriter, NitroError, assert, fromLatin1, isBytes, latin1, plainBytes
 import type { ByteReader } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import { isDocumentKey } from '../format/document-key.ts'
-import type { KeyEntry } from '../keys/key-index.ts'
+import type { KeyId } from '../keys/key-table.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -186,7 +186,8 @@ export class StateTransaction implements Transaction {
     let position = 0
     for (const [name, pending] of this.pending) {
       if (pending !== undefined) {
-        state.put(name, pending.bytes, 0, pending.bytes.length - name.length, revision, position++, pending.lease)
+        const { bytes, lease } = pending
+        state.put(bytes.subarray(0, name.length), bytes.subarray(name.length), revision, position++, lease)
       } else {
         const entry = state.index.get(name)
         if (entry !== undefined) state.remove(entry, revision, position++)
@@ -195,7 +196,7 @@ export class StateTransaction implements Transaction {
       }
     }
     for (const { key, bytes } of this.emitted) {
-      state.emit(key, bytes, 0, bytes.length - key.length, revision, position++)
+      state.emit(bytes.subarray(0, key.length), bytes.subarray(key.length), revision, position++)
     }
     if (position > 0) state.revision = revision
     this.sync.settle()
@@ -280,7 +281,7 @@ export class StateTransaction implements Transaction {
   private leaseOf(name: string): number {
     if (this.pending.has(name)) return this.pending.get(name)?.lease ?? 0
     const entry = this.state.index.get(name)
-    return entry === undefined ? 0 : this.state.records.lease(entry.record)
+    return entry === undefined ? 0 : this.state.records.lease(this.state.keys.record(entry))
   }
 
   private deleteKeysOf(lease: number): void {
@@ -318,7 +319,7 @@ export class StateTransaction implements Transaction {
     // A few names more than the limit are enough: each pending delete hides at most one.
     const enough = limit + this.pending.size
     const names: string[] = []
-    const visit = (entry: KeyEntry): boolean => names.push(entry.key) < enough
+    const visit = (entry: KeyId): boolean => names.push(this.state.keys.text(entry)) < enough
     if (reverse) this.state.index.descend(start, end, visit)
     else this.state.index.ascend(start, end, visit)
     if (this.pending.size === 0) return names
@@ -331,8 +332,8 @@ export class StateTransaction implements Transaction {
   private pendingRecord(name: string): KvEntry | undefined {
     const pending = this.pending.get(name)
     if (pending === undefined) return undefined
-    const { index, records } = this.state
-    const before = index.get(name)?.record ?? 0
+    const { records } = this.state
+    const before = this.state.current(name) ?? 0
     return {
       key: pending.bytes.slice(0, name.length),
       value: pending.bytes.slice(name.length),
@@ -343,7 +344,7 @@ export class StateTransaction implements Transaction {
     }
   }
 
-  private stored(entry: KeyEntry | undefined): KvEntry | undefined {
+  private stored(entry: KeyId | undefined): KvEntry | undefined {
     if (entry === undefined) return undefined
     let value: Uint8Array
     try {
@@ -353,10 +354,10 @@ export class StateTransaction implements Transaction {
       this.damage = thrown
       throw thrown
     }
-    const { records } = this.state
-    const { key, record } = entry
+    const { keys, records } = this.state
+    const record = keys.record(entry)
     return {
-      key: fromLatin1(key),
+      key: keys.view(entry).slice(),
       value,
       createRevision: records.create(record),
       modRevision: records.mod(record),

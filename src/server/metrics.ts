@@ -1,6 +1,7 @@
 /** The Metrics port over prom-client, rendered in Prometheus text format. */
 import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client'
 import { metricTable, type MetricName, type Metrics } from '../../base/index.ts'
+import { EventLoopGauges } from './event-loop-gauges.ts'
 
 /** A Metrics port whose values can be read. */
 export interface PrometheusMetrics extends Metrics {
@@ -13,6 +14,10 @@ export interface PrometheusMetrics extends Metrics {
 
 /** From 0.1 ms to 10 s, which covers the range from a sync on NVMe to a failing disk. */
 const secondsBuckets = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
+
+const latenessName: MetricName = 'nitrostate_event_loop_lateness_seconds'
+/** prom-client's own sampling of the event loop can only be slowed down, not switched off. */
+const dayMs = 86_400_000
 
 /**
  * Metrics of one server, in a registry of its own, so that two servers in one process do not share metrics.
@@ -55,7 +60,9 @@ export function prometheusMetrics(namePrefix = ''): PrometheusMetrics {
       })
     }
   }
-  collectDefaultMetrics({ register: registry })
+  const hasTicks = latenessName in histograms
+  collectDefaultMetrics({ register: registry, ...(hasTicks && { eventLoopMonitoringPrecision: dayMs }) })
+  const eventLoop = hasTicks ? new EventLoopGauges(registry) : undefined
   return {
     add(name: MetricName, amount = 1, labels?: Readonly<Record<string, string>>) {
       if (labels === undefined) values[name] = (values[name] ?? 0) + amount
@@ -66,9 +73,13 @@ export function prometheusMetrics(namePrefix = ''): PrometheusMetrics {
     },
     observe(name: MetricName, value: number) {
       histograms[name]?.observe(value)
+      if (name === latenessName) eventLoop?.add(value)
     },
     contentType: registry.contentType,
-    render: () => registry.metrics(),
+    render() {
+      eventLoop?.update()
+      return registry.metrics()
+    },
     close: () => registry.clear(),
   }
 }

@@ -19,6 +19,8 @@ const reportEveryMs = 1_000
 export class PeerReports {
   private readonly peers: Peers
   private readonly received = new Map<number, HealthReport>()
+  /** The reported indexes, highest first, until a report changes. */
+  private indexes: number[] | undefined
   private sentSlowness = 0
   private sendAtMs = 0
 
@@ -44,10 +46,12 @@ export class PeerReports {
     const report = { slowness: reader.u8(), appliedIndex: reader.u64() }
     reader.finish()
     this.received.set(from, report)
+    this.indexes = undefined
   }
 
   linkLost(id: number): void {
     this.received.delete(id)
+    this.indexes = undefined
   }
 
   /**
@@ -66,8 +70,8 @@ export class PeerReports {
 
   /** The highest index that at least `count` peers have reported as applied; 0 if fewer have reported. */
   appliedBy(count: number): number {
-    const indexes = Array.from(this.received.values(), ({ appliedIndex }) => appliedIndex)
-    return indexes.toSorted((a, b) => b - a)[count - 1] ?? 0
+    this.indexes ??= Array.from(this.received.values(), ({ appliedIndex }) => appliedIndex).sort((a, b) => b - a)
+    return this.indexes[count - 1] ?? 0
   }
 
   private sendsReports(id: number): boolean {

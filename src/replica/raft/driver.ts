@@ -13,6 +13,7 @@ import type { Message, RawNode, SoftState } from '../../../consensus/index.ts'
 import { CommitNotifier } from './commit-notifier.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { Outbox } from './outbox.ts'
+import { RepeatedAcks } from './repeated-acks.ts'
 import type { ReplicaObserver } from '../ports/ports.ts'
 
 export interface DriverEvents {
@@ -61,6 +62,7 @@ export class Driver {
   /** Committed entries of this turn. */
   private committed: Message[] = []
   private readonly commitNotifier: CommitNotifier
+  private readonly acks = new RepeatedAcks()
   private scheduled = false
   private stopped = false
   private tickDue = false
@@ -206,15 +208,12 @@ export class Driver {
     if (messages.length === 0) return
     this.guarded(() => {
       const logTimeMs = this.events.logTimeMs()
-      let follows = false
       for (const message of messages) {
         if (message.to === this.core.id) this.step(message)
-        else {
-          this.send(message, logTimeMs)
-          follows = true
-        }
+        else if (!this.acks.isRedundant(message)) this.send(message, logTimeMs)
       }
-      if (follows || this.core.hasReady() || this.events.hasWaiting()) this.wake()
+      this.outbox.flush()
+      if (this.core.hasReady() || this.events.hasWaiting()) this.wake()
     })
   }
 

@@ -84,15 +84,15 @@ function readControl(reader: ByteReader): SnapshotControl {
   }
 }
 
-export function encodeChunk(id: number, number: number, chunk: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(chunk.length + 20)
+/** The parts of a chunk's frame. */
+export function encodeChunk(id: number, number: number, chunk: Uint8Array): readonly Uint8Array[] {
+  const writer = new ByteWriter(20)
   writer.uint(id)
   writer.uint(number)
-  writer.raw(chunk)
-  return writer.view()
+  return [writer.view(), chunk]
 }
 
-/** The inverse of {@link encodeChunk}; the chunk is a copy. Throws `MalformedFrame`. */
+/** The inverse of {@link encodeChunk}; the chunk is a view. Throws `MalformedFrame`. */
 export function decodeChunk(payload: Uint8Array): {
   readonly id: number
   readonly number: number
@@ -101,5 +101,5 @@ export function decodeChunk(payload: Uint8Array): {
   const reader = new ByteReader(payload)
   const id = reader.uint()
   const number = reader.uint()
-  return { id, number, chunk: reader.raw(reader.remaining).slice() }
+  return { id, number, chunk: reader.rest() }
 }

@@ -4,7 +4,7 @@
  * untouched, and a crash leaves only a directory that the next start removes.
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
-import type { KvView, Logger } from '../../../base/index.ts'
+import type { KvChange, KvView, Logger } from '../../../base/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import { SnapshotReceiver } from '../../storage/index.ts'
@@ -31,6 +31,8 @@ export interface IncomingSnapshotOptions {
   readonly logger: Logger
   readonly state: StateDirectory
   readonly newMachine: (readBlock: BlockReader) => Machine
+  /** Records are gathered up to this size, since each write takes two syncs. */
+  readonly batchBytes: number
   /** Settles when nothing of an earlier snapshot is left on disk. */
   readonly cleared: Promise<void>
   readonly send: (payload: Uint8Array) => void
@@ -52,6 +54,9 @@ interface Target {
 export class IncomingSnapshot {
   readonly options: IncomingSnapshotOptions
   private readonly queue: { readonly number: number; readonly chunk: Uint8Array }[] = []
+  private readonly unwritten: KvChange[] = []
+  /** How much of the snapshot had arrived at the last write. */
+  private writtenBytes = 0
   private next = 0
   private working = false
   private over = false
@@ -93,6 +98,10 @@ export class IncomingSnapshot {
       const { check } = this.options
       if (check !== undefined && reader.bytes > check.bytes)
         throw new NitroError('SnapshotInvalid', 'the snapshot is longer than its sender announced')
+      if (complete === 'done' || reader.bytes - this.writtenBytes >= this.options.batchBytes) {
+        this.writtenBytes = reader.bytes
+        await replacement.write(this.unwritten.splice(0))
+      }
       // Verify the state before acting on its content.
       if (complete === 'done') await check?.run(replacement.kv)
       this.queue.shift()
@@ -117,7 +126,7 @@ export class IncomingSnapshot {
     const reader = new SnapshotReceiver(ports.crypto, {
       records: (batch) => {
         for (const { key, value } of batch) if (value !== undefined) machine.load(key, value)
-        return replacement.write(batch)
+        for (const record of batch) this.unwritten.push(record)
       },
     })
     return { replacement, machine, reader }

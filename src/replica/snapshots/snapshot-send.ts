@@ -29,7 +29,7 @@ export interface OutgoingSnapshotOptions {
   readonly nowMs: () => number
   /** Sends on the bulk link; false when it is down or full. */
   readonly sendControl: (payload: Uint8Array) => boolean
-  readonly sendChunk: (payload: Uint8Array) => boolean
+  readonly sendChunk: (parts: readonly Uint8Array[]) => boolean
   /** Chunks in flight, at most. Default: 16. */
   readonly windowChunks?: number
   /** The state can't be read any further. */

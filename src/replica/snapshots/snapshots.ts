@@ -31,6 +31,9 @@ export interface SnapshotsOptions {
   readonly state: StateDirectory
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly send: MemberSender
+  readonly sendChunk: (to: number, parts: readonly Uint8Array[]) => boolean
+  /** So many bytes of an arriving snapshot are written together. */
+  readonly batchBytes: number
   readonly buffered: (to: number) => number
   /** Whether this member is short of room, which the view of a waiting transfer would keep occupied. */
   readonly isShort: () => boolean
@@ -169,8 +172,7 @@ export class Snapshots {
       logger: ports.logger,
       nowMs: () => this.nowMs(),
       sendControl: (payload) => send(to, 'bulk', frameKinds.snapshotControl, payload),
-      sendChunk: (payload) =>
-        this.options.buffered(to) < bufferedMax && send(to, 'bulk', frameKinds.snapshotChunk, payload),
+      sendChunk: (parts) => this.options.buffered(to) < bufferedMax && this.options.sendChunk(to, parts),
       finished: (ok) => this.sendingEnded(to, position.index, repair, ok),
       // A state that can't be read for sending can't be read by this node either: the node needs another state itself.
       failed: (error) => {
@@ -375,6 +377,7 @@ export class Snapshots {
       logger: this.options.ports.logger,
       state: this.options.state,
       newMachine: this.options.newMachine,
+      batchBytes: this.options.batchBytes,
       cleared: this.cleared,
       send,
       completed: (state) => {

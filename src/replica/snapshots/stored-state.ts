@@ -6,6 +6,7 @@ import { withRoom } from '../../../base/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
+import { frameKinds } from '../../wire/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import { Compactor } from '../data/compaction.ts'
@@ -77,6 +78,8 @@ export class StoredState {
       state: parts.state,
       newMachine,
       send: (to, channel, kind, payload) => peers.send(to, channel, kind, payload),
+      sendChunk: (to, frame) => peers.sendParts(to, 'bulk', frameKinds.snapshotChunk, frame),
+      batchBytes: sizes.flushBytes / 2,
       buffered: (to) => peers.bufferedBytes(to, 'bulk'),
       askable: () => options.members().filter((id) => id !== parts.raftId && peers.connected(id)),
       received: (state) => {

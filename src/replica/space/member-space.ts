@@ -41,6 +41,8 @@ export interface MemberSpaceOptions
 
 /** How long a member that starts full waits to hear whether it is needed, before it applies more of its log. */
 const startWaitMs = 3_000
+/** A reading of the memory takes system calls, so a member whose state does not change takes one only this often. */
+const idleReadingMs = 500
 
 export class MemberSpace {
   private readonly options: MemberSpaceOptions
@@ -50,6 +52,7 @@ export class MemberSpace {
   private readonly warnings: Warnings
   private readonly suspension = new Suspension()
   private readonly startedMs: number
+  private lastReading: { readonly index?: number | undefined; readonly atMs: number } = { atMs: -Infinity }
   private suspendedMs = 0
   private receivingSinceMs: number | undefined
   /** The resource for which the state was dropped. The shortage lasts until the member has a state again. */
@@ -78,15 +81,26 @@ export class MemberSpace {
   }
 
   tick(): void {
-    const { disk, health, memberStatus, stored } = this.options
+    const { disk, health, memberStatus } = this.options
     if (memberStatus.halted) return
     if (memberStatus.machine !== undefined) disk.keepForDeletes(memberStatus.machine.deletionBytes)
     health.set('disk', disk.isWaiting ? waitingReason : undefined)
-    this.memory?.tick(stored.snapshots.isReceiving ? undefined : this.size)
+    this.watchMemory()
     this.statuses.expire()
     if (this.suspension.resource !== undefined) this.statuses.checkProgress()
     this.review()
     this.warnings.tick(disk, this.memory)
+  }
+
+  private watchMemory(): void {
+    const { memberStatus, ports, stored } = this.options
+    const { isReceiving } = stored.snapshots
+    const index = memberStatus.machine?.appliedIndex
+    const nowMs = ports.clock.monotonicMs()
+    const isIdle = index === this.lastReading.index && !isReceiving && this.memoryLevel === levels.ok
+    if (isIdle && nowMs - this.lastReading.atMs < idleReadingMs) return
+    this.lastReading = { index, atMs: nowMs }
+    this.memory?.tick(isReceiving ? undefined : this.size)
   }
 
   /** Call in each turn of consensus, before waiting requests are taken. */

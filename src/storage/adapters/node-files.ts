@@ -100,15 +100,21 @@ class NodeFileHandle implements FileHandle {
     return bytes.subarray(0, done)
   }
 
+  /** The log's write. It makes only one promise, because every entry takes this path. */
   write(offset: number, data: Uint8Array): Promise<void> {
-    return this.whileOpen('write', async () => {
-      let done = 0
-      while (done < data.length) {
-        done += await call<number>('write', this.path, (settle) =>
-          fs.write(this.descriptor, data, done, data.length - done, offset + done, settle),
-        )
-      }
+    const written = new Promise<void>((resolve, reject) => {
+      this.mustBeOpen('write')
+      const writeFrom = (done: number): void =>
+        fs.write(this.descriptor, data, done, data.length - done, offset + done, (error, count) => {
+          if (error === null && done + count < data.length) return writeFrom(done + count)
+          this.running.delete(written)
+          if (error === null) resolve()
+          else reject(diskError(error, 'write', this.path))
+        })
+      writeFrom(0)
     })
+    if (!this.isClosed) this.running.add(written)
+    return written
   }
 
   writeSync(offset: number, data: Uint8Array): void {
@@ -136,9 +142,9 @@ class NodeFileHandle implements FileHandle {
   }
 
   sync(): Promise<void> {
+    const { truncations } = this
+    if (this.writesAreDurable && this.syncedTruncations === truncations && !this.isClosed) return Promise.resolve()
     return this.whileOpen('sync', async () => {
-      const { truncations } = this
-      if (this.writesAreDurable && this.syncedTruncations === truncations) return
       await call('sync', this.path, (settle: Settle<void>) => fs.fdatasync(this.descriptor, settle))
       this.syncedTruncations = truncations
     })

@@ -50,14 +50,14 @@ export function invalid(what: string, cause?: unknown): NitroError {
 
 export function encodeChunk(crypto: Crypto, kind: ChunkKind, number: number, payload: Uint8Array): Uint8Array {
   assert(payload.length <= payloadBytesMax, 'chunk too large')
-  const writer = new ByteWriter(chunkHeaderBytes + payload.length + 4)
-  writer.u32(magic)
-  writer.u32(kinds.indexOf(kind))
-  writer.u32(number)
-  writer.u32(payload.length)
-  writer.raw(payload)
-  writer.u32(crypto.crc32(writer.view()))
-  return writer.take()
+  const end = chunkHeaderBytes + payload.length
+  const chunk = new Uint8Array(end + 4)
+  const data = new DataView(chunk.buffer)
+  for (const [at, word] of [magic, kinds.indexOf(kind), number, payload.length].entries())
+    data.setUint32(4 * at, word, true)
+  chunk.set(payload, chunkHeaderBytes)
+  data.setUint32(end, crypto.crc32(chunk.subarray(0, end)), true)
+  return chunk
 }
 
 /** The inverse of {@link encodeChunk}; the payload is a view. Throws `SnapshotInvalid`. */

@@ -95,11 +95,7 @@ export class SnapshotReceiver {
       batch.push(change)
       at = reader.at
     }
-    if (at > 0) {
-      const left = stream.slice(at)
-      this.rest.clear()
-      this.rest.raw(left)
-    }
+    if (at > 0) this.rest.drop(at)
     this.records += batch.length
     if (batch.length > 0) await this.target.records(batch)
   }

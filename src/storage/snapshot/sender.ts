@@ -111,13 +111,12 @@ export class SnapshotSender {
         bytes += putRecord(buffer, record)
         records++
         if (buffer.length < payloadBytes) continue
-        const full = buffer.take()
-        buffer.clear()
+        const full = buffer.view()
         let at = 0
         for (; full.length - at >= payloadBytes; at += payloadBytes) {
           yield chunk('records', full.subarray(at, at + payloadBytes))
         }
-        buffer.raw(full.subarray(at))
+        buffer.drop(at)
       }
     }
     if (buffer.length > 0) yield chunk('records', buffer.view())

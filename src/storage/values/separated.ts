@@ -193,7 +193,6 @@ export class SeparatedKv implements Kv {
     return place.file.handle.readSync(place.offset + offset, Math.min(length, rest))
   }
 
-  /** The bytes of a page are valid until the next page is asked for. */
   pages(range?: KvRange): AsyncIterable<readonly KvRecord[]> {
     return this.resolvePointers(this.kv.pages(range), true)
   }
@@ -393,7 +392,7 @@ export class SeparatedKv implements Kv {
     isNow: boolean,
   ): AsyncGenerator<readonly KvRecord[]> {
     const { pieceBytes } = this
-    let buffer = isNow ? new Uint8Array(2 * pieceBytes) : undefined
+    let buffer = new Uint8Array(0)
     for await (const page of pages) {
       for (let from = 0, to = 0; from < page.length; from = to) {
         const found: (Uint8Array | Pointer)[] = []
@@ -403,17 +402,18 @@ export class SeparatedKv implements Kv {
           found.push(one)
           bytes += one.length
         }
-        if (buffer !== undefined && buffer.length < bytes) buffer = new Uint8Array(bytes)
-        yield await this.readPiece(page.slice(from, to), found, buffer)
+        if (buffer.length < bytes) buffer = new Uint8Array(2 * bytes)
+        yield await this.readPiece(page.slice(from, to), found, buffer, isNow)
       }
     }
   }
 
-  /** Reads adjacent values of a file with one call. `buffer` is passed only for current records, not for a snapshot. */
+  /** Reads adjacent values of a file with one call. `isNow`: the records are the current ones, not those of a snapshot. */
   private async readPiece(
     records: readonly KvRecord[],
     found: readonly (Uint8Array | Pointer)[],
-    buffer: Uint8Array | undefined,
+    buffer: Uint8Array,
+    isNow: boolean,
   ): Promise<KvRecord[]> {
     const out: KvRecord[] = []
     let used = 0
@@ -430,11 +430,11 @@ export class SeparatedKv implements Kv {
         this.checkBounds(file, pointer)
         const name = latin1((records[out.length + at] as KvRecord)[0])
         const { offset, length } = pointer
-        if (buffer !== undefined && !this.locations.has(name)) this.place(name, { file, offset, length })
+        if (isNow && !this.locations.has(name)) this.place(name, { file, offset, length })
       }
       const last = run.at(-1) as Pointer
       const length = last.offset + last.length - first.offset
-      const bytes = await file.handle.read(first.offset, length, buffer?.subarray(used))
+      const bytes = await file.handle.read(first.offset, length, buffer.subarray(used))
       used += length
       for (const pointer of run) {
         const start = pointer.offset - first.offset

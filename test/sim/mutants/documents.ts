@@ -55,7 +55,7 @@ export const documents: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/documents/documents.ts',
-        find: 'while (folded < updates.length && records.mod((updates[folded] as KeyEntry).record) <= upTo) folded++',
+        find: 'while (folded < updates.length && revisionOf(records, updates[folded] as KeyId) <= upTo) folded++',
         replace: 'while (folded < updates.length) folded++',
       },
     ],

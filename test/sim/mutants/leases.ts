@@ -62,8 +62,8 @@ export const leases: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/machine/loader.ts',
-        find: '      state.leaseKeys.move(key, 0, records.lease(record))\n',
-        replace: '      state.leaseKeys.move(key, 0, 0)\n',
+        find: 'state.leaseKeys.move(keys.text(key), 0, records.lease(record))',
+        replace: 'state.leaseKeys.move(keys.text(key), 0, 0)',
       },
     ],
     breaks: ['one history', 'equal state'],

@@ -39,8 +39,9 @@ export class FoldsAreJustified implements DocumentListener {
         isHeld: false,
         frontier: new Map(),
       }
-      const foldedAt = state.records.mod(head.base.record)
-      const base = foldedAt > before.foldedAt ? decodeDocumentBase(state.valueOf(head.base.record)) : undefined
+      const foldedAt = state.records.mod(state.keys.record(head.base))
+      const base =
+        foldedAt > before.foldedAt ? decodeDocumentBase(state.valueOf(state.keys.record(head.base))) : undefined
       const frontier = base === undefined ? before.frontier : Doc.decode(base.document, { replica: 0 }).settledAt
       const after = { foldedAt, upTo: head.upTo, isHeld: documents.heldAt(head) > 0, frontier }
       this.seen.set(document, after)

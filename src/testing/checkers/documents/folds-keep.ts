@@ -28,11 +28,11 @@ export class FoldsKeepValues implements DocumentListener {
       const head = documents.find(document.name)
       const { state } = documents
       if (head === undefined || state === undefined) continue
-      const foldedAt = state.records.mod(head.base.record)
+      const foldedAt = state.records.mod(state.keys.record(head.base))
       if (foldedAt <= document.foldedAt) continue
       document.foldedAt = foldedAt
       // The values that this entry wrote are still in memory, so this read cannot hit disk damage.
-      const { document: base, upTo } = decodeDocumentBase(state.valueOf(head.base.record))
+      const { document: base, upTo } = decodeDocumentBase(state.valueOf(state.keys.record(head.base)))
       const updates = document.updates.filter(({ revision }) => revision > upTo)
       const kept = head.tail?.updates.length ?? 0
       this.folds++

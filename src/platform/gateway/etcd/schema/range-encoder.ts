@@ -28,6 +28,8 @@ const tags = {
   lease: 0x30,
   more: 0x18,
   count: 0x20,
+  blob: 0x1a,
+  serverVersion: 0x22,
 } as const
 
 /** How many bytes longer a record can be than in the store: seven for tags, five for its length, one for each revision, and two for a lease of etcd. */
@@ -128,6 +130,21 @@ export function encodeHeaderAlone(header: Encodable<'ResponseHeader'>): Buffer {
   const sizeBytes = headerBytes(header)
   const into = Buffer.allocUnsafe(1 + sizeOf(sizeBytes) + sizeBytes)
   putHeader(into, header, sizeBytes)
+  return into
+}
+
+/** protobufjs would copy the blob each time that its buffer grows. */
+export function encodeSnapshotResponse({
+  header,
+  remaining_bytes: remaining = 0,
+  blob,
+  version = '',
+}: Encodable<'SnapshotResponse'>): Buffer | undefined {
+  if (!header || remaining !== 0) return undefined
+  const headBytes = headerBytes(header)
+  const text = Buffer.from(version)
+  const into = Buffer.allocUnsafe(1 + sizeOf(headBytes) + headBytes + bytesBytes(blob) + bytesBytes(text))
+  putBytes(into, putBytes(into, putHeader(into, header, headBytes), tags.blob, blob), tags.serverVersion, text)
   return into
 }
 

@@ -2,6 +2,7 @@
  * Implements etcd's `Snapshot` call. It streams a snapshot file of the store in the shape that etcd clients require:
  * padded with zeros to a multiple of 512 bytes, followed by the SHA-256 of all preceding bytes.
  */
+import { ByteWriter } from '../../../../../base/index.ts'
 import type { Backend } from '../node/backend.ts'
 import type { StreamCall } from '../rpc/call.ts'
 import type { Encodable } from '../schema/index.ts'
@@ -29,11 +30,12 @@ export async function sendSnapshot(
     await new Promise<void>((resolve) => call.drained(resolve))
     call.signal.throwIfAborted()
   }
+  const framed = new ByteWriter()
   for await (const chunk of admin.snapshot({ signal: call.signal })) {
-    const framed = Buffer.allocUnsafe(lengthBytes + chunk.length)
-    framed.writeUInt32LE(chunk.length, 0)
-    framed.set(chunk, lengthBytes)
-    await send(framed)
+    framed.clear()
+    framed.u32(chunk.length)
+    framed.raw(chunk)
+    await send(framed.view())
   }
   const gap = sectorBytes - ((sizeBytes + lengthBytes) % sectorBytes)
   await send(new Uint8Array(lengthBytes + (gap % sectorBytes)))
