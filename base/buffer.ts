@@ -105,6 +105,11 @@ export class ByteWriter {
   }
 
   uint(value: number): void {
+    if ((value & 0x7f) === value) this.u8(value)
+    else this.longUint(value)
+  }
+
+  private longUint(value: number): void {
     assert(Number.isSafeInteger(value) && value >= 0, () => `uint of ${value}`)
     this.reserve(8)
     const { bytes } = this

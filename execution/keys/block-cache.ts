@@ -15,6 +15,8 @@ const piecesPerSlab = 8
 export interface Block {
   readonly bytes: Uint8Array
   readonly view: DataView
+  /** False if the block was built here and has stayed in memory, so that its records need no check. */
+  readonly isFromDisk: boolean
 }
 
 interface CachedBlock extends Block {
@@ -53,8 +55,8 @@ export class BlockCache {
   }
 
   /** Adds a block that was read. Blocks that a caller got before stay valid. */
-  add(id: number, bytes: Uint8Array): Block {
-    const block = newCachedBlock(bytes, bytes.length, false)
+  add(id: number, bytes: Uint8Array, isFromDisk = true): Block {
+    const block = newCachedBlock(bytes, bytes.length, false, isFromDisk)
     if (bytes.length > this.bytesMax) return block
     this.put(id, block)
     this.makeRoom()
@@ -73,10 +75,10 @@ export class BlockCache {
   /** Adds a block that was made in {@link memory} and is written. Nobody else may use its bytes any more. */
   addWritten(id: number, bytes: Uint8Array): void {
     if (!this.isPiece(bytes.length)) {
-      this.add(id, bytes)
+      this.add(id, bytes, false)
       return
     }
-    this.put(id, newCachedBlock(bytes, this.pieceBytes, true))
+    this.put(id, newCachedBlock(bytes, this.pieceBytes, true, false))
     this.makeRoom()
   }
 
@@ -122,6 +124,6 @@ export class BlockCache {
   }
 }
 
-function newCachedBlock(bytes: Uint8Array, memoryBytes: number, isOwn: boolean): CachedBlock {
-  return { bytes, view: viewOf(bytes), memoryBytes, isUsed: true, isOwn }
+function newCachedBlock(bytes: Uint8Array, memoryBytes: number, isOwn: boolean, isFromDisk: boolean): CachedBlock {
+  return { bytes, view: viewOf(bytes), memoryBytes, isUsed: true, isOwn, isFromDisk }
 }

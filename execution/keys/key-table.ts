@@ -32,6 +32,7 @@ interface Segment extends Chunk {
 export class KeyTable {
   /** All numbers from 1 up to this one have been used. */
   highest = 0
+  count = 0
   private readonly rows: Int32Array[] = []
   private readonly segments: (Segment | undefined)[] = []
   private current: Segment | undefined
@@ -45,11 +46,17 @@ export class KeyTable {
     this.segmentBytes = segmentBytes
   }
 
+  /** The room that the keys take in segments. */
+  get liveBytes(): number {
+    return this.usedBytes - this.deadBytes
+  }
+
   /** Adds the key in `bytes[start, end)`. Its first record must follow. */
   add(bytes: Uint8Array, start = 0, end: number = bytes.length): KeyId {
     const key = (this.free || ++this.highest) as KeyId
     this.rows[key >> rowBits] ??= new Int32Array(rowInts << rowBits)
     this.free = this.record(key)
+    this.count++
     this.setRecord(key, 0)
     this.store(key, bytes, start, end)
     return key
@@ -119,6 +126,7 @@ export class KeyTable {
     this.setInt(key, segmentAt, -1)
     this.setRecord(key, this.free)
     this.free = key
+    this.count--
   }
 
   /** If freed keys take much room, moves the keys out of the sparsest segment and frees it. */

@@ -68,6 +68,11 @@ export function writeRecordHeader(
   data.setUint32(at + 52, 0, true)
 }
 
+/** Where the value of the record at `at` begins. */
+export function valueOffset(bytes: Uint8Array, at: number): number {
+  return at + recordHeaderBytes + ((bytes[at + 8] as number) | ((bytes[at + 9] as number) << 8))
+}
+
 /** A record's header as read; one object is reused while a block is walked. */
 export class RecordHeader {
   length = 0

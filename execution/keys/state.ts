@@ -17,7 +17,7 @@ import type { KeyId } from './key-table.ts'
 import { LeaseKeys } from './lease-keys.ts'
 import { Moves } from './moves.ts'
 import { Overlay } from './overlay.ts'
-import { damaged, recordHeaderBytes, viewOf, writeRecordHeader } from './record.ts'
+import { damaged, recordHeaderBytes, valueOffset, viewOf, writeRecordHeader } from './record.ts'
 import { Records, recordKinds } from './records.ts'
 import type { RecordId, RecordKind } from './records.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
@@ -34,6 +34,8 @@ export interface RecordFields {
   readonly position: number
 }
 
+/** A row in the table of keys, one in that of records, and a place in an index. */
+const indexBytesPerKey = 116
 const lanes = new Uint32Array(4)
 const mixer1 = 0x9e3779b1
 const mixer2 = 0x85ebca77
@@ -126,6 +128,11 @@ export class State {
     return this.index.keyBytes + this.index.size * recordHeaderBytes
   }
 
+  /** About how much memory the keys take outside the heap, with one record each. */
+  get indexBytes(): number {
+    return this.keys.liveBytes + this.keys.count * indexBytesPerKey
+  }
+
   /** Deletes a key that is there. */
   remove(key: KeyId, revision: number, position: number): void {
     this.index.remove(key)
@@ -169,7 +176,7 @@ export class State {
     const block = blocks.readIfWorth(id)
     this.foundBytes = block?.bytes ?? blocks.readPart(id, offset, records.length(record))
     this.foundAt = block === undefined ? 0 : offset
-    this.verify(record, block?.view ?? viewOf(this.foundBytes), this.foundAt)
+    if (block?.isFromDisk !== false) this.verify(record, block?.view ?? viewOf(this.foundBytes), this.foundAt)
   }
 
   /** Throws `StateDamaged` unless the bytes at offset `at` match the record's hash. */
@@ -182,9 +189,8 @@ export class State {
   /** The value of a record, a view. Throws `StateDamaged`. */
   valueOf(record: RecordId): Uint8Array {
     this.readRecord(record)
-    const { foundAt, records } = this
-    const start = foundAt + recordHeaderBytes + records.keyLength(record)
-    return this.foundBytes.subarray(start, foundAt + records.length(record))
+    const { foundAt, foundBytes, records } = this
+    return foundBytes.subarray(valueOffset(foundBytes, foundAt), foundAt + records.length(record))
   }
 
   /** The current value of a key that exists, a view. Throws `StateDamaged`. */

@@ -290,6 +290,11 @@ export class Machine {
     return this.state.deletionBytes
   }
 
+  /** About how much memory keys and documents take outside the heap. It differs between nodes. */
+  get indexBytes(): number {
+    return this.state.indexBytes + (this.documents.state?.indexBytes ?? 0)
+  }
+
   get sessionCount(): number {
     return this.sessions.count
   }

@@ -14,8 +14,9 @@ import { decodeHistoryArgs, decodeRangeArgs, readKeyRange } from '../format/kv-c
 import type { RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { checkRangeRequest, checkReadable, selectRange } from '../keys/range.ts'
+import { recordHeaderBytes, valueOffset } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
-import type { RecordId } from '../keys/records.ts'
+import type { RecordId, Records } from '../keys/records.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { isProductAt, reservedKey } from '../format/reserved.ts'
@@ -167,14 +168,24 @@ function writeRange(
 /** Appends a record as results hold it. Throws `StateDamaged`. */
 export function writeEntry(writer: ByteWriter, state: State, record: RecordId, withValue: boolean): void {
   const { keys, records } = state
-  const key = records.key(record)
-  writer.blobOf(keys.bytes(key), keys.start(key), keys.start(key) + keys.length(key))
+  if (!withValue) {
+    writer.blob(keys.view(records.key(record)))
+    writeRevisions(writer, records, record)
+    return writer.uint(0)
+  }
+  state.readRecord(record)
+  const { foundAt, foundBytes } = state
+  const valueAt = valueOffset(foundBytes, foundAt)
+  writer.blobOf(foundBytes, foundAt + recordHeaderBytes, valueAt)
+  writeRevisions(writer, records, record)
+  writer.blobOf(foundBytes, valueAt, foundAt + records.length(record))
+}
+
+function writeRevisions(writer: ByteWriter, records: Records, record: RecordId): void {
   writer.uint(records.create(record))
   writer.uint(records.mod(record))
   writer.uint(records.version(record))
   writer.uint(records.lease(record))
-  if (withValue) writer.blob(state.valueOf(record))
-  else writer.uint(0)
 }
 
 function begin(revision: number): ByteWriter {

@@ -30,6 +30,7 @@ export function processMemory(): Memory {
   let heapUsedBytes = 0
   return {
     codeBytes: Math.min(8 * mebibyte, heapLimitBytes / 2),
+    isHeapLimitChosen: /--max[-_](?:old[-_]space|heap)[-_]size/.test(flags),
     usage() {
       try {
         heapUsedBytes = oldGenerationBytes()

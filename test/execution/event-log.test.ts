@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EventLog } from '../../execution/keys/event-log.ts'
-import { KeyEntry } from '../../execution/keys/key-index.ts'
 import { Records } from '../../execution/keys/records.ts'
 import type { RecordId } from '../../execution/keys/records.ts'
 import { anyCapacity } from './capacities.ts'
@@ -16,7 +15,7 @@ test('a log of events has each at its place and finds revisions, whatever was dr
   fc.assert(
     fc.property(anyCapacity, fc.array(step, { maxLength: 60, size: 'max' }), (capacity, steps) => {
       const records = new Records()
-      const entry = new KeyEntry('k')
+      const entry = records.keys.add(Uint8Array.of(1))
       const log = new EventLog(records, capacity)
       const model: RecordId[] = []
       let revision = 0
@@ -50,7 +49,7 @@ test('a log of events has each at its place and finds revisions, whatever was dr
 
 test('a log of events takes no more memory for what has passed through it', () => {
   const records = new Records()
-  const record = records.add(new KeyEntry('k'))
+  const record = records.add(records.keys.add(Uint8Array.of(1)))
   const log = new EventLog(records, 4)
   for (let i = 0; i < 1000; i++) {
     log.push(record)

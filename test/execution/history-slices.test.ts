@@ -10,7 +10,7 @@ test('a slice frees as many events as it may and no more, but one revision at le
       const state = new State(() => undefined, 0, capacity)
       const { history } = state
       for (const [at, changes] of revisions.entries()) {
-        for (let i = 0; i < changes; i++) state.put(`k${i}`, utf8(`k${i}`), 0, 0, at + 1, i)
+        for (let i = 0; i < changes; i++) state.put(utf8(`k${i}`), utf8(''), at + 1, i)
       }
       history.seal(() => {})
       // The first slice may free twice as many as were added.
@@ -29,7 +29,7 @@ test('a slice frees as many events as it may and no more, but one revision at le
 test.each([1, 2, 6])('with %i events not written yet, slices free what came before them and no more', (unwritten) => {
   const state = new State(() => undefined, 0, 2)
   const { history, records } = state
-  const change = (revision: number): void => state.put('k', utf8('k'), 0, 0, revision, 0)
+  const change = (revision: number): void => state.put(utf8('k'), utf8(''), revision, 0)
   for (let revision = 1; revision <= 5; revision++) change(revision)
   history.seal(() => {})
   for (let revision = 6; revision < 6 + unwritten; revision++) change(revision)

@@ -1,70 +1,86 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1 } from '../../base/index.ts'
-import { KeyEntry, KeyIndex } from '../../execution/keys/key-index.ts'
-import { anyCapacity, capacityOfTest } from './capacities.ts'
+import { KeyIndex } from '../../execution/keys/key-index.ts'
+import { KeyTable } from '../../execution/keys/key-table.ts'
+import { anyCapacity } from './capacities.ts'
 
-const keys = fc.integer({ min: 0, max: 3000 }).map((number) => String(number))
-const ends = fc.option(keys, { nil: undefined })
+/** Keys that are prefixes of each other, end in zeros, differ in one bit, and share long beginnings or ends. */
+const anyKey = fc
+  .array(fc.constantFrom('\0', '\x01', '\x7f', '\x80', '\xff', 'abc', '/which-many-keys-have/'), { maxLength: 5 })
+  .map((parts) => parts.join(''))
+const ranges = fc.array(fc.tuple(anyKey, fc.option(anyKey, { nil: undefined })), { minLength: 10 })
 
-/** Enough keys for several chunks, in an order that splits them anywhere. */
-const many = fc.uniqueArray(keys, { minLength: 0, maxLength: 2500, size: 'max' })
-const asked = fc.array(fc.tuple(keys, ends), { minLength: 20 })
+class Model {
+  readonly texts = new Set<string>()
+  readonly keys: KeyTable
+  readonly index: KeyIndex
 
-test('an index counts the keys of any range as one by one they are', () => {
+  constructor(capacity?: number) {
+    this.keys = new KeyTable(capacity && 64 * capacity)
+    this.index = new KeyIndex(this.keys, capacity, 64)
+  }
+
+  /** Adds a missing key, and removes one that is there. */
+  toggle(text: string): void {
+    const { index, keys, texts } = this
+    const bytes = fromLatin1(`<${text}>`)
+    const known = index.find(bytes, 1, bytes.length - 1)
+    expect(known && keys.text(known)).toBe(texts.has(text) ? text : undefined)
+    if (known === undefined) {
+      if (texts.size % 2 === 0) index.add(keys.add(fromLatin1(text)))
+      keys.retain(index.findOrAdd(bytes, 1, bytes.length - 1))
+      texts.add(text)
+    } else {
+      index.remove(known)
+      keys.release(known)
+      keys.defragment()
+      texts.delete(text)
+    }
+    expect(index.get(text) !== undefined).toBe(texts.has(text))
+  }
+
+  check(start: string, end: string | undefined): void {
+    const wanted = [...this.texts].filter((text) => text >= start && (end === undefined || text < end)).sort()
+    const up: string[] = []
+    const down: string[] = []
+    this.index.ascend(start, end, (key) => up.push(this.keys.text(key)) > 0)
+    this.index.descend(start, end, (key) => down.push(this.keys.text(key)) > 0)
+    expect([this.index.count(start, end), up, down.reverse()]).toEqual([wanted.length, wanted, wanted])
+  }
+}
+
+test('an index finds, counts and lists its keys while it grows and shrinks', () => {
   fc.assert(
-    fc.property(anyCapacity, many, fc.nat(4), asked, (capacity, all, removed, ranges) => {
-      const index = new KeyIndex(capacity)
-      for (const key of all) index.add(new KeyEntry(key))
-      const kept = all.filter((_, at) => removed === 0 || at % (removed + 1) !== 0)
-      for (const key of all) if (!kept.includes(key)) index.remove(index.get(key) as KeyEntry)
-      const chunks: readonly (readonly KeyEntry[])[] = index['chunks']
-      expect(chunks.filter(({ length }) => length === 0 || length > (capacity ?? 512))).toEqual([])
-      for (const [start, end] of [...ranges, ['', undefined], ['', ''], ['', '2']] as const) {
-        const wanted = kept.filter((key) => key >= start && (end === undefined || key < end)).length
-        expect(index.count(start, end)).toBe(wanted)
-        let visited = 0
-        index.ascend(start, end, () => ++visited > 0)
-        expect(visited).toBe(wanted)
+    fc.property(anyCapacity, fc.array(anyKey, { maxLength: 2500, size: 'max' }), ranges, (capacity, texts, asked) => {
+      const model = new Model(capacity)
+      const toggleAndCheck = (some: readonly string[]): void => {
+        for (const text of some) model.toggle(text)
+        for (const [start, end] of [...asked, ['', undefined], ['', '']] as const) model.check(start, end)
+        expect([model.index.size, model.index.keyBytes]).toEqual([model.texts.size, [...model.texts].join('').length])
       }
+      toggleAndCheck(texts)
+      toggleAndCheck([...model.texts].filter((_, at) => at % 8 !== 0))
+      toggleAndCheck(texts.slice(0, 100))
+      toggleAndCheck([...model.texts])
     }),
     { numRuns: 30 },
   )
 })
 
-test('an index finds what is in it, whatever the ends of keys look like', () => {
-  const alike = ['', 'a', 'aa', 'same-ending', 'other-same-ending', '\xff'.repeat(7), '\0'.repeat(7)]
-  const all = [...alike, ...Array.from({ length: 3_000 }, (_, at) => `k/${at}/${'0'.repeat(at % 9)}`)]
-  const index = new KeyIndex(capacityOfTest(), capacityOfTest())
-  for (const key of all) index.add(new KeyEntry(key))
-  expect(index.size).toBe(all.length)
-  expect(all.filter((key) => index.get(key)?.key !== key)).toEqual([])
-  expect(index.get('k/3000/')).toBeUndefined()
-  for (const key of alike) index.remove(index.get(key) as KeyEntry)
-  expect([index.size, ...alike.map((key) => index.get(key))]).toEqual([3_000, ...alike.map(() => undefined)])
+test('the longest keys are kept whole, and bounds may be longer still', () => {
+  const model = new Model(2)
+  const long = 'k'.repeat(0xfffe)
+  for (const end of ['c', 'a', '', 'd', 'b', 'a']) model.toggle(long + end)
+  model.check('', undefined)
+  model.check(`${long}b${long}`, `${long}d${long}`)
 })
 
-test('keys are found by their bytes while an index grows and shrinks', () => {
-  const change = fc.record({ key: keys, isAdded: fc.boolean(), asked: keys })
-  fc.assert(
-    fc.property(anyCapacity, fc.array(change, { maxLength: 3000, size: 'max' }), (capacity, changes) => {
-      const index = new KeyIndex(capacity, capacity)
-      const model = new Map<string, KeyEntry>()
-      const found = (key: string): KeyEntry | undefined => index.find(fromLatin1(`<${key}>`), 1, key.length + 1)
-      for (const { key, isAdded, asked } of changes) {
-        const known = model.get(key)
-        if (isAdded && known === undefined) {
-          const entry = new KeyEntry(key)
-          index.add(entry)
-          model.set(key, entry)
-        } else if (!isAdded && known !== undefined) {
-          index.remove(known)
-          model.delete(key)
-        }
-        expect(found(asked)).toBe(model.get(asked))
-        expect(found(key)).toBe(model.get(key))
-      }
-    }),
-    { numRuns: 30 },
-  )
+test('keys that arrive in order fill their chunks, and sparse chunks are joined', () => {
+  const model = new Model(16)
+  const texts = Array.from({ length: 1600 }, (_, at) => String(1000 + at))
+  for (const text of texts) model.toggle(text)
+  expect(model.index['chunks']).toHaveLength(100)
+  for (const text of texts.filter((_, at) => at % 16 !== 0)) model.toggle(text)
+  expect(model.index['chunks'].length).toBeLessThanOrEqual(25)
 })

@@ -1,14 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { assert } from '../../base/index.ts'
-import { KeyEntry } from '../../execution/keys/key-index.ts'
+import { assert, utf8 } from '../../base/index.ts'
+import type { KeyId } from '../../execution/keys/key-table.ts'
 import { Records, recordKinds } from '../../execution/keys/records.ts'
 import type { RecordId } from '../../execution/keys/records.ts'
+import { rowBits } from '../../execution/keys/record-pages.ts'
 import { anyCapacity } from './capacities.ts'
 
 interface ModelRecord {
   readonly mod: number
-  readonly entry: KeyEntry
+  readonly entry: KeyId
   isSealed: boolean
 }
 
@@ -30,15 +31,15 @@ class Model {
   revision = 0
 
   constructor(capacity: number | undefined) {
-    this.records = new Records(capacity, capacity)
+    this.records = new Records(undefined, capacity, capacity)
   }
 
   put(pick: number): void {
     const { records } = this
     const chain = this.chains.get(pick)
-    const entry = chain === undefined ? new KeyEntry(`k${pick}`) : records.entry(chain[0] as RecordId)
+    const entry = chain === undefined ? records.keys.add(utf8(`k${pick}`)) : records.key(chain[0] as RecordId)
     const record = chain === undefined ? records.add(entry) : records.succeed(entry, ++this.revision)
-    entry.record = record
+    records.keys.setRecord(entry, record)
     const blank = [recordKinds.put, records.lease(record), records.block(record), Number(records.isDropped(record))]
     assert(!blank.some((value) => value !== 0) && !this.known.has(record), 'a new record is blank and nobody else')
     records.setMod(record, ++this.revision)
@@ -61,7 +62,7 @@ class Model {
     const before = chain[0] as RecordId
     const what = this.known.get(before) as ModelRecord
     this.records.settle(before)
-    const now = what.entry.record
+    const now = this.records.keys.record(what.entry)
     assert(!what.isSealed || now === before, 'a record that a flush has stays where it is')
     this.known.delete(before)
     this.known.set(now, what)
@@ -103,7 +104,7 @@ class Model {
         const found = records.at(chain[0] as RecordId, mod)
         said.push([
           records.mod(record),
-          records.entry(record),
+          records.key(record),
           records.isCurrent(record),
           records.older(record),
           hasHash,
@@ -135,37 +136,37 @@ describe('the table of records', () => {
 
   test('gives up no number while a flush has it, and every one afterwards', () => {
     const records = new Records()
-    const entry = new KeyEntry('k')
+    const entry = records.keys.add(utf8('k'))
     const first = records.add(entry)
-    entry.record = first
+    records.keys.setRecord(entry, first)
     records.seal(first)
     records.succeed(entry, 2)
-    records.dropOlder(entry.record)
+    records.dropOlder(records.keys.record(entry))
     expect(records.isDropped(first)).toBe(true)
-    const other = Array.from({ length: 3000 }, () => records.add(new KeyEntry('x')))
+    const other = Array.from({ length: 3000 }, () => records.add(records.keys.add(utf8('x'))))
     expect(other).not.toContain(first)
     records.unseal(first)
-    expect(records.entry(first)).toBeUndefined()
+    expect(records.key(first)).toBe(0)
   })
 
   test('takes no more rows for a key that is written again and again, nor a page for each of some that rest', () => {
-    const records = new Records()
-    const resting = Array.from({ length: 200 }, (_, at) => new KeyEntry(`rests ${at}`))
-    const busy = new KeyEntry('busy')
-    busy.record = records.add(busy)
+    const records = new Records(undefined, 1024)
+    const resting = Array.from({ length: 200 }, (_, at) => records.keys.add(utf8(`rests ${at}`)))
+    const busy = records.keys.add(utf8('busy'))
+    records.keys.setRecord(busy, records.add(busy))
     let highest = 0
     for (let at = 0; at < 400_000; at++) {
       if (at % 2000 === 0) {
-        const entry = resting[at / 2000] as KeyEntry
-        entry.record = records.add(entry)
-        records.setMod(entry.record, at)
-        records.settle(entry.record)
+        const entry = resting[at / 2000] as KeyId
+        records.keys.setRecord(entry, records.add(entry))
+        records.setMod(records.keys.record(entry), at)
+        records.settle(records.keys.record(entry))
       }
       const record = records.succeed(busy, at)
       records.dropOlder(record)
       highest = Math.max(highest, record)
     }
-    expect(highest).toBeLessThan(8192)
-    expect(resting.map(({ record }) => records.mod(record))).toEqual(resting.map((_, at) => 2000 * at))
+    expect(highest).toBeLessThan(8 << rowBits)
+    expect(resting.map((key) => records.mod(records.keys.record(key)))).toEqual(resting.map((_, at) => 2000 * at))
   })
 })

@@ -260,7 +260,7 @@ describe('snapshot frames', () => {
     fc.assert(
       fc.property(control, id, id, fc.uint8Array(), (given, a, b, bytes) => {
         expect(decodeControl(encodeControl(given))).toEqual(given)
-        expect(decodeChunk(encodeChunk(a, b, bytes))).toEqual({ id: a, number: b, chunk: bytes })
+        expect(decodeChunk(Buffer.concat(encodeChunk(a, b, bytes)))).toEqual({ id: a, number: b, chunk: bytes })
       }),
     )
   })

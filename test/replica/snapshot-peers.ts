@@ -123,6 +123,11 @@ export class SnapshotPeer {
       flusher: this.flusher as unknown as Flusher,
       state: this.state,
       newMachine: (readBlock) => new Machine({ readBlock }),
+      batchBytes: 100_000,
+      sendChunk: (to, parts) => {
+        if (this.open) this.out.push({ to, kind: frameKinds.snapshotChunk, payload: Buffer.concat(parts) })
+        return this.open
+      },
       send: (to, _channel, kind, payload) => {
         if (this.open) this.out.push({ to, kind, payload })
         return this.open

@@ -27,8 +27,8 @@ function sending(total: number, windowChunks = 16) {
       out.push(control.type === 'begin' ? `begin from ${control.first}` : control.type)
       return true
     },
-    sendChunk: (payload) => {
-      out.push(`chunk ${decodeChunk(payload).number}`)
+    sendChunk: (parts) => {
+      out.push(`chunk ${decodeChunk(Buffer.concat(parts)).number}`)
       return true
     },
     failed: () => undefined,

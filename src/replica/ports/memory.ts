@@ -14,6 +14,8 @@ export interface MemoryUsage {
 
 /** The memory of a process. */
 export interface Memory {
+  /** Whether the operator has limited the heap. That limit then bounds the keys too, although they are outside the heap. */
+  readonly isHeapLimitChosen?: boolean
   /** The part of the heap that code takes in any case. Levels are shares of the rest. Default 0. */
   readonly codeBytes?: number
   /** Called on every tick, so it must be cheap. */

@@ -68,7 +68,8 @@ export class MemberSpace {
     this.options = options
     const { clock, logger, memory, metrics } = options.ports
     this.startedMs = clock.monotonicMs()
-    this.memory = memory && new MemoryWatch({ memory, mode: options.watchMemory, clock, metrics })
+    const indexBytes = (): number => options.memberStatus.machine?.indexBytes ?? 0
+    this.memory = memory && new MemoryWatch({ memory, mode: options.watchMemory, clock, metrics, indexBytes })
     this.statuses = new PeerStatuses({ ...options, clock, selfId: options.memberStatus.selfId })
     this.reporter = new Reporter({ ...options, clock, statuses: this.statuses })
     this.warnings = new Warnings(logger, clock)

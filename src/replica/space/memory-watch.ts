@@ -69,6 +69,8 @@ export interface MemoryWatchOptions {
   readonly mode: MemoryMode
   readonly clock: Clock
   readonly metrics: Metrics
+  /** The memory of the key index, which is outside the heap. */
+  readonly indexBytes?: () => number
 }
 
 export class MemoryWatch {
@@ -148,8 +150,10 @@ export class MemoryWatch {
   }
 
   private read(): void {
-    const { memory, metrics } = this.options
-    this.usage = memory.usage()
+    const { indexBytes, memory, metrics } = this.options
+    const usage = memory.usage()
+    const keyBytes = memory.isHeapLimitChosen === true ? (indexBytes?.() ?? 0) : 0
+    this.usage = { ...usage, heapUsedBytes: usage.heapUsedBytes + keyBytes }
     this.heap.lower(this.heapShare)
     this.process.lower(this.processShare)
     metrics.set('nitrostate_memory_heap_used_bytes', this.usage.heapUsedBytes)

@@ -96,7 +96,9 @@ function moveRecord(into: Buffer, from: number, record: RecordCursor, lease: num
 function move(into: Buffer, from: number, tag: number, source: number, length: number): number {
   if (length === 0) return from
   const at = put(into, from, tag, length)
-  into.copyWithin(at, source, source + length)
+  // For a few bytes, a loop costs less than the call.
+  if (length > 32) into.copyWithin(at, source, source + length)
+  else for (let i = 0; i < length; i++) into[at + i] = into[source + i] as number
   return at + length
 }
 
@@ -201,6 +203,7 @@ function fieldBytes(value: number | bigint): number {
 
 /** How many bytes a number takes, with seven bits in each byte. For a negative number all 64 bits are written. */
 function sizeOf(value: number): number {
+  if (value >= 0 && value < 0x4000) return value < 0x80 ? 1 : 2
   let bytes = value < 0 ? 10 : 1
   for (let rest = value; rest >= 0x80; rest /= 0x80) bytes++
   return bytes
