@@ -41,7 +41,7 @@ const parts: Readonly<Record<string, readonly [Layout, Check, ...Filler[]]>> = {
   upkeep: [{ members: [smallHeap, smallHeap, smallHeap] }, upkeep, fillers.longKeys],
   'small-heap': [{ members: [smallHeap, large, large] }, oneSmallMember, fillers.longKeys],
   'small-disk': [{ members: [smallDisk, large, large] }, oneSmallMember, fillers.values],
-  container: [{ members: [contained] }, fillAndFree, fillers.longKeys],
+  container: [{ members: [contained] }, fillAndFree, fillers.longKeys, fillers.keys],
   bft: [{ members: [small, small, small, small], consensus: 'bft' }, fillAndFree, fillers.longKeys, fillers.values],
 }
 

@@ -225,13 +225,19 @@ test('an answered read brings another turn, so that reads which came meanwhile d
   expect(told).toEqual(['propose', 'flush'])
 })
 
-test('of what a write releases, our own messages are stepped and the others leave, in a turn of its own', () => {
+test('of what a write releases, our own messages are stepped and the others leave at once', () => {
   const { driver, time, told } = setUp()
   driver.release([from(1, 'MsgStorageAppendResp'), newMessage('MsgAppResp', 2)])
   driver.release([])
-  expect(told).toEqual(['step MsgStorageAppendResp from 1', 'out MsgAppResp to 2 at 7'])
+  expect(told).toEqual(['step MsgStorageAppendResp from 1', 'out MsgAppResp to 2 at 7', 'flush'])
   time.allTurns()
-  expect(told.slice(2)).toEqual(['propose', 'flush'])
+  expect(told).toHaveLength(3)
+})
+
+test('the answer to a commit notification, which repeats an acknowledgement, stays here', () => {
+  const { driver, told } = setUp()
+  for (const index of [4, 4, 5]) driver.release([{ ...newMessage('MsgAppResp', 2), term: 1, index }])
+  expect(told.filter((line) => line.startsWith('out'))).toHaveLength(2)
 })
 
 test('a message from which nothing follows brings no turn; what it leads to does, and so do commands that wait for a write', () => {

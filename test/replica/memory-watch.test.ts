@@ -8,10 +8,11 @@ import { MemoryWatch } from '../../src/replica/space/memory-watch.ts'
 const mebibyte = 1 << 20
 
 /** A process whose memory is given in percent of its limits. */
-function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10 } = {}) {
+function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10, isHeapLimitChosen = false } = {}) {
   const limitBytes = limitMb * mebibyte
-  const self = { live: 10, garbage: 0, process: 10, keys: 200 * limitMb, collections: 0, nowMs: 0 }
+  const self = { live: 10, garbage: 0, index: 0, process: 10, keys: 200 * limitMb, collections: 0, nowMs: 0 }
   const memory = {
+    isHeapLimitChosen,
     usage: () => ({
       heapUsedBytes: ((self.live + self.garbage) / 100) * limitBytes,
       heapLimitBytes: limitBytes,
@@ -25,7 +26,8 @@ function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10 } = {}) {
     },
   }
   const clock = { monotonicMs: () => self.nowMs, wallMs: () => self.nowMs }
-  const watch = new MemoryWatch({ memory, mode: mode as MemoryMode, clock, metrics: silentMetrics })
+  const indexBytes = () => (self.index / 100) * limitBytes
+  const watch = new MemoryWatch({ memory, indexBytes, mode: mode as MemoryMode, clock, metrics: silentMetrics })
   const levelAfter = (changes: Partial<typeof self>, ms = 100) => {
     Object.assign(self, changes)
     for (const endMs = self.nowMs + ms; self.nowMs < endMs; self.nowMs += 50)
@@ -41,6 +43,12 @@ describe('the level of memory', () => {
     const seen = [53, 58, 63, 68, 63, 58, 53, 49].map((live) => levelAfter({ live }))
     const { ok, short, full } = levels
     expect(seen).toEqual([ok, short, short, full, full, short, short, ok])
+  })
+
+  test('counts the key index against a limit of the heap only if the operator has chosen it', () => {
+    expect(setUp().levelAfter({ index: 50 })).toBe(levels.ok)
+    const { levelAfter } = setUp({ isHeapLimitChosen: true })
+    expect([50, 20].map((index) => levelAfter({ index }))).toEqual([levels.short, levels.ok])
   })
 
   test('is not raised by garbage', () => {

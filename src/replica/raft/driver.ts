@@ -208,11 +208,15 @@ export class Driver {
     if (messages.length === 0) return
     this.guarded(() => {
       const logTimeMs = this.events.logTimeMs()
+      let hasSent = false
       for (const message of messages) {
         if (message.to === this.core.id) this.step(message)
-        else if (!this.acks.isRedundant(message)) this.send(message, logTimeMs)
+        else if (!this.acks.isRedundant(message)) {
+          this.send(message, logTimeMs)
+          hasSent = true
+        }
       }
-      this.outbox.flush()
+      if (hasSent) this.outbox.flush()
       if (this.core.hasReady() || this.events.hasWaiting()) this.wake()
     })
   }

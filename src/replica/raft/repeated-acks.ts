@@ -7,7 +7,7 @@ import type { Message } from '../../../consensus/index.ts'
 
 export class RepeatedAcks {
   private term = 0
-  private index = 0
+  private index = -1
   private repetitions = 0
 
   /** Call it for each outgoing message. */

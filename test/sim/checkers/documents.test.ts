@@ -104,8 +104,8 @@ class World {
     done()
     const { base, updates, created } = this
     const documents = {
-      state: { records: { mod: () => base.mod }, valueOf: () => base.value },
-      find: () => (created === 0 ? undefined : { base: { record: 1 }, tail: { updates } }),
+      state: { keys: { record: () => 1 }, records: { mod: () => base.mod }, valueOf: () => base.value },
+      find: () => (created === 0 ? undefined : { base: 1, tail: { updates } }),
     }
     const machine = {
       revision,
