@@ -44,7 +44,10 @@ export const metricTable = {
   nitrostate_disk_flush_duration_seconds: ['histogram', 'Time of one state flush.'],
   nitrostate_disk_free_bytes: ['gauge', 'Free bytes on the disk of the data directory, without the reserve.'],
   nitrostate_disk_total_bytes: ['gauge', 'Size of the disk of the data directory.'],
-  nitrostate_memory_heap_used_bytes: ['gauge', "Size of the heap's old generation, garbage included."],
+  nitrostate_memory_heap_used_bytes: [
+    'gauge',
+    "Size of the heap's old generation, garbage included. With --max-old-space-size, the key index counts too.",
+  ],
   nitrostate_memory_heap_limit_bytes: ['gauge', 'Size of the old generation at which the process dies.'],
   nitrostate_memory_used_bytes: ['gauge', 'Resident memory of the process, without the page cache.'],
   nitrostate_memory_limit_bytes: ['gauge', 'Memory limit of the container, or else the memory of the machine.'],

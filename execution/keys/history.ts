@@ -98,7 +98,7 @@ export class History {
       previous = event
     }
     this.sealed = this.events.dropped + this.events.length
-    this.bytes = this.bytesUpTo(Infinity)
+    this.bytes = this.bytesBetween(this.events.placeOf(this.compactRevision + 1), this.events.length)
   }
 
   /** The length of the tombstones at the compact revision. They are still events, so only a later compaction frees them. */
@@ -127,7 +127,7 @@ export class History {
   /** Raises the compact revision to `revision`, if that is higher, and frees a slice of the records that are no longer needed. */
   compact(revision: number): void {
     if (revision > this.compactRevision) {
-      this.bytes -= this.bytesUpTo(revision)
+      this.bytes = this.bytesAfter(revision)
       this.compactRevision = revision
     }
     const budget = Math.max(this.sliceEvents, 2 * this.added)
@@ -148,15 +148,19 @@ export class History {
     this.freedRevision = upTo
   }
 
-  /** The part of {@link bytes} that is kept for the events up to this revision. */
-  private bytesUpTo(revision: number): number {
-    const { events, records } = this
+  /** What is left of {@link bytes} after a compaction. It visits the events that go or those that stay, whichever are fewer. */
+  private bytesAfter(revision: number): number {
+    const { events } = this
+    const from = events.placeOf(this.compactRevision + 1)
+    const to = events.placeOf(revision + 1)
+    return events.length - to < to - from
+      ? this.bytesBetween(to, events.length)
+      : this.bytes - this.bytesBetween(from, to)
+  }
+
+  private bytesBetween(from: number, to: number): number {
     let bytes = 0
-    for (let at = events.placeOf(this.compactRevision + 1); at < events.length; at++) {
-      const event = events.at(at)
-      if (records.mod(event) > revision) break
-      bytes += this.bytesKeptFor(event)
-    }
+    for (let at = from; at < to; at++) bytes += this.bytesKeptFor(this.events.at(at))
     return bytes
   }
 
