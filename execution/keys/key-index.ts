@@ -135,8 +135,8 @@ export class KeyIndex {
     this.size++
     this.keyBytes += keys.length(key)
     if (chunk.size <= chunkKeys) return
-    // Keys often arrive in order: a split at the end leaves full chunks behind.
-    const kept = at === this.chunks.length - 1 && position === chunkKeys ? chunkKeys : chunkKeys >> 1
+    // Keys often arrive in order: a split at the end leaves nearly full chunks behind, and one delete does not undo it.
+    const kept = at === this.chunks.length - 1 && position === chunkKeys ? chunkKeys - (chunkKeys >> 4) : chunkKeys >> 1
     const upper = this.newChunk()
     chunk.moveTo(upper, kept)
     const first = keys.text(upper.at(0))

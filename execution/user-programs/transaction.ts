@@ -109,12 +109,11 @@ export class StateTransaction implements Transaction {
       throw new NitroError('InvalidArgument', `limit is ${wanted}; it must be a whole number from 0 on`)
     }
     const limit = Math.min(wanted, rangeRecords)
-    const names = this.namesIn(start, end, range.reverse === true, limit)
     const records: KvEntry[] = []
     let sizeBytes = 0
-    for (const name of names) {
+    for (const key of this.keysIn(start, end, range.reverse === true, limit)) {
       if (records.length >= limit || sizeBytes >= this.limits.rangeBytes) break
-      const record = this.pending.has(name) ? this.pendingRecord(name) : this.stored(this.state.index.get(name))
+      const record = typeof key === 'string' ? this.pendingRecord(key) : this.stored(key)
       if (record === undefined) continue
       sizeBytes += record.key.length + record.value.length
       records.push(record)
@@ -315,18 +314,19 @@ export class StateTransaction implements Transaction {
     this.pendingBytes = total
   }
 
-  private namesIn(start: string, end: string | undefined, reverse: boolean, limit: number): Iterable<string> {
-    // A few names more than the limit are enough: each pending delete hides at most one.
-    const enough = limit + this.pending.size
-    const names: string[] = []
-    const visit = (entry: KeyId): boolean => names.push(this.state.keys.text(entry)) < enough
-    if (reverse) this.state.index.descend(start, end, visit)
-    else this.state.index.ascend(start, end, visit)
-    if (this.pending.size === 0) return names
-    const all = new Set(names)
-    for (const name of this.pending.keys()) if (name >= start && (end === undefined || name < end)) all.add(name)
-    const sorted = [...all].sort()
-    return reverse ? sorted.reverse() : sorted
+  /** The first keys of a range in order: the name of a pending key, and the number of another. */
+  private keysIn(start: string, end: string | undefined, reverse: boolean, limit: number): readonly (KeyId | string)[] {
+    const { index, keys } = this.state
+    const pending = [...this.pending.keys()].filter((name) => name >= start && (end === undefined || name < end))
+    // A few keys more than the limit are enough: each pending delete hides at most one.
+    const stored: KeyId[] = []
+    const visit = (key: KeyId): boolean => stored.push(key) < limit + pending.length
+    if (reverse) index.descend(start, end, visit)
+    else index.ascend(start, end, visit)
+    if (pending.length === 0) return stored
+    const all = new Map<string, KeyId | string>(stored.map((key) => [keys.text(key), key]))
+    for (const name of pending) all.set(name, name)
+    return [...all].sort(([a], [b]) => (a < b === reverse ? 1 : -1)).map(([, key]) => key)
   }
 
   private pendingRecord(name: string): KvEntry | undefined {

@@ -78,9 +78,11 @@ test('the longest keys are kept whole, and bounds may be longer still', () => {
 
 test('keys that arrive in order fill their chunks, and sparse chunks are joined', () => {
   const model = new Model(16)
-  const texts = Array.from({ length: 1600 }, (_, at) => String(1000 + at))
+  const texts = Array.from({ length: 1502 }, (_, at) => String(1000 + at))
   for (const text of texts) model.toggle(text)
-  expect(model.index['chunks']).toHaveLength(100)
+  expect(model.index['chunks']).toHaveLength(101)
+  model.toggle(texts.pop()!)
+  expect(model.index['chunks']).toHaveLength(101)
   for (const text of texts.filter((_, at) => at % 16 !== 0)) model.toggle(text)
   expect(model.index['chunks'].length).toBeLessThanOrEqual(25)
 })

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest'
-import { checksum32 } from '../../base/index.ts'
+import { expect, test, vi } from 'vitest'
+import { NitroError, checksum32, silentLogger } from '../../base/index.ts'
 import { backup } from '../../src/replica/snapshots/backup.ts'
 import type { Flusher } from '../../src/replica/data/flusher.ts'
 import { decodeChunk } from '../../src/replica/snapshots/snapshot-frames.ts'
@@ -8,9 +8,9 @@ import { frameKinds } from '../../src/wire/index.ts'
 import { SnapshotPeer, senderAndReceiver } from './snapshot-peers.ts'
 import { ManualClock, settled } from './support.ts'
 
-async function backupOf(end: SnapshotPeer): Promise<Uint8Array[]> {
+async function backupOf(end: SnapshotPeer, logger = silentLogger): Promise<Uint8Array[]> {
   const chunks: Uint8Array[] = []
-  for await (const chunk of backup(nodeCrypto, end.flusher as unknown as Flusher)) chunks.push(chunk)
+  for await (const chunk of backup(nodeCrypto, end.flusher as unknown as Flusher, logger)) chunks.push(chunk)
   return chunks
 }
 
@@ -24,6 +24,17 @@ test('a node that can write no state gives none', async () => {
   const end = await SnapshotPeer.make(1, new ManualClock(), 5)
   end.flusher.isIntact = false
   await expect(backupOf(end)).rejects.toMatchObject({ code: 'Unavailable' })
+})
+
+test('damage that a backup finds is logged with its remedy', async () => {
+  const end = await SnapshotPeer.make(1, new ManualClock(), 5)
+  const pages = () => {
+    throw new NitroError('StateDamaged', 'a wrong checksum')
+  }
+  vi.spyOn(end.state, 'snapshot').mockReturnValue({ ...end.state.snapshot(), pages })
+  const error = vi.fn()
+  await expect(backupOf(end, { ...silentLogger, error })).rejects.toMatchObject({ code: 'StateDamaged' })
+  expect(error.mock.calls).toEqual([[{ reason: 'a wrong checksum' }, expect.stringContaining('restart this member')]])
 })
 
 test('a backup is the same chunks that a peer would get', async () => {

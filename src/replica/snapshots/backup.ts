@@ -1,6 +1,6 @@
 /** The state of a node as the chunks of a snapshot. Peers are sent these chunks, and a backup file holds them. */
-import { NitroError } from '../../../base/index.ts'
-import type { Crypto, KvSnapshot } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { Crypto, KvSnapshot, Logger } from '../../../base/index.ts'
 import { SnapshotSender } from '../../storage/index.ts'
 import { encodeConfiguration } from '../members/configuration.ts'
 import type { DurablePosition, Flusher } from '../data/flusher.ts'
@@ -22,7 +22,7 @@ export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnap
  * Everything that a node has applied so far, as chunks for a file. Throws `Unavailable` when the node can't give its state: because it
  * repairs the state, has just joined and waits for the state, or can't go on.
  */
-export async function* backup(crypto: Crypto, flusher: Flusher): AsyncGenerator<Uint8Array> {
+export async function* backup(crypto: Crypto, flusher: Flusher, logger: Logger): AsyncGenerator<Uint8Array> {
   if (!(await flusher.flushAll()))
     throw noState(
       'this node is repairing its state, waiting for room on its disk or at an interrupted call, or stopping',
@@ -31,6 +31,14 @@ export async function* backup(crypto: Crypto, flusher: Flusher): AsyncGenerator<
   try {
     if (position.index === 0) throw noState('this node has no state yet')
     yield* chunksOf(crypto, position, view)
+  } catch (error) {
+    // A repair would take the state out of use, although this member may have the only copy of its intact keys.
+    if (isNitroError(error, 'StateDamaged'))
+      logger.error(
+        { reason: error.message },
+        'a backup has found damage: if a peer has the state, restart this member to repair it',
+      )
+    throw error
   } finally {
     await view.close()
   }

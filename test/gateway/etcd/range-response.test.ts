@@ -72,3 +72,18 @@ test('records are there as objects for who asks for them', () => {
   expect(page).toMatchObject({ revision: 9, count: 1, more: false, length: 1 })
   expect(page.records).toEqual(records)
 })
+
+test('a piece of a snapshot is read back as it was, although its memory is used again', () => {
+  const { decode, encode } = codecOf('SnapshotResponse')
+  fc.assert(
+    fc.property(bytes(1, 127, 128, 65_540), number, fc.nat(1), (blob, revision, remaining) => {
+      const message = { header: { revision }, remaining_bytes: remaining, version: '3.5.0' }
+      const lent = blob.slice()
+      const encoded = encode({ ...message, blob: lent })
+      lent[0] ^= 1
+      const read = decode(encoded)
+      expect(read).toMatchObject(message)
+      expect(Buffer.compare(read.blob, blob)).toBe(0)
+    }),
+  )
+})
