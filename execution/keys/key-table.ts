@@ -6,7 +6,6 @@
  *   segment   for each key: u32 its number, u16 its length, its bytes
  */
 import { copyBytes, latin1 } from '../../base/index.ts'
-import { newChunk } from './record.ts'
 import type { Chunk } from './record.ts'
 import type { RecordId } from './records.ts'
 import { isFragmented } from './fragmentation.ts'
@@ -164,8 +163,8 @@ export class KeyTable {
     if (current !== undefined && current.end + sizeBytes <= current.bytes.length) return current
     if (current !== undefined && current.deadBytes === current.end) this.drop(current)
     const number = segments.includes(undefined) ? segments.indexOf(undefined) : segments.length
-    const { bytes, data } = newChunk(Math.max(sizeBytes, segmentBytes >> 8, Math.min(this.usedBytes, segmentBytes)))
-    this.current = { bytes, data, number, end: 0, deadBytes: 0 }
+    const bytes = new Uint8Array(Math.max(sizeBytes, segmentBytes >> 8, Math.min(this.usedBytes, segmentBytes)))
+    this.current = { bytes, data: new DataView(bytes.buffer), number, end: 0, deadBytes: 0 }
     segments[number] = this.current
     return this.current
   }

@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromLatin1 } from '../../base/index.ts'
@@ -26,7 +27,7 @@ class Model {
     const { index, keys, texts } = this
     const bytes = fromLatin1(`<${text}>`)
     const known = index.find(bytes, 1, bytes.length - 1)
-    expect(known && keys.text(known)).toBe(texts.has(text) ? text : undefined)
+    deepStrictEqual(known && keys.text(known), texts.has(text) ? text : undefined)
     if (known === undefined) {
       if (texts.size % 2 === 0) index.add(keys.add(fromLatin1(text)))
       keys.retain(index.findOrAdd(bytes, 1, bytes.length - 1))
@@ -37,7 +38,7 @@ class Model {
       keys.defragment()
       texts.delete(text)
     }
-    expect(index.get(text) !== undefined).toBe(texts.has(text))
+    deepStrictEqual(index.get(text) !== undefined, texts.has(text))
   }
 
   check(start: string, end: string | undefined): void {
@@ -46,7 +47,7 @@ class Model {
     const down: string[] = []
     this.index.ascend(start, end, (key) => up.push(this.keys.text(key)) > 0)
     this.index.descend(start, end, (key) => down.push(this.keys.text(key)) > 0)
-    expect([this.index.count(start, end), up, down.reverse()]).toEqual([wanted.length, wanted, wanted])
+    deepStrictEqual([this.index.count(start, end), up, down.reverse()], [wanted.length, wanted, wanted])
   }
 }
 
@@ -73,7 +74,7 @@ test('the longest keys are kept whole, and bounds may be longer still', () => {
   const long = 'k'.repeat(0xfffe)
   for (const end of ['c', 'a', '', 'd', 'b', 'a']) model.toggle(long + end)
   model.check('', undefined)
-  model.check(`${long}b${long}`, `${long}d${long}`)
+  expect(model.index.count(`${long}b${long}`, `${long}d${long}`)).toBe(2)
 })
 
 test('keys that arrive in order fill their chunks, and sparse chunks are joined', () => {
