@@ -12,8 +12,9 @@ import type { RecordId, Records } from './records.ts'
 /** A durable block. */
 export interface BlockInfo {
   readonly sizeBytes: number
-  /** How many single records were read from the block since it was last read whole. */
+  /** How many single records were read from the block lately, and the store's count of misses at the first of them. */
   parts: number
+  firstMiss: number
   /** The bytes of all its records, kept or not. */
   readonly recordBytes: number
   /** Ids of the records here, in the first `listed` slots. Some may be dropped or used again since: see {@link BlockStore.keptIn}. */
@@ -50,6 +51,9 @@ export class BlockStore {
   private readonly cache: BlockCache
   private readonly readStored: BlockReader
   private readonly partReads: number
+  private readonly cacheBytesMax: number
+  /** How many records were read whose block was not in memory. */
+  private misses = 0
 
   /** `partReads` single records are read from a block before it is read whole. */
   constructor(records: Records, readStored: BlockReader, cacheBytesMax: number, fullBytes = 128 * 1024, partReads = 8) {
@@ -58,6 +62,7 @@ export class BlockStore {
     this.readStored = readStored
     this.fullBytes = fullBytes
     this.partReads = partReads
+    this.cacheBytesMax = cacheBytesMax
     // Moved records add endings (`blocks.ts`), which make a block slightly longer.
     this.cache = new BlockCache(cacheBytesMax, fullBytes + (fullBytes >> 5))
   }
@@ -78,11 +83,15 @@ export class BlockStore {
     return this.cache.add(id, bytes)
   }
 
-  /** The whole block, if it is in memory or enough single records were read from it; undefined when a record is better read alone. */
+  /** The whole block, if it is in memory or enough single records were read from it lately; undefined when a record is better read alone. */
   readIfWorth(id: number): Block | undefined {
     const inMemory = this.inMemory(id)
     if (inMemory !== undefined) return inMemory
     const info = this.infoOf(id)
+    // When reads spread over more blocks than the cache holds, a whole block would be evicted before it is needed again.
+    const recentMisses = this.partReads * Math.max(1, this.cacheBytesMax / info.sizeBytes)
+    if (++this.misses - info.firstMiss > recentMisses) info.parts = 0
+    if (info.parts === 0) info.firstMiss = this.misses
     if (++info.parts <= this.partReads) return undefined
     info.parts = 0
     return this.read(id)
@@ -120,7 +129,7 @@ export class BlockStore {
   loaded(block: Uint8Array): void {
     const recordBytes = recordBytesOf(block)
     const records = new Int32Array(recordCountOf(block))
-    this.infos.push({ sizeBytes: block.length, parts: 0, recordBytes, records, listed: 0 })
+    this.infos.push({ sizeBytes: block.length, parts: 0, firstMiss: 0, recordBytes, records, listed: 0 })
     this.storedBytes += block.length
     this.recordBytes += recordBytes
   }

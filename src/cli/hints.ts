@@ -45,7 +45,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
   RequestTooLarge: tooLarge,
   NoSpace: 'see what is short with "nitrostate status --cluster --resources"; deletes still work',
-  LimitExceeded: `ask for less at a time, or end what is no longer needed; ${seeHelp}`,
+  LimitExceeded: `ask for less at a time, such as a narrower range, or end what is no longer needed; ${seeHelp}`,
   InvalidModule:
     'build the module as the message says; "nitrostate program deploy FILE --check" tries it without deploying',
   HostFailed: `the node lacks WebAssembly, memory or addresses (ulimit -v): read its log, and ${seeStatus}`,

@@ -34,7 +34,7 @@ export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promis
   if (clusterId === undefined) {
     throw new NitroError(
       'InvalidArgument',
-      `${dataDir} belongs to no cluster yet: its members have not found each other, or disagree. The server's log says which`,
+      `${dataDir} belongs to no cluster yet: it is still loading a backup, or its members have not found each other, or disagree. The server's log says which`,
     )
   }
   const keys = await MemberKeys.read(files, dataDir)

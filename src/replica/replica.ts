@@ -407,6 +407,7 @@ export class Replica {
     const missing = group.leaderId === 0 ? (this.discovery?.waitingFor ?? '') : ''
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
+    if (group.snapshots.isReceiving && group.leaderId !== 0) return 'receiving a snapshot'
     if (!group.modules.areReady) return 'preparing the deployed programs'
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }

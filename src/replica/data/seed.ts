@@ -44,6 +44,7 @@ export async function prepareSeed(
   isAgreed: boolean,
 ): Promise<string> {
   if (!(await files.list(directory)).includes(seedName)) return ''
+  logger.info({}, 'checking and loading the restored backup')
   const sha = crypto.createSha256()
   const stored = new StoredPrograms()
   const receiver = new SnapshotReceiver(crypto, {

@@ -119,7 +119,8 @@ export class IncomingSnapshot {
   }
 
   private async open(): Promise<Target> {
-    const { state, newMachine, ports, cleared } = this.options
+    const { state, newMachine, ports, cleared, from, logger } = this.options
+    logger.info({ from }, 'receiving a snapshot')
     await cleared
     const replacement = await state.beginReplacement()
     const machine = newMachine(blockReader(() => replacement.kv))
