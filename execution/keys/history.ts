@@ -53,7 +53,7 @@ export class History {
   private readonly sliceEvents: number
 
   /**
-   * `gone` indexes the deleted keys. One slice frees `sliceEvents` events, or twice as many as were added since the
+   * `gone` indexes the deleted keys. One slice frees `sliceEvents` events, or four times as many as were added since the
    * last slice if that is more; `chunkEvents` as in {@link EventLog}.
    */
   constructor(records: Records, gone: KeyIndex, release: ReleaseHistory, sliceEvents = 4096, chunkEvents?: number) {
@@ -130,9 +130,9 @@ export class History {
       this.bytes = this.bytesAfter(revision)
       this.compactRevision = revision
     }
-    const budget = Math.max(this.sliceEvents, 2 * this.added)
+    const budget = Math.max(this.sliceEvents, 4 * this.added)
     this.added = 0
-    this.records.defragment()
+    this.records.defragment(this.freedRevision)
     if (this.freedRevision === this.compactRevision) return
     const upTo = this.reachable(budget)
     if (upTo === this.freedRevision) return

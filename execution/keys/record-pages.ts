@@ -1,9 +1,12 @@
 /**
  * Allocates and frees the rows of the record table (`records.ts`).
  *
- * New records take consecutive rows, because cache misses are the largest cost of a put, and such a page is reused when
- * all its rows are free. Long-lived records are in settled pages, whose rows are reused one by one. A page is large enough
- * for the allocator to return it to the system.
+ * New records take consecutive rows, because cache misses are the largest cost of a put. A page is reused when all its
+ * rows are free, and is large enough for the allocator to return it to the system. It is in one of three stages:
+ *
+ *   young     it has only been filled in order
+ *   settled   it has a long-lived record, so its free rows are offered to others of that kind
+ *   draining  it was too empty, and its long-lived records move to settled pages
  */
 import { assert } from '../../base/index.ts'
 import { isFragmented } from './fragmentation.ts'
@@ -24,8 +27,9 @@ export class RecordPages {
   readonly pageRows: number
   /** The rows in use of each page. */
   private readonly counts: number[] = [0]
-  /** For a settled page its first freed row, or 0; -1 for another page. A freed row begins with the number of the next. */
-  private readonly freed: number[] = [-1]
+  private readonly stages: ('young' | 'settled' | 'draining')[] = ['young']
+  /** The last freed row of each page, or 0. A freed row begins with the number of the one before. */
+  private readonly freed: number[] = [0]
   /** The settled pages that have room. */
   private readonly open: number[] = []
   private settledPages = 0
@@ -39,7 +43,7 @@ export class RecordPages {
   private readonly spareMax: number
 
   /** At most `spareMax` free pages keep their memory. */
-  constructor(pageRows = 1 << rowBits, spareMax = 1) {
+  constructor(pageRows = 1 << rowBits, spareMax = 2) {
     assert(pageRows >= 1 && pageRows <= 1 << rowBits, 'the rows of a page can be numbered')
     this.pageRows = pageRows
     this.spareMax = spareMax
@@ -57,52 +61,50 @@ export class RecordPages {
     return this.next++
   }
 
-  /** Returns a zeroed row of a settled page. */
+  /** Returns a row of a settled page, with any content. */
   takeSettled(): number {
-    const page = this.open.at(-1) ?? this.openPage()
+    const page = this.open.at(-1) ?? this.settle(this.newPage())
     const count = this.counts[page] as number
     this.counts[page] = count + 1
     this.settledRows++
     if (count + 1 === this.pageRows) this.open.pop()
     const row = this.freed[page] as number
     if (row === 0) return (page << rowBits) + count
-    const ints = this.ints[page] as Int32Array
-    const at = (row & rowMask) * rowInts
-    this.freed[page] = ints[at] as number
-    ints.fill(0, at, at + rowInts)
+    this.freed[page] = (this.ints[page] as Int32Array)[(row & rowMask) * rowInts] as number
     return row
   }
 
-  isSettled(row: number): boolean {
-    return this.freed[row >> rowBits] !== -1
+  /** Marks the page of a long-lived record as settled. False if the record has to move instead. */
+  settleInPlace(row: number): boolean {
+    const page = row >> rowBits
+    const isFilling = this.next < this.end && page === this.next >> rowBits
+    if (this.stages[page] === 'young' && !isFilling) this.settle(page)
+    return this.stages[page] === 'settled'
   }
 
   free(row: number): void {
     const page = row >> rowBits
     const count = this.counts[page] as number
     this.counts[page] = count - 1
-    if (this.isSettled(row)) {
-      ;(this.ints[page] as Int32Array)[(row & rowMask) * rowInts] = this.freed[page] as number
-      this.freed[page] = row
+    ;(this.ints[page] as Int32Array)[(row & rowMask) * rowInts] = this.freed[page] as number
+    this.freed[page] = row
+    if (this.stages[page] === 'settled') {
       this.settledRows--
       if (count === this.pageRows) this.open.push(page)
-      if (count === 1) this.unsettle(page)
+      if (count === 1) this.drain(page)
     }
     if (count > 1) return
     if (this.spare.length < this.spareMax) this.spare.push(page)
     else this.drop(page)
   }
 
-  /**
-   * If settled pages have many free rows, turns the emptiest into an ordinary page, and returns its first row. The page
-   * is freed when its records have been settled anew.
-   */
-  unsettleSparsest(): number | undefined {
+  /** If settled pages have many free rows, begins to drain the emptiest, and returns its first row. */
+  drainSparsest(): number | undefined {
     const { counts, pageRows } = this
     const allRows = this.settledPages * pageRows
     if (!isFragmented(allRows - this.settledRows, allRows, pageRows)) return undefined
     const page = this.open.reduce((a, b) => ((counts[a] as number) <= (counts[b] as number) ? a : b))
-    this.unsettle(page)
+    this.drain(page)
     return page << rowBits
   }
 
@@ -111,33 +113,31 @@ export class RecordPages {
     while (this.spare.length > 0) this.drop(this.spare.pop() as number)
   }
 
-  private openPage(): number {
-    const page = this.newPage()
-    this.freed[page] = 0
-    this.open.push(page)
+  private settle(page: number): number {
+    const count = this.counts[page] as number
+    this.stages[page] = 'settled'
+    if (count < this.pageRows) this.open.push(page)
     this.settledPages++
+    this.settledRows += count
     return page
   }
 
-  private unsettle(page: number): void {
+  private drain(page: number): void {
+    this.stages[page] = 'draining'
     this.open.splice(this.open.indexOf(page), 1)
-    this.freed[page] = -1
     this.settledPages--
     this.settledRows -= this.counts[page] as number
   }
 
   private newPage(): number {
     const used = this.spare.pop()
-    if (used !== undefined) {
-      ;(this.ints[used] as Int32Array).fill(0)
-      return used
-    }
-    const page = this.empty.pop() ?? this.ints.length
-    const ints = new Int32Array(this.pageRows * rowInts)
+    const page = used ?? this.empty.pop() ?? this.ints.length
+    const ints = used === undefined ? new Int32Array(this.pageRows * rowInts) : (this.ints[used] as Int32Array).fill(0)
     this.ints[page] = ints
     this.floats[page] = new Float64Array(ints.buffer)
     this.counts[page] = 0
-    this.freed[page] = -1
+    this.stages[page] = 'young'
+    this.freed[page] = 0
     return page
   }
 

@@ -17,7 +17,7 @@
  * newer record of its key, and no flush in progress.
  *
  * A record that is still current after its event was compacted would pin its page for a long time. Such a record is
- * settled: it moves to pages for long-lived records (record-pages.ts).
+ * settled: from then on it may move, to fill the gaps of other pages (record-pages.ts).
  */
 import { assert } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
@@ -78,32 +78,33 @@ export class Records {
     this.pages.releaseSpareMemory()
   }
 
-  /** A blank record of a key. One that `isSettled` must never become an event of the history. */
-  add(key: KeyId, isSettled = false): RecordId {
-    const record = isSettled ? this.pages.takeSettled() : this.pages.take()
+  /** A blank record of a key. */
+  add(key: KeyId): RecordId {
+    const record = this.pages.take()
     this.setInt(record, keyAt, key)
     this.keys.retain(key)
     return record
   }
 
-  /** Moves a current record whose event was compacted to a page for long-lived records. */
+  /** Marks a current record whose event was compacted as long-lived. It may get a new number, now or later. */
   settle(record: RecordId): void {
-    if (this.pages.isSettled(record) || (this.int(record, flagsAt) & sealedBit) !== 0) return
+    if (this.pages.settleInPlace(record) || (this.int(record, flagsAt) & sealedBit) !== 0) return
     const key = this.key(record)
-    const to = this.add(key, true)
+    const to = this.pages.takeSettled()
+    this.keys.retain(key)
     for (let at = 0; at < rowInts; at++) this.setInt(to, at, this.int(record, at))
     this.keys.setRecord(key, to)
     this.renumbered?.(to)
     this.freeRow(record)
   }
 
-  /** Frees a page of records and a segment of keys, if deletes have left much unused room. Settled records may get new numbers. */
-  defragment(): void {
+  /** Frees a page of records and a segment of keys, if deletes have left much unused room. Records from `freedRevision` on are events, and do not move yet. */
+  defragment(freedRevision: number): void {
     this.keys.defragment()
-    const first = this.pages.unsettleSparsest()
+    const first = this.pages.drainSparsest()
     if (first === undefined) return
     for (let record = first; record < first + this.pages.pageRows; record++) {
-      if (this.key(record) > 0 && this.isCurrent(record)) this.settle(record)
+      if (this.key(record) > 0 && this.mod(record) < freedRevision && this.isCurrent(record)) this.settle(record)
     }
   }
 

@@ -48,7 +48,7 @@ export class Loader {
   private readonly streams: StreamLoader
   /** Values from which the queues of the sync program and the versions of modules are rebuilt, before any block can be read. */
   private readonly earlyValues = new Map<RecordId, Uint8Array>()
-  /** The records among them that are settled last, because that changes their numbers. */
+  /** The records among them that are settled last, because that may change their numbers. */
   private readonly unsettled: RecordId[] = []
   private metadata: Metadata | undefined
   /** Whether the metadata was passed before all other records. It is then passed again in key order. */
@@ -179,7 +179,7 @@ export class Loader {
     const isCompacted = header.mod < (this.metadata?.freedRevision ?? 0)
     // Of a key's compacted records only the last is ever kept, so each takes the place of the one before.
     const isReplaced = newest !== 0 && isCompacted && records.mod(newest) < header.mod
-    const record = isReplaced ? newest : records.add(key, isCompacted)
+    const record = isReplaced ? newest : records.add(key)
     records.setHeader(record, header)
     if (newest === 0) keys.setRecord(key, record)
     else if (!isReplaced) insert(records, key, record)

@@ -6,7 +6,7 @@ import { State } from '../../execution/keys/state.ts'
 
 const names = Array.from({ length: 2000 }, (_, at) => `a-key-of-an-ordinary-length/${at}`)
 
-function filledState() {
+function filledState({ isCompacted = true } = {}) {
   const disk = new Map<number | undefined, Uint8Array | undefined>()
   const state = new State((id, at = 0, length = Infinity) => disk.get(id)?.subarray(at, at + length), 0, 16)
   const rest = (): void => names.forEach(() => state.rest())
@@ -21,7 +21,7 @@ function filledState() {
     state.history.compact(++state.revision)
   }
   for (const name of names) state.put(utf8(name), utf8(name), ++state.revision, 0)
-  compact()
+  if (isCompacted) compact()
   rest()
   const remove = (some: readonly string[]): void => {
     for (const name of some) state.remove(state.index.get(name)!, ++state.revision, 0)
@@ -56,4 +56,15 @@ test('no key outlives its records, and new keys take the numbers of old ones', (
   expect(state.indexBytes).toBe(0)
   for (const name of names) state.put(utf8(`new/${name}`), utf8(''), ++state.revision, 0)
   expect(state.keys.highest).toBe(names.length + 1)
+})
+
+test('a compaction takes no memory, even if deleted keys are left in every page until its end', () => {
+  const { state, remove, sizes } = filledState({ isCompacted: false })
+  remove(names.filter((_, at) => at % 10 === 0))
+  const [before] = sizes()
+  while (state.history.freedRevision < state.revision) {
+    state.rest()
+    expect(sizes()[0]).toBeLessThanOrEqual(before)
+  }
+  expect(sizes()[0]).toBeLessThan(before)
 })

@@ -13,7 +13,7 @@ test('a slice frees as many events as it may and no more, but one revision at le
         for (let i = 0; i < changes; i++) state.put(utf8(`k${i}`), utf8(''), at + 1, i)
       }
       history.seal(() => {})
-      // The first slice may free twice as many as were added.
+      // The first slice may free four times as many as were added.
       history.compact(0)
       const last = revisions.length
       for (let freed = 0; freed < last; freed = history.freedRevision) {

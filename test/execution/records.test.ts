@@ -164,6 +164,7 @@ describe('the table of records', () => {
       }
       const record = records.succeed(busy, at)
       records.dropOlder(record)
+      records.defragment(at)
       highest = Math.max(highest, record)
     }
     expect(highest).toBeLessThan(8 << rowBits)

@@ -68,6 +68,15 @@ describe('the level of memory', () => {
     expect(levelAfter({ process: 80 })).toBe(levels.short)
   })
 
+  test('makes a short process collect as soon as it grows, long before the next threshold', () => {
+    const { self, levelAfter } = setUp()
+    levelAfter({ process: 78 })
+    levelAfter({ process: 79, collections: 0 })
+    expect(self.collections).toBe(0)
+    levelAfter({ process: 81 }, 300)
+    expect(self.collections).toBe(1)
+  })
+
   test('costs a large heap no forced collection until the state grows', () => {
     const { self, levelAfter } = setUp({ limitMb: 4_096, collectMs: 2_000 })
     for (const garbage of [0, 25, 0, 25]) levelAfter({ live: 45, garbage }, 60_000)

@@ -3,8 +3,9 @@
  *
  * A reading includes garbage, so it is only an upper bound of the live memory. It may lower the level at any time, but
  * raises it only right after a collection. A forced collection blocks the thread, for seconds if the heap has
- * gigabytes, so there are only two occasions for one: a reading is above the next threshold and may be more than
- * garbage; or the member is short, and might never collect by itself because it is idle.
+ * gigabytes, so there are only three occasions for one: a reading is above the next threshold and may be more than
+ * garbage; the member is short, and might never collect by itself because it is idle; or a short process keeps growing,
+ * as it does during deletes, whose dead buffers V8 would let pile up beyond the limit of a container.
  */
 import type { Clock, Metrics } from '../../../base/index.ts'
 import type { Memory, MemoryMode, MemoryUsage } from '../ports/memory.ts'
@@ -84,6 +85,8 @@ export class MemoryWatch {
   private collected = { atMs: -Infinity, tookMs: 0, size: noState }
   /** The share of the process right after a collection. Buffers are freed in the background, so the next reading counts too. */
   private unconfirmedShare = 0
+  /** The lowest share of the process since the last collection. */
+  private lowestShare = Infinity
   private backoff = 1
   private lastSize = noState
   /** When the state was last large enough to cause a shortage. */
@@ -119,7 +122,9 @@ export class MemoryWatch {
     this.unconfirmedShare = 0
     const { atMs, tookMs } = this.collected
     const sinceMs = nowMs - atMs
-    const mayRise = this.heap.mayRise(this.likelyHeapShare(size)) || this.process.mayRise(this.processShare)
+    this.lowestShare = Math.min(this.lowestShare, this.processShare)
+    const hasGrown = this.process.level > levels.ok && this.processShare > this.lowestShare + margin
+    const mayRise = hasGrown || this.heap.mayRise(this.likelyHeapShare(size)) || this.process.mayRise(this.processShare)
     if (this.level === levels.ok || hasShrunk(size ?? noState, this.collected.size, 0.98)) this.backoff = 1
     const mayFall =
       this.level > levels.ok && sinceMs >= this.backoff * Math.max(pauseToLowerMsMin, pauseToLower * tookMs)
@@ -138,6 +143,7 @@ export class MemoryWatch {
     this.heap.raise(this.heapShare)
     this.baseline = { share: this.heapShare, size }
     this.unconfirmedShare = this.processShare
+    this.lowestShare = this.processShare
   }
 
   private get heapShare(): number {
