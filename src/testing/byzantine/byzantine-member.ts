@@ -178,8 +178,9 @@ export class ByzantineMember implements FrameInterceptor {
     return writer.take()
   }
 
-  onSend(link: Link, [header, payload]: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
-    if (header === undefined || payload === undefined) return undefined
+  onSend(link: Link, [header, ...parts]: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
+    if (header === undefined || parts.length === 0) return undefined
+    const payload = concatBytes(parts)
     const instead = this.behaviour.rewriteFrame?.(link, header, payload)
     if (instead !== undefined) this.options.lied()
     if (instead !== undefined || header[1] !== frameKinds.bft) return instead
