@@ -76,8 +76,15 @@ export function findBuiltinCommand(program: string, method: string): BuiltinMeth
 
 /** The row of a query by its names, or undefined if no built-in program has this query. */
 export function findBuiltinQuery(program: string, method: string): BuiltinMethod<QueryRow> | undefined {
-  return queriesByName.get(program)?.get(method)
+  if (lastQuery?.program !== program || lastQuery.method !== method)
+    lastQuery = { program, method, row: queriesByName.get(program)?.get(method) }
+  return lastQuery.row
 }
+
+/** A query is looked up three times on its way, and most queries are like the one before. */
+let lastQuery:
+  | { readonly program: string; readonly method: string; readonly row: BuiltinMethod<QueryRow> | undefined }
+  | undefined
 
 /** The row of a query, or undefined for a user's program. Throws `UnknownMethod` for a query that a built-in program does not have. */
 export function builtinQuery(program: string, method: string): BuiltinMethod<QueryRow> | undefined {

@@ -28,8 +28,8 @@ export class KeyIndex {
   private readonly recent: Int32Array
   private readonly chunkKeys: number
 
-  /** A chunk holds two keys or more. The cache has as many slots as the greatest power of two up to `recentSlots`. */
-  constructor(keys: KeyTable, chunkKeys = 512, recentSlots = 1) {
+  /** A chunk holds two keys or more. The cache has as many slots as the greatest power of two up to `recentSlots`, and two at least. */
+  constructor(keys: KeyTable, chunkKeys = 512, recentSlots = 2) {
     this.keys = keys
     this.chunkKeys = chunkKeys
     this.chunks = [this.newChunk()]
@@ -45,7 +45,7 @@ export class KeyIndex {
     if (this.size === 0) return undefined
     const { recent } = this
     const hash = hashOf(bytes, start, end)
-    const slot = hash & (recent.length - 2)
+    const slot = this.slotOf(hash)
     const known = recent[slot + 1] as KeyId
     if (recent[slot] === hash && known !== 0 && this.keys.compare(known, bytes, start, end) === 0) return known
     const chunk = this.chunk(this.chunkOf(bytes, start, end))
@@ -86,7 +86,9 @@ export class KeyIndex {
     const position = this.chunk(at).search(bytes, start, end)
     assert(position >= 0, 'a removed key was in the index')
     this.chunk(at).remove(position)
-    this.recent[(hashOf(bytes, start, end) & (this.recent.length - 2)) + 1] = 0
+    const bucket = hashOf(bytes, start, end) & (this.recent.length - 4)
+    this.recent[bucket + 1] = 0
+    this.recent[bucket + 3] = 0
     this.size--
     this.keyBytes -= end - start
     if (at + 1 < this.chunks.length) this.mergeIfSparse(at)
@@ -126,6 +128,12 @@ export class KeyIndex {
       if (at === last && position === stop) return undefined
       return this.chunk(at).at(reverse ? --position : position++)
     }
+  }
+
+  /** A hash has two slots in the cache. The second is for a key that finds the first one taken. */
+  private slotOf(hash: number): number {
+    const first = hash & (this.recent.length - 4)
+    return this.recent[first] === hash || this.recent[first + 1] === 0 ? first : first + 2
   }
 
   private insert(at: number, position: number, key: KeyId): void {

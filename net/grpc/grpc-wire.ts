@@ -23,7 +23,8 @@ export class GrpcWire implements CallWire, StreamListener {
   private deframer: Deframer | undefined
   private handlers: WireHandlers | undefined
   private whenDrained: CallbackList | undefined
-  private whenClosed: CallbackList | undefined
+  /** Nearly every call has exactly one listener, so there is no list. */
+  private whenClosed: (() => void) | undefined
   private isBegun = false
   private isFinished = false
   /** Whether reading from the caller is paused until the caller has read its messages. */
@@ -70,8 +71,7 @@ export class GrpcWire implements CallWire, StreamListener {
 
   closed(run: () => void): void {
     if (this.stream.isGone) return run()
-    this.whenClosed ??= new CallbackList()
-    this.whenClosed.add(run)
+    this.whenClosed = this.whenClosed === undefined ? run : inTurn(this.whenClosed, run)
   }
 
   get isGone(): boolean {
@@ -144,7 +144,9 @@ export class GrpcWire implements CallWire, StreamListener {
   }
 
   gone(): void {
-    this.whenClosed?.run()
+    const { whenClosed } = this
+    this.whenClosed = undefined
+    whenClosed?.()
     this.room()
   }
 
@@ -178,6 +180,13 @@ export class GrpcWire implements CallWire, StreamListener {
     this.isFinished = true
     this.stream.finish(tail)
     this.room()
+  }
+}
+
+function inTurn(first: () => void, second: () => void): () => void {
+  return () => {
+    first()
+    second()
   }
 }
 

@@ -8,10 +8,15 @@
 /** Releases of Node that were tested. A later release may have dropped a flag, and would not start with it. */
 const testedVersions = /^2[0-6]\./
 
-/** Sizes in MiB: a young generation that fits the processor's caches, and room for garbage before a full collection (ADR 0021). */
+/**
+ * A young generation that fits the processor's caches, room for garbage before a full collection, and no objects of requests in
+ * the old generation (ADR 0021). Sizes are in MiB.
+ */
 export const serverFlags: readonly string[] = [
   '--max-semi-space-size=16',
-  ...(testedVersions.test(process.versions.node) ? ['--initial-old-space-size=128'] : []),
+  ...(testedVersions.test(process.versions.node)
+    ? ['--initial-old-space-size=128', '--no-allocation-site-pretenuring']
+    : []),
 ]
 
 /**
@@ -65,7 +70,10 @@ function namesDescriptor({ argv, execArgv, env }: RestartableProcess): boolean {
   return [...execArgv, ...argv, ...Object.values(env)].some((text = '') => descriptor.test(text))
 }
 
-/** The name of a flag. V8 accepts `_` in place of `-`. */
+/** The name of a flag, whether it is switched on or off. V8 accepts `_` in place of `-`. */
 function nameOf(flag: string): string {
-  return flag.replace(/=.*/s, '').replaceAll('_', '-')
+  return flag
+    .replace(/=.*/s, '')
+    .replaceAll('_', '-')
+    .replace(/^--no-/, '--')
 }

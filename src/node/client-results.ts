@@ -11,7 +11,7 @@ import type { CommandOwner } from '../wire/index.ts'
 const frameBytesMax = 1 << 20
 const resultsBytesMin = 256
 /** Frames up to this size are copied, so that their memory can be used again for other connections. */
-const copiedBytesMax = 1024
+const copiedBytesMax = 4096
 
 interface ResultsPort {
   readonly isFull: boolean

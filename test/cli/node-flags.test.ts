@@ -33,7 +33,7 @@ test('the allocator gets its settings with them, but for those that its user has
 
 test("a user's own value of a flag stays", () => {
   for (const flag of serverFlags) {
-    const own = flag.replace(/=.*/, '=17')
+    const own = flag.replace(/=.*/, '=17').replace('--no-', '--')
     const inOptions = `--no-warnings ${own.replaceAll(/(?<=\w)-/g, '_')}`
     for (const part of [{ execArgv: [own] }, { env: { NODE_OPTIONS: inOptions } }]) {
       const others = serverFlags.filter((other) => other !== flag)

@@ -7,6 +7,7 @@ import type { Version } from '../../../../crdt/index.ts'
 import { decodeDocumentBase } from '../../../../execution/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
 import type { Report } from '../checker.ts'
+import { recordOfBase } from './log.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
 
 interface Seen {
@@ -39,9 +40,9 @@ export class FoldsAreJustified implements DocumentListener {
         isHeld: false,
         frontier: new Map(),
       }
-      const foldedAt = state.records.mod(state.keys.record(head.base))
+      const foldedAt = state.records.mod(recordOfBase(state, head.base))
       const base =
-        foldedAt > before.foldedAt ? decodeDocumentBase(state.valueOf(state.keys.record(head.base))) : undefined
+        foldedAt > before.foldedAt ? decodeDocumentBase(state.valueOf(recordOfBase(state, head.base))) : undefined
       const frontier = base === undefined ? before.frontier : Doc.decode(base.document, { replica: 0 }).settledAt
       const after = { foldedAt, upTo: head.upTo, isHeld: documents.heldAt(head) > 0, frontier }
       this.seen.set(document, after)

@@ -7,6 +7,7 @@ import { Doc, differenceOf } from '../../../../crdt/index.ts'
 import { decodeDocumentBase } from '../../../../execution/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
 import type { Report } from '../checker.ts'
+import { recordOfBase } from './log.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
 
 /** The minimum number of writers that a folded document remembers. */
@@ -28,11 +29,11 @@ export class FoldsKeepValues implements DocumentListener {
       const head = documents.find(document.name)
       const { state } = documents
       if (head === undefined || state === undefined) continue
-      const foldedAt = state.records.mod(state.keys.record(head.base))
+      const foldedAt = state.records.mod(recordOfBase(state, head.base))
       if (foldedAt <= document.foldedAt) continue
       document.foldedAt = foldedAt
       // The values that this entry wrote are still in memory, so this read cannot hit disk damage.
-      const { document: base, upTo } = decodeDocumentBase(state.valueOf(state.keys.record(head.base)))
+      const { document: base, upTo } = decodeDocumentBase(state.valueOf(recordOfBase(state, head.base)))
       const updates = document.updates.filter(({ revision }) => revision > upTo)
       const kept = head.tail?.updates.length ?? 0
       this.folds++

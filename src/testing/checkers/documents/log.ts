@@ -108,3 +108,13 @@ function merge(doc: Doc, update: Uint8Array): string | undefined {
 function hasDocuments(machine: Machine): boolean {
   return (machine as Partial<Machine>).documents?.state !== undefined
 }
+
+type DocumentSpace = ReturnType<Machine['documents']['open']>
+
+/** The record of a document's base. In the machines of release 0.2.0, which mixed simulations run, a key is an object. */
+export function recordOfBase(
+  state: DocumentSpace,
+  base: ReturnType<DocumentSpace['newKey']> | { readonly record: number },
+): number {
+  return typeof base === 'number' ? state.keys.record(base) : base.record
+}

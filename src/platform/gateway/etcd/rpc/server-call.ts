@@ -123,10 +123,14 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
     const { handler } = this.method
     if (handler.kind === 'stream') this.settle(handler.run(request, this))
     if (handler.kind !== 'unary') return
-    handler.run(request, this).then(
-      (response) => this.answer(response),
-      (error: unknown) => this.failWith(error),
-    )
+    try {
+      handler.run(request, this).then(
+        (response) => this.answer(response),
+        (error: unknown) => this.failWith(error),
+      )
+    } catch (error) {
+      this.failWith(error)
+    }
   }
 
   private settle(running: Promise<void>): void {

@@ -27,14 +27,14 @@ export function isGet(request: Decoded<'RangeRequest'>): boolean {
 }
 
 /** Reads a key and passes the page to `take`. The page is a view into memory that is reused after `take` returns. Throws NitroError. */
-export async function getKey(
+export function getKey<T>(
   engine: Engine,
   key: Uint8Array,
-  options: ReadOptions,
-  take: (page: RangePage) => void,
-): Promise<void> {
-  const reader = (bytes: Uint8Array, start: number, end: number): void => take(RangePage.ofGet(bytes, start, end))
-  await readWith(engine, 'get', key, { ...options, reader })
+  { consistency, timeoutMs }: Pick<ReadOptions, 'consistency' | 'timeoutMs'>,
+  take: (page: RangePage) => T,
+): Promise<T> {
+  const reader = (bytes: Uint8Array, start: number, end: number): T => take(RangePage.ofGet(bytes, start, end))
+  return readWith(engine, 'get', key, { consistency, timeoutMs, reader })
 }
 
 /**

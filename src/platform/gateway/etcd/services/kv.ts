@@ -17,7 +17,7 @@ import {
 import type { RangePage } from '../../../../../execution/codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Engine, ReadOptions } from '../../../../api/index.ts'
-import type { Backend } from '../node/backend.ts'
+import type { Backend, EtcdNodeFor } from '../node/backend.ts'
 import type { CallContext, StreamCall } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { keyRangeOf } from '../node/key-range.ts'
@@ -70,16 +70,23 @@ class KvService {
     return isGet(request) && !call.isJson ? this.get(request, call) : this.rangeOf(request, call)
   }
 
-  private async get(
-    { key, serializable }: Decoded<'RangeRequest'>,
-    call: CallContext,
-  ): Promise<Encodable<'RangeResponse'>> {
-    const consistency = serializable ? 'committed' : 'linearizable'
-    const { timeoutMs } = call
-    const { engine } = await this.backend.nodeFor(call)
-    if (serializable) await this.backend.caughtUp()
-    await getKey(engine, key, { consistency, timeoutMs }, (page) => this.reply(call, page))
-    return {}
+  private get({ key, serializable }: Decoded<'RangeRequest'>, call: CallContext): Promise<Encodable<'RangeResponse'>> {
+    const options = { consistency: serializable ? 'committed' : 'linearizable', timeoutMs: call.timeoutMs } as const
+    const reply = (page: RangePage): Encodable<'RangeResponse'> => {
+      this.reply(call, page)
+      return {}
+    }
+    return this.withNode(call, ({ engine }) =>
+      serializable && this.backend.isBehind
+        ? this.backend.caughtUp().then(() => getKey(engine, key, options, reply))
+        : getKey(engine, key, options, reply),
+    )
+  }
+
+  /** Waits only for a caller with a token. Each `await` is a noticeable part of a get or a put. */
+  private withNode<T>(call: CallContext, use: (node: EtcdNodeFor) => Promise<T>): Promise<T> {
+    const node = this.backend.nodeFor(call)
+    return 'engine' in node ? use(node) : node.then(use)
   }
 
   /** Answers with a page of the store, without making objects for its records. */
@@ -142,16 +149,22 @@ class KvService {
     call.send({ range_response: last })
   }
 
-  async put(request: Decoded<'PutRequest'>, call: CallContext): Promise<Encodable<'PutResponse'>> {
+  put(request: Decoded<'PutRequest'>, call: CallContext): Promise<Encodable<'PutResponse'>> {
     const op = putOperationOf(request)
-    const { timeoutMs } = call
-    const { engine } = await this.backend.nodeFor(call)
+    const options = { timeoutMs: call.timeoutMs }
     const isPlain = op.lease === 0 && !op.prevKv && !op.ignoreValue && !op.ignoreLease
-    if (isPlain) {
-      const payload = await engine.command('kv', 'put', encodePutArgs(op.key, op.value), { timeoutMs })
-      return { header: this.backend.writeHeader(decodePutResult(payload).revision) }
-    }
-    const payload = await engine.command('kv', 'write', encodeWriteArgs(op), { timeoutMs })
+    return this.withNode(call, ({ engine }) =>
+      isPlain
+        ? engine.command('kv', 'put', encodePutArgs(op.key, op.value), options).then(this.putResponse)
+        : engine.command('kv', 'write', encodeWriteArgs(op), options).then(this.writeResponse),
+    )
+  }
+
+  private readonly putResponse = (payload: Uint8Array): Encodable<'PutResponse'> => ({
+    header: this.backend.writeHeader(decodePutResult(payload).revision),
+  })
+
+  private readonly writeResponse = (payload: Uint8Array): Encodable<'PutResponse'> => {
     const { revision, previous } = decodeWriteResult(payload)
     return { header: this.backend.writeHeader(revision), ...previousOf(previous) }
   }
