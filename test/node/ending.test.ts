@@ -30,6 +30,8 @@ test('the end of a node is not taken for the own end of who asked it', async () 
   world.disks.set('b', new MemoryFiles())
   const lost: Node = await world.open('b', { join: ['a:1', 'c:1'] })
   const ports = outside(world, 7)
+  // A call begins every millisecond, so with this delay some are always between their handshake and their answer.
+  world.network.delay('d', 'b', 5)
   const heard = new Map<string, boolean>()
   let ended = false
   const stopped = lost.stopped.then((reason) => {
