@@ -59,7 +59,7 @@ async function dieWhileReceiving(lane: Lane, victim: string): Promise<void> {
   const { cluster } = lane
   const { dataDir } = cluster.at(victim)
   damageFile(pathOf('state CURRENT', dataDir), 'remove')
-  cluster.start(victim, { environment: { NITROSTATE_FAILPOINT: 'state:before-replacement-write:crash:40' } })
+  cluster.start(victim, { environment: { NITROSTATE_FAILPOINT: 'state:before-replacement-write:crash:2' } })
   const exit = await cluster.server(victim).end()
   expect(exit.signal === 'SIGKILL', () => `${JSON.stringify(exit)}\n${cluster.server(victim).tail()}`)
   const found = databases(dataDir)

@@ -60,7 +60,7 @@ export async function growUnderLoad({ report, directory }: ScenarioContext): Pro
         cluster.endpoints(founders).join(),
       ])
       expect(added.code === 0, added.err)
-      const environment = { NITROSTATE_FAILPOINT: 'state:before-replacement-write:crash:50' }
+      const environment = { NITROSTATE_FAILPOINT: 'state:before-replacement-write:crash:2' }
       const { signal } = await cluster.start('n4', { join: ['n1', 'n2'], environment }).end()
       expect(signal === 'SIGKILL', () => `${signal}\n${cluster.server('n4').tail()}`)
       expect(/admitted to the cluster/.test(cluster.server('n4').stderr), cluster.server('n4').tail())
