@@ -17,6 +17,7 @@ export const flagNumbers = {
   settings: 10,
   programs: 11,
   signedBatches: 12,
+  jobs: 13,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -50,6 +50,11 @@ export class Gate {
     return this.state.txnParts()
   }
 
+  /** Whether `jobsFlag` is on, which decides how the moves of a consumer group are read. */
+  get hasJobs(): boolean {
+    return this.state.hasJobsFlag()
+  }
+
   /** Checks access to all keys in [`start`, `end`). Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   range(caller: NormalizedCaller, mode: AccessMode, start: string, end: string | undefined): void {
     if (!this.allows(caller, mode, start, end)) throw denied(caller, mode, start, describeKeys(start, end))

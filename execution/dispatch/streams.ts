@@ -5,15 +5,15 @@
 import { latin1, prefixEnd } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
 import type { streamMethods } from '../format/command.ts'
-import { streamsFlag } from '../format/flags.ts'
+import { jobsFlag, streamsFlag } from '../format/flags.ts'
 import { resourcePermissionKey, streamPermissionKey, streamsPermissionPrefix } from '../format/permission-key.ts'
 import type { NormalizedCaller } from '../format/principal.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
 import { decodeBuryArgs } from '../format/stream-set-codec.ts'
-import { list, read, status, storesTraces } from '../programs/stream-queries.ts'
-import { appendEvents, buryEvent, moveGroup, removeStream, setStream } from '../programs/streams.ts'
+import { jobList, jobStatus, list, read, status, storesTraces, waitingKeys } from '../programs/stream-queries.ts'
+import { appendEvents, buryEvent, moveGroup, removeStream, rewindGroup, setStream } from '../programs/streams.ts'
 import type { PermissionCheck, Table } from './row.ts'
 import { anyUser } from './permissions.ts'
 
@@ -23,9 +23,9 @@ const mayWrite: PermissionCheck = (gate, caller, args) => {
   else gate.key(caller, 'write', streamPermissionKey(name))
 }
 
-const mayMove: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeMoveArgs(args))
+const mayMove: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeMoveArgs(args, gate.hasJobs))
 
-const mayBury: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeBuryArgs(args))
+const mayBury: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeBuryArgs(args, gate.hasJobs))
 
 const mayRead: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', streamPermissionKey(args.latin1()))
 
@@ -41,11 +41,15 @@ export const streamsTable: Table<typeof streamMethods> = {
     bury: { number: 3, flag: streamsFlag, bft: true, permission: mayBury, handler: buryEvent },
     set: { number: 4, flag: streamsFlag, bft: true, permission: mayWrite, handler: setStream },
     remove: { number: 5, flag: streamsFlag, bft: true, permission: mayWrite, handler: removeStream },
+    rewind: { number: 6, flag: jobsFlag, bft: true, permission: mayWrite, handler: rewindGroup },
   },
   queries: {
     read: { flag: streamsFlag, bft: true, permission: mayRead, handler: read },
     status: { flag: streamsFlag, bft: true, permission: mayRead, handler: status },
     list: { flag: streamsFlag, bft: true, permission: mayList, handler: list },
+    jobStatus: { flag: streamsFlag, bft: true, permission: mayRead, handler: jobStatus },
+    jobList: { flag: streamsFlag, bft: true, permission: mayList, handler: jobList },
+    waitingKeys: { flag: streamsFlag, bft: true, permission: mayRead, handler: waitingKeys },
     storesTraces: { flag: streamsFlag, bft: true, permission: anyUser, handler: storesTraces },
   },
 }

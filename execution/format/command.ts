@@ -88,7 +88,7 @@ export const trustMethods = {
 export const documentMethods = { merge: 1, delete: 2, hold: 3, fold: 4, append: 5, replace: 6 } as const
 
 /** Methods of the streams program by code. */
-export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5 } as const
+export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5, rewind: 6 } as const
 
 /** Methods of the draws program by code. `speak` carries a member's message for the current phase of a round. */
 export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, settle: 6 } as const

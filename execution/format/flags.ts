@@ -46,6 +46,9 @@ export const programsFlag = flagNumbers.programs
 /** The rules for members that do not trust each other. Only BFT members offer it, so it is never on in a Raft cluster. */
 export const signedBatchesFlag = flagNumbers.signedBatches
 
+/** Streams as job queues: delayed events, keys that wait for a retry, rewinding, and retention of idle streams. */
+export const jobsFlag = flagNumbers.jobs
+
 /** The flags whose features trust a single member unless {@link signedBatchesFlag} is on. BFT has them only together with it. */
 export const flagsNeedingSignatures: readonly number[] = [authFlag, trustFlag, documentsFlag, drawsFlag, wasmFlag]
 
@@ -78,6 +81,11 @@ export const knownFlags: readonly Flag[] = [
     number: signedBatchesFlag,
     summary:
       'On BFT only: members prove their keys, sign their batches and pay fuel, and several members sign what a leader decides on Raft.',
+  },
+  {
+    number: jobsFlag,
+    summary:
+      'Events of streams can be delayed, groups can let keys wait and be rewound, and retention runs on idle streams.',
   },
 ]
 

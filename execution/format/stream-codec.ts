@@ -6,11 +6,14 @@
  *   append   blob stream, uint n, n x event                    -> uint n, n x (uint first sequence, uint count)
  *   move     blob stream, blob group, u8 bits, [grant], [uint number], then   -> u8 moved
  *              begin:  uint next; 0 for the end of the stream
- *              else:   uint n, n x (uint partition, uint next, uint attempts)
- *   bury     blob stream, blob group, u8 bits, [grant], [uint number], event  -> u8 buried
+ *              else:   uint n, n x offset
+ *   bury     blob stream, blob group, u8 bits, [grant], [uint number], event, [offset]  -> u8 buried
  *
  *   bits     1 the grant follows, which must be held, or the answer is `NotHeld`; 2 begin;
- *            4 the number follows, which the stream must have, or the answer is `NotFound`
+ *            4 the number follows, which the stream must have, or the answer is `NotFound`;
+ *            8 (flag 13) offsets have a kind, and `bury` has an offset
+ *   offset   uint partition, uint next, uint attempts, [u8 kind: 0 plain, 1 keeps waiting keys, 2 also changes one, [waiting key]]
+ *   waiting key   uint id, next, version, attempts, crashes, sinceMs, dueMs
  *   grant    resource, uint token
  *
  * In kv.txn, `append` and `move` are operations with the same arguments and results. The others are in
@@ -22,7 +25,8 @@ import type { Burial, StreamRecord } from './stream-event-codec.ts'
 import { readResource, writeResource } from './sync-codec.ts'
 import type { Grant } from './txn.ts'
 
-const moveBits = { held: 1, begin: 2, number: 4 } as const
+const moveBits = { held: 1, begin: 2, number: 4, kinds: 8 } as const
+const moveKinds = { plain: 0, keepsWaiting: 1, key: 2 } as const
 
 /** The offset of a consumer group in one partition. */
 export interface StreamPlace {
@@ -32,9 +36,27 @@ export interface StreamPlace {
   readonly attempts: number
 }
 
+/** A key that lags behind the offset of its partition, because one of its events has failed. */
+export interface WaitingKey {
+  /** See `waitingIdOf`. */
+  readonly id: number
+  /** The key's events from this sequence on are not handled. */
+  readonly next: number
+  /** Orders the changes at one sequence. The machine does not interpret the fields after this one. */
+  readonly version: number
+  readonly attempts: number
+  readonly crashes: number
+  readonly sinceMs: number
+  readonly dueMs: number
+}
+
 /** The new offset of a group in a partition. Offsets never decrease: a move to an earlier offset has no effect. */
 export interface StreamMove extends StreamPlace {
   readonly partition: number
+  /** Whether waiting keys stay behind. Otherwise the move says that every event before `next` is handled. */
+  readonly keepsWaiting?: boolean | undefined
+  /** A key that begins to wait, advances, or ends its wait by reaching `next`. Other waiting keys stay behind. */
+  readonly key?: WaitingKey | undefined
 }
 
 /** What `move` and `bury` have in common. */
@@ -60,6 +82,8 @@ export type MoveArgs = GroupArgs &
 /** Arguments of streams.bury. */
 export interface BuryArgs extends GroupArgs {
   readonly event: StreamRecord & { readonly burial: Burial }
+  /** The move that passes the event. Default: a plain one. */
+  readonly move?: StreamMove | undefined
 }
 
 /** A run of consecutive sequence numbers. */
@@ -95,23 +119,20 @@ export function decodeAppended(payload: Uint8Array): readonly number[] {
 export function encodeMoveArgs(args: MoveArgs): Uint8Array {
   const writer = new ByteWriter(128)
   const isBegin = 'begin' in args
-  writeGroupArgs(writer, args, isBegin ? moveBits.begin : 0)
+  const hasKinds = !isBegin && args.moves.some((move) => kindOf(move) !== moveKinds.plain)
+  writeGroupArgs(writer, args, isBegin ? moveBits.begin : 0, hasKinds)
   if (isBegin) {
     writer.uint(args.begin)
     return writer.take()
   }
   writer.uint(args.moves.length)
-  for (const { partition, next, attempts } of args.moves) {
-    writer.uint(partition)
-    writer.uint(next)
-    writer.uint(attempts)
-  }
+  for (const move of args.moves) writeStreamMove(writer, move, hasKinds)
   return writer.take()
 }
 
 /** The arguments of streams.move, as views. Throws `MalformedFrame`. */
-export function decodeMoveArgs(reader: ByteReader): MoveArgs {
-  const { isBegin, ...group } = readGroupArgs(reader)
+export function decodeMoveArgs(reader: ByteReader, allowsKinds = true): MoveArgs {
+  const { isBegin, hasKinds, ...group } = readGroupArgs(reader, allowsKinds)
   if (isBegin) {
     const begin = reader.uint()
     reader.finish()
@@ -120,9 +141,7 @@ export function decodeMoveArgs(reader: ByteReader): MoveArgs {
   const count = reader.uint()
   if (count > reader.remaining) throw malformed(`${count} places in ${reader.remaining} bytes`)
   const moves: StreamMove[] = []
-  for (let i = 0; i < count; i++) {
-    moves.push({ partition: reader.uint(), next: reader.uint(), attempts: reader.uint() })
-  }
+  for (let i = 0; i < count; i++) moves.push(readStreamMove(reader, hasKinds))
   reader.finish()
   return { ...group, moves }
 }
@@ -137,10 +156,20 @@ export function decodeStreamChanged(payload: Uint8Array): boolean {
 }
 
 /** Appends the arguments that `move` and `bury` share. */
-export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number = 0 }: GroupArgs, bits: number): void {
+export function writeGroupArgs(
+  writer: ByteWriter,
+  { stream, group, held, number = 0 }: GroupArgs,
+  bits: number,
+  hasKinds = false,
+): void {
   writer.blob(stream)
   writer.blob(group)
-  writer.u8(bits | (held === undefined ? 0 : moveBits.held) | (number === 0 ? 0 : moveBits.number))
+  writer.u8(
+    bits |
+      (hasKinds ? moveBits.kinds : 0) |
+      (held === undefined ? 0 : moveBits.held) |
+      (number === 0 ? 0 : moveBits.number),
+  )
   if (held !== undefined) {
     writeResource(writer, held)
     writer.uint(held.token)
@@ -149,11 +178,15 @@ export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number
 }
 
 /** Reads the arguments that `move` and `bury` share. Throws `MalformedFrame`. */
-export function readGroupArgs(reader: ByteReader): GroupArgs & { readonly isBegin: boolean } {
+export function readGroupArgs(
+  reader: ByteReader,
+  allowsKinds = true,
+): GroupArgs & { readonly isBegin: boolean; readonly hasKinds: boolean } {
   const stream = reader.blob()
   const group = reader.blob()
   const bits = reader.u8()
-  if (bits > (moveBits.held | moveBits.begin | moveBits.number)) throw malformed(`options ${bits}`)
+  if (bits > (moveBits.held | moveBits.begin | moveBits.number | (allowsKinds ? moveBits.kinds : 0)))
+    throw malformed(`options ${bits}`)
   const held = (bits & moveBits.held) === 0 ? undefined : { ...readResource(reader), token: reader.uint() }
   return {
     stream,
@@ -161,6 +194,48 @@ export function readGroupArgs(reader: ByteReader): GroupArgs & { readonly isBegi
     held,
     number: (bits & moveBits.number) === 0 ? 0 : reader.uint(),
     isBegin: (bits & moveBits.begin) !== 0,
+    hasKinds: (bits & moveBits.kinds) !== 0,
+  }
+}
+
+/** Appends an offset. */
+export function writeStreamMove(writer: ByteWriter, move: StreamMove, hasKind: boolean): void {
+  writer.uint(move.partition)
+  writer.uint(move.next)
+  writer.uint(move.attempts)
+  if (hasKind) writer.u8(kindOf(move))
+  if (move.key !== undefined) writeWaitingKey(writer, move.key)
+}
+
+/** Reads an offset. Throws `MalformedFrame`. */
+export function readStreamMove(reader: ByteReader, hasKind: boolean): StreamMove {
+  const move = { partition: reader.uint(), next: reader.uint(), attempts: reader.uint() }
+  const kind = hasKind ? reader.u8() : moveKinds.plain
+  if (kind === moveKinds.plain) return move
+  if (kind > moveKinds.key) throw malformed(`a move of kind ${kind}`)
+  return { ...move, keepsWaiting: true, key: kind === moveKinds.key ? readWaitingKey(reader) : undefined }
+}
+
+function kindOf({ key, keepsWaiting }: StreamMove): number {
+  if (key !== undefined) return moveKinds.key
+  return keepsWaiting === true ? moveKinds.keepsWaiting : moveKinds.plain
+}
+
+/** Appends a waiting key. */
+export function writeWaitingKey(writer: ByteWriter, key: WaitingKey): void {
+  for (const one of [key.id, key.next, key.version, key.attempts, key.crashes, key.sinceMs, key.dueMs]) writer.uint(one)
+}
+
+/** Reads a waiting key. Throws `MalformedFrame`. */
+export function readWaitingKey(reader: ByteReader): WaitingKey {
+  return {
+    id: reader.uint(),
+    next: reader.uint(),
+    version: reader.uint(),
+    attempts: reader.uint(),
+    crashes: reader.uint(),
+    sinceMs: reader.uint(),
+    dueMs: reader.uint(),
   }
 }
 

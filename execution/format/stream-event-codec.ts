@@ -2,14 +2,15 @@
  * The binary format of a stream event, and the limits of streams. Commands, stored records and answers use the same
  * format, so events are copied without re-encoding.
  *
- *   event    u8 bits (1 key, 2 id, 4 buried, 8 trace), [blob key], [blob id], [uint sequence, uint attempts, blob reason],
- *            blob value, [blob trace]
+ *   event    u8 bits (1 key, 2 id, 4 buried, 8 trace, 16 delay, 32 time), [blob key], [blob id],
+ *            [uint sequence, uint attempts, blob reason], blob value, [blob trace], [uint delay or time in ms]
  *
- * A trace context needs flag 11. It comes last, so that it can be cut off for readers that do not ask for it.
+ * A trace context needs flag 11. It follows the value, so that it can be cut off for readers that do not ask for it.
+ * A delay or a time needs flag 13, and occurs only in commands.
  */
 import type { ByteWriter } from '../../base/index.ts'
 
-/** Fixed limits of streams. They are not in the manifest that members compare, because flag 5 alone enables them. */
+/** Fixed limits of streams. They are not in the manifest that members compare, because flags enable them. */
 export const streamLimits = {
   /** The value of an event, in bytes. Beyond: `ValueTooLarge`. */
   eventBytes: 1024 * 1024,
@@ -31,6 +32,13 @@ export const streamLimits = {
   partitions: 256,
   /** How many recent event ids a stream remembers for deduplication. */
   ids: 10_000,
+  /** The delayed events of all streams, and of one command. Beyond: `LimitExceeded`. */
+  delayedEvents: 10_000_000,
+  delayedAtOnce: 10_000,
+  /** The latest due time of an event, in ms since 1970: that of the last `Date`. A later one is clamped. */
+  dueMs: 8.64e15,
+  /** The keys of one partition that wait for a retry in one group. Beyond: `LimitExceeded`. */
+  waitingKeys: 1000,
   /** Events in one answer, in bytes. A longer answer is truncated after at least one event. */
   readBytes: 1024 * 1024,
   /** How long a read may wait for an event, in ms. A longer time is clamped. */
@@ -44,7 +52,7 @@ export const auditStream = 'nitro/audit'
 export const streamDefaults = { partitions: 8, retainBytes: 64 * 1024 * 1024, retainMs: 7 * 24 * 3600 * 1000 } as const
 
 /** Which parts an event has. */
-export const eventBits = { key: 1, id: 2, buried: 4, trace: 8 } as const
+export const eventBits = { key: 1, id: 2, buried: 4, trace: 8, delay: 16, time: 32 } as const
 
 /** Why an event was moved to a group's dead-letter stream. */
 export interface Burial {
@@ -64,15 +72,18 @@ export interface StreamRecord {
   readonly burial?: Burial | undefined
   /** The producer's trace context, which the machine does not interpret. */
   readonly trace?: Uint8Array | undefined
+  /** Keeps the event out of its stream for so many ms, or until this time in ms since 1970. */
+  readonly due?: { readonly kind: 'delay' | 'time'; readonly ms: number } | undefined
 }
 
 /** Appends an event. */
-export function writeStreamRecord(writer: ByteWriter, { key, id, value, burial, trace }: StreamRecord): void {
+export function writeStreamRecord(writer: ByteWriter, { key, id, value, burial, trace, due }: StreamRecord): void {
   writer.u8(
     (key === undefined ? 0 : eventBits.key) |
       (id === undefined ? 0 : eventBits.id) |
       (burial === undefined ? 0 : eventBits.buried) |
-      (trace === undefined ? 0 : eventBits.trace),
+      (trace === undefined ? 0 : eventBits.trace) |
+      (due === undefined ? 0 : eventBits[due.kind]),
   )
   if (key !== undefined) writer.blob(key)
   if (id !== undefined) writer.blob(id)
@@ -83,4 +94,5 @@ export function writeStreamRecord(writer: ByteWriter, { key, id, value, burial, 
   }
   writer.blob(value)
   if (trace !== undefined) writer.blob(trace)
+  if (due !== undefined) writer.uint(due.ms)
 }

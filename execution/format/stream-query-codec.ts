@@ -7,6 +7,9 @@
  *              -> u8 there, [row, settings, u8 more, uint n, n x (blob group, places: partitions x (uint next, uint attempts))]
  *   list     blob prefix, blob after, uint limit
  *              -> u8 more, uint n, n x (blob stream, row)
+ *   jobStatus, jobList   as status and list; a row ends with uint delayed, and a group with uint rewoundAt
+ *   waitingKeys   blob stream, blob group, uint partition
+ *              -> uint limit, uint next, uint attempts, uint n, n x waiting key
  *   storesTraces  -> u8 whether events may have trace contexts
  *
  *   row      uint number, uint first, uint next, uint bytes, uint groups
@@ -15,14 +18,21 @@
  * read waits in the node (`src/replica/commands/stream-reads.ts`), never in the machine.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
-import type { StreamPlace } from './stream-codec.ts'
+import { readWaitingKey, writeWaitingKey } from './stream-codec.ts'
+import type { StreamPlace, WaitingKey } from './stream-codec.ts'
 import type { StreamRecord } from './stream-event-codec.ts'
 import { readStreamRecord } from './stream-record-codec.ts'
 import { readStreamSettings, writeStreamSettings } from './stream-set-codec.ts'
 import type { StreamSettings } from './stream-set-codec.ts'
 
-export { partitionOf } from './stream-record-codec.ts'
-export { decodeStreamSettings, encodeBuryArgs, encodeStreamRemove, encodeStreamSet } from './stream-set-codec.ts'
+export { partitionOf, waitingIdOf } from './stream-record-codec.ts'
+export {
+  decodeStreamSettings,
+  encodeBuryArgs,
+  encodeGroupAt,
+  encodeStreamRemove,
+  encodeStreamSet,
+} from './stream-set-codec.ts'
 
 /**
  * A read gets the trace contexts of events if it selects this partition, which no stream has. Older members ignore the
@@ -83,12 +93,23 @@ export interface StreamRow {
   readonly next: number
   readonly bytes: number
   readonly groups: number
+  /** How many events are not due yet. Only `jobStatus` and `jobList` have it. */
+  readonly delayed?: number
 }
 
 /** A group with its places, one for each partition. */
 export interface StreamGroup {
   readonly name: Uint8Array
   readonly places: readonly StreamPlace[]
+  /** The revision of its last rewind, or 0. Only `jobStatus` has it. */
+  readonly rewoundAt?: number
+}
+
+/** The answer to `waitingKeys`: the offset of the keys that do not wait, and those that do. */
+export interface WaitingKeyList extends StreamPlace {
+  /** How many keys may wait; 0 before flag 13. */
+  readonly limit: number
+  readonly keys: readonly WaitingKey[]
 }
 
 /** The answer to `status`. */
@@ -200,20 +221,21 @@ export function writeStreamFacts(writer: ByteWriter, status: StreamStatus | unde
   writeStreamSettings(writer, status.settings)
   writer.u8(status.more ? 1 : 0)
   writer.uint(status.found.length)
-  for (const { name, places } of status.found) {
+  for (const { name, places, rewoundAt } of status.found) {
     writer.blob(name)
     for (const { next, attempts } of places) {
       writer.uint(next)
       writer.uint(attempts)
     }
+    if (rewoundAt !== undefined) writer.uint(rewoundAt)
   }
 }
 
 /** The answer to `status`; names are views. Throws `MalformedFrame`. */
-export function decodeStreamFacts(payload: Uint8Array): StreamStatus | undefined {
+export function decodeStreamFacts(payload: Uint8Array, hasJobs = false): StreamStatus | undefined {
   const reader = new ByteReader(payload)
   if (reader.u8() === 0) return undefined
-  const row = readRow(reader)
+  const row = readRow(reader, hasJobs)
   const settings = readStreamSettings(reader)
   const more = reader.u8() === 1
   const found = readList(reader, reader.uint(), () => {
@@ -221,6 +243,7 @@ export function decodeStreamFacts(payload: Uint8Array): StreamStatus | undefined
     return {
       name,
       places: readList(reader, settings.partitions, () => ({ next: reader.uint(), attempts: reader.uint() })),
+      ...(hasJobs && { rewoundAt: reader.uint() }),
     }
   })
   reader.finish()
@@ -262,23 +285,46 @@ export function writeStreams(writer: ByteWriter, { streams, more }: StreamList):
 }
 
 /** The answer to `list`; names are views. Throws `MalformedFrame`. */
-export function decodeStreams(payload: Uint8Array): StreamList {
+export function decodeStreams(payload: Uint8Array, hasJobs = false): StreamList {
   const reader = new ByteReader(payload)
   const more = reader.u8() === 1
-  const streams = readList(reader, reader.uint(), () => ({ name: reader.blob(), ...readRow(reader) }))
+  const streams = readList(reader, reader.uint(), () => ({ name: reader.blob(), ...readRow(reader, hasJobs) }))
   reader.finish()
   return { streams, more }
 }
 
-function writeRow(writer: ByteWriter, { number, first, next, bytes, groups }: StreamRow): void {
-  for (const one of [number, first, next, bytes, groups]) writer.uint(one)
+/** Appends the answer to `waitingKeys`. */
+export function writeWaitingKeys(writer: ByteWriter, { limit, next, attempts, keys }: WaitingKeyList): void {
+  for (const one of [limit, next, attempts, keys.length]) writer.uint(one)
+  for (const key of keys) writeWaitingKey(writer, key)
 }
 
-function readRow(reader: ByteReader): StreamRow {
+/** The answer to `waitingKeys`. Throws `MalformedFrame`. */
+export function decodeWaitingKeys(payload: Uint8Array): WaitingKeyList {
+  const reader = new ByteReader(payload)
+  const head = { limit: reader.uint(), next: reader.uint(), attempts: reader.uint() }
+  const keys = readList(reader, reader.uint(), () => readWaitingKey(reader))
+  reader.finish()
+  return { ...head, keys }
+}
+
+function writeRow(writer: ByteWriter, { number, first, next, bytes, groups, delayed }: StreamRow): void {
+  for (const one of [number, first, next, bytes, groups]) writer.uint(one)
+  if (delayed !== undefined) writer.uint(delayed)
+}
+
+function readRow(reader: ByteReader, hasJobs: boolean): StreamRow {
   const number = reader.uint()
   const first = reader.uint()
   const next = reader.uint()
-  return { number, first, next, bytes: reader.uint(), groups: reader.uint() }
+  return {
+    number,
+    first,
+    next,
+    bytes: reader.uint(),
+    groups: reader.uint(),
+    ...(hasJobs && { delayed: reader.uint() }),
+  }
 }
 
 function readList<T>(reader: ByteReader, count: number, read: () => T): T[] {

@@ -2,7 +2,7 @@
  * Decodes stream events and computes their partitions. The format and the encoder are in `stream-event-codec.ts`, since
  * writers need no decoder.
  */
-import { NitroError, checksum32 } from '../../base/index.ts'
+import { NitroError, checksum32, hash128 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { eventBits } from './stream-event-codec.ts'
 import type { StreamRecord } from './stream-event-codec.ts'
@@ -27,6 +27,19 @@ export function partitionOf(key: Uint8Array | undefined, sequence: number, parti
   return key === undefined ? sequence % partitions : checksum32(key) % partitions
 }
 
+/**
+ * The number under which a group notes that an event's key waits. An event without a key waits alone. Keys whose hashes
+ * collide wait together, which keeps the order of each.
+ */
+export function waitingIdOf(key: Uint8Array | undefined, sequence: number): number {
+  if (key === undefined) return 2 * sequence
+  const [low = 0, high = 0] = hash128(key)
+  return 2 * ((high >>> 16) * 2 ** 32 + low) + 1
+}
+
+/** The bits of an event that has a delay or a time. */
+export const dueBits = eventBits.delay | eventBits.time
+
 /** The offsets of the parts of an encoded event. One object is reused for every event. */
 export class EventOffsets {
   at = 0
@@ -43,11 +56,16 @@ export class EventOffsets {
   /** Where the event would end without its trace context. */
   valueEnd = 0
   traceBytes = 0
+  /** Where the event would end without its delay or time. */
+  traceEnd = 0
+  /** The delay or the time; -1 for an event with neither. */
+  dueMs = -1
+  hasTime = false
 
   /** Advances the reader past an event and records its offsets. Throws `MalformedFrame`. */
-  read(reader: ByteReader, allowsTrace = true): void {
+  read(reader: ByteReader, allowsTrace = true, allowsDue = true): void {
     this.at = reader.at
-    const bits = readEventBits(reader, allowsTrace)
+    const bits = readEventBits(reader, allowsTrace, allowsDue)
     this.keyAt = -1
     this.keyEnd = -1
     this.idAt = -1
@@ -75,6 +93,9 @@ export class EventOffsets {
     this.valueEnd = reader.at
     this.traceBytes = (bits & eventBits.trace) === 0 ? 0 : reader.uint()
     reader.pass(this.traceBytes)
+    this.traceEnd = reader.at
+    this.dueMs = (bits & dueBits) === 0 ? -1 : reader.uint()
+    this.hasTime = (bits & eventBits.time) !== 0
     this.end = reader.at
   }
 
@@ -85,9 +106,10 @@ export class EventOffsets {
 }
 
 /** Reads the first byte of an event. Throws `MalformedFrame`. */
-function readEventBits(reader: ByteReader, allowsTrace: boolean): number {
+function readEventBits(reader: ByteReader, allowsTrace: boolean, allowsDue = false): number {
   const bits = reader.u8()
-  if (bits > (eventBits.key | eventBits.id | eventBits.buried | (allowsTrace ? eventBits.trace : 0))) {
+  const optional = (allowsTrace ? eventBits.trace : 0) | (allowsDue ? dueBits : 0)
+  if ((bits & ~(eventBits.key | eventBits.id | eventBits.buried | optional)) !== 0 || (bits & dueBits) === dueBits) {
     throw new NitroError('MalformedFrame', `stream: an event with options ${bits}`)
   }
   return bits

@@ -1,12 +1,13 @@
 /**
- * Arguments and results of the stream commands that cannot be part of a transaction: set, remove and bury
+ * Arguments and results of the stream commands that cannot be part of a transaction: set, remove, rewind and bury
  * (dead-letter).
  *
  *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 keeps the old value   -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
+ *   rewind   blob stream, blob group, uint next; 0 for the end of the stream                        -> uint next
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
-import { readGroupArgs, writeGroupArgs } from './stream-codec.ts'
+import { readGroupArgs, readStreamMove, writeGroupArgs, writeStreamMove } from './stream-codec.ts'
 import type { BuryArgs } from './stream-codec.ts'
 import { writeStreamRecord } from './stream-event-codec.ts'
 import { readStreamRecord } from './stream-record-codec.ts'
@@ -22,19 +23,21 @@ export interface StreamSettings {
 /** Arguments of streams.bury as bytes. */
 export function encodeBuryArgs(args: BuryArgs): Uint8Array {
   const writer = new ByteWriter(args.event.value.length + 256)
-  writeGroupArgs(writer, args, 0)
+  writeGroupArgs(writer, args, 0, args.move !== undefined)
   writeStreamRecord(writer, args.event)
+  if (args.move !== undefined) writeStreamMove(writer, args.move, true)
   return writer.take()
 }
 
 /** The arguments of streams.bury, as views. Throws `MalformedFrame`. */
-export function decodeBuryArgs(reader: ByteReader): BuryArgs {
-  const { isBegin, ...group } = readGroupArgs(reader)
+export function decodeBuryArgs(reader: ByteReader, allowsKinds = true): BuryArgs {
+  const { isBegin, hasKinds, ...group } = readGroupArgs(reader, allowsKinds)
   if (isBegin) throw new NitroError('MalformedFrame', 'stream: a burial makes no group')
   const { burial, ...event } = readStreamRecord(reader, false)
   if (burial === undefined) throw new NitroError('MalformedFrame', 'stream: an event is buried without a reason')
+  const move = hasKinds ? readStreamMove(reader, true) : undefined
   reader.finish()
-  return { ...group, event: { ...event, burial } }
+  return { ...group, move, event: { ...event, burial } }
 }
 
 /** Arguments of streams.set. A setting of 0 is left unchanged. */
@@ -83,6 +86,26 @@ export function encodeStreamRemove(stream: Uint8Array, group: Uint8Array): Uint8
 /** The arguments of streams.remove, as views. Throws `MalformedFrame`. */
 export function decodeStreamRemove(reader: ByteReader): { readonly stream: Uint8Array; readonly group: Uint8Array } {
   const args = { stream: reader.blob(), group: reader.blob() }
+  reader.finish()
+  return args
+}
+
+/** A group with one number: the sequence of streams.rewind, or the partition of the query `waitingKeys`. */
+export function encodeGroupAt(stream: Uint8Array, group: Uint8Array, at: number): Uint8Array {
+  const writer = new ByteWriter(stream.length + group.length + 16)
+  writer.blob(stream)
+  writer.blob(group)
+  writer.uint(at)
+  return writer.take()
+}
+
+/** The inverse of {@link encodeGroupAt}, as views. Throws `MalformedFrame`. */
+export function decodeGroupAt(reader: ByteReader): {
+  readonly stream: Uint8Array
+  readonly group: Uint8Array
+  readonly at: number
+} {
+  const args = { stream: reader.blob(), group: reader.blob(), at: reader.uint() }
   reader.finish()
   return args
 }

@@ -73,6 +73,8 @@ export class State {
   hasProgramsFlag = (): boolean => false
   /** Whether `signedBatchesFlag` is on. */
   hasSignedBatches = (): boolean => false
+  /** Whether `jobsFlag` is on. */
+  hasJobsFlag = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */

@@ -25,25 +25,41 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
 const streamSweepMs = 1000
 
 /**
- * Drops lapsed reports of shortages, and once a second the expired events of all streams while growth is limited. Otherwise
- * only an append drops a stream's old events, and the append could be refused because of them.
+ * Drops lapsed reports of shortages, and once a second the expired events of all streams from flag 13 on. Before that
+ * flag it does so only while growth is limited, since the append that would drop them could be refused because of them.
  */
-export function expireForSpace({ space, streams }: MachineParts, previousLogTime: number, logTime: number): void {
+export function expireForSpace(
+  { space, state, streams }: MachineParts,
+  previousLogTime: number,
+  logTime: number,
+): void {
   space.shortages.expire(logTime)
   space.renewAllowance()
-  if (space.isLimited && Math.floor(logTime / streamSweepMs) > Math.floor(previousLogTime / streamSweepMs)) {
-    streams.expire(logTime)
-  }
+  if (logTime >= sweepAfter(previousLogTime) && (space.isLimited || state.hasJobsFlag())) streams.expire(logTime)
 }
 
-/** The earliest log time at which something expires, history is trimmed, a phase of a dealing ends, or a deployed module becomes active. */
-export function nextDeadline(parts: MachineParts, configuration: Uint8Array): number | undefined {
+function sweepAfter(logTime: number): number {
+  return (Math.floor(logTime / streamSweepMs) + 1) * streamSweepMs
+}
+
+/** When events of a stream expire, or a delayed one is due if the wall time advances like the log time. */
+function streamsDueMs({ leases: { logTime }, state, streams }: MachineParts, wallTime: number): number {
+  if (!state.hasJobsFlag()) return Infinity
+  return Math.min(
+    sweepAfter(Math.max(logTime, streams.nextExpiry)),
+    logTime + Math.max(0, streams.delayed.nextDueMs - wallTime),
+  )
+}
+
+/** The earliest log time at which something expires or is due, history is trimmed, a phase of a dealing ends, or a deployed module becomes active. */
+export function nextDeadline(parts: MachineParts, configuration: Uint8Array, wallTime: number): number | undefined {
   const { leases, sync, modules, space, trimmer } = parts
   const next = Math.min(
     leases.nextDeadline ?? Infinity,
     sync.nextDeadline ?? Infinity,
     modules.nextSwitch(leases.logTime),
     space.shortages.nextDeadline,
+    streamsDueMs(parts, wallTime),
     roundsDueMs(parts, configuration),
     trimmer.pending?.dueMs ?? Infinity,
   )

@@ -87,6 +87,9 @@ const machineRules = new OptionRules<MachineOptions>({
   readBlock: 'any',
 })
 
+/** Limits the entries that a BFT member asks for because its wall clock is ahead of the others. */
+const wallEntryEveryMs = 1000
+
 /** One node's machine. See the module header for the order of calls. */
 export class Machine {
   appliedIndex = 0
@@ -175,6 +178,7 @@ export class Machine {
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
     this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
+    this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
     const { activation, auth, trust } = this
@@ -274,7 +278,16 @@ export class Machine {
    * one.
    */
   get nextDeadline(): number | undefined {
-    return nextDeadline(this.parts, this.configuration)
+    return nextDeadline(this.parts, this.configuration, this.wallTime)
+  }
+
+  /**
+   * Whether the driver, whose clocks show these times, must propose an entry. Unlike {@link nextDeadline} it also notices
+   * delayed events that became due while log time stood still.
+   */
+  needsEntry(logTime: number, wallTime: number): boolean {
+    if ((this.nextDeadline ?? Infinity) <= logTime) return true
+    return this.streams.delayed.nextDueMs <= wallTime && logTime - this.logTime >= wallEntryEveryMs
   }
 
   get leaseCount(): number {
@@ -336,6 +349,7 @@ export class Machine {
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
+    if (this.streams.delayed.nextDueMs <= wallTime) this.releaseDelayed()
     if (this.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
     this.billing.startEntry(maker, this.logTime - previousLogTime)
   }
@@ -464,6 +478,11 @@ export class Machine {
     assert(this.flush?.flush === flush, 'the flush under way is the one that finished')
     blocksFlushed(this.parts, this.flush.state)
     this.flush = undefined
+  }
+
+  private releaseDelayed(): void {
+    const { logTime, wallTime, leases } = this
+    this.guard(() => this.streams.release({ logTime, wallTime, graceMs: leases.graceMs }))
   }
 
   private execute(entry: Uint8Array, start: number, end: number): Answer {

@@ -8,25 +8,35 @@ import { okResult } from '../format/result.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
 import { streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
-import { partitionOf } from '../format/stream-record-codec.ts'
-import { decodeBuryArgs, decodeStreamRemove, decodeStreamSet, writeStreamSettings } from '../format/stream-set-codec.ts'
+import { partitionOf, waitingIdOf } from '../format/stream-record-codec.ts'
+import {
+  decodeBuryArgs,
+  decodeGroupAt,
+  decodeStreamRemove,
+  decodeStreamSet,
+  writeStreamSettings,
+} from '../format/stream-set-codec.ts'
 import type { StreamOperation } from '../format/txn.ts'
 import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
+import type { State } from '../keys/state.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { Growth } from '../space/growth.ts'
 import type { Space } from '../space/space.ts'
 import { checkEvents, checkGroupName, checkStreamName, deadLettersOf, tooMany } from '../streams/checks.ts'
+import type { Group } from '../streams/group.ts'
+import { waitingKeyBytes } from '../streams/groups.ts'
 import type { Stream } from '../streams/stream.ts'
-import { isAhead } from '../streams/streams.ts'
 import type { EntryTimes, NewEvents, Streams } from '../streams/streams.ts'
+import { firstUnhandled } from '../streams/unhandled.ts'
 import type { Sync } from '../sync/sync.ts'
-import { programsFlag } from '../format/flags.ts'
+import { jobsFlag, programsFlag } from '../format/flags.ts'
 import type { Activation } from './activation.ts'
 
 /** The parts of the machine that the program works on. */
 export interface StreamContext {
   readonly activation: Activation
+  readonly state: State
   readonly streams: Streams
   readonly leases: Leases
   readonly meter: Meter
@@ -60,12 +70,41 @@ export function removeStream(context: StreamContext, args: ByteReader): Uint8Arr
   return okResult(new StreamCommands(context).remove(args))
 }
 
+export function rewindGroup({ state, streams }: StreamContext, args: ByteReader): Uint8Array {
+  const { at, ...names } = decodeGroupAt(args)
+  const stream = existingStream(streams, names.stream)
+  const group = existingGroup(stream, names.group)
+  if (at > stream.next) throw invalid({ next: at, limit: stream.next })
+  const next = Math.max(at || stream.next, stream.first)
+  streams.groups.rewind(stream, group, next, state.revision)
+  const writer = new ByteWriter(16)
+  writer.uint(next)
+  return okResult(writer.view())
+}
+
+/** `number` is that which the stream must have, or 0. Throws `NotFound`. */
+export function existingStream(streams: Streams, name: Uint8Array, number = 0): Stream {
+  const stream = streams.find(checkStreamName(name))
+  if (stream !== undefined && (number === 0 || number === stream.number)) return stream
+  throw new NitroError('NotFound', '', { details: { stream: name.slice() } })
+}
+
+/** Throws `NotFound`. */
+export function existingGroup({ groups }: Stream, name: Uint8Array): Group {
+  const group = groups.get(latin1(name))
+  if (group !== undefined) return group
+  throw new NitroError('NotFound', '', { details: { group: name.slice() } })
+}
+
 /** The stream operations of one log command. */
 export class StreamCommands {
   private readonly context: StreamContext
   private readonly streams: Streams
   /** The streams that the validated operations will create. */
   private readonly streamsToCreate = new Set<string>()
+  /** How many delayed events and waiting keys they will add at most. */
+  private delayedToAdd = 0
+  private keysToAdd = 0
   private readonly growth: Growth | undefined
 
   /** Prepared operations add to `growth`, which the caller checks before it runs them. */
@@ -78,14 +117,15 @@ export class StreamCommands {
   /**
    * Validates an operation of a transaction. Each move must advance the group, or the answer is `NotHeld`. The
    * transaction's writes for an event therefore happen once, even if it is resent after its answer was lost.
+   * `token` is that of the grant which guards the whole transaction, if any.
    */
-  operation({ method, args }: StreamOperation): PreparedOperation {
+  operation({ method, args }: StreamOperation, token: number | undefined): PreparedOperation {
     if (method === 'append') return this.append(new ByteReader(args))
-    const move = decodeMoveArgs(new ByteReader(args))
+    const move = decodeMoveArgs(new ByteReader(args), this.hasJobs)
     if ('begin' in move) throw new NitroError('InvalidArgument', 'a group cannot be created in a transaction')
-    const { stream, group } = this.groupOf(move, move.moves)
-    const behind = move.moves.find((one) => !isAhead(stream.groups.get(group) ?? [], one))
-    if (behind === undefined) return () => encodeChanged(this.streams.move(stream, group, move.moves))
+    const { stream, group } = this.groupOf(move, move.moves, token)
+    const behind = move.moves.find((one) => !group.isAdvancedBy(one) || this.repeats(stream, group, one))
+    if (behind === undefined) return () => encodeChanged(this.streams.groups.move(stream, group, move.moves))
     throw new NitroError('NotHeld', 'the group has already reached this offset', {
       details: { partition: behind.partition },
     })
@@ -96,35 +136,38 @@ export class StreamCommands {
     const count = reader.uint()
     const events = { count, bytes: reader.raw(reader.remaining) }
     this.context.meter.charge(prices.operation * Math.min(count, events.bytes.length))
-    checkEvents(events, false, this.context.activation.flagOn(programsFlag))
+    const delayed = checkEvents(events, false, this.context.activation.flagOn(programsFlag), this.hasJobs)
+    if (delayed > 0) this.checkDelayed(delayed)
     this.checkStreamLimit(name)
     this.growth?.add(this.streams.storedBytesMax(events))
     return () => encodeAppendResult(this.appendTo(name, events))
   }
 
   move(reader: ByteReader): Uint8Array {
-    const args = decodeMoveArgs(reader)
+    const args = decodeMoveArgs(reader, this.hasJobs)
     if ('begin' in args) return encodeChanged(this.begin(args))
     const { stream, group } = this.groupOf(args, args.moves)
-    return encodeChanged(this.streams.move(stream, group, args.moves))
+    this.growth?.check()
+    return encodeChanged(this.streams.groups.move(stream, group, args.moves))
   }
 
   bury(reader: ByteReader): Uint8Array {
-    const { event, ...args } = decodeBuryArgs(reader)
+    const { event, ...args } = decodeBuryArgs(reader, this.hasJobs)
     const { sequence } = event.burial
     const partition = partitionOf(event.key, sequence, this.streamOf(args).settings.partitions)
-    const move = { partition, next: sequence + 1, attempts: 0 }
+    const move = args.move ?? { partition, next: sequence + 1, attempts: 0 }
     const { stream, group } = this.groupOf(args, [move])
-    if (!isAhead(stream.groups.get(group) ?? [], move)) return encodeChanged(false)
+    const isHandled = group.isHandled(partition, waitingIdOf(event.key, sequence), sequence)
+    if (isHandled || !group.isAdvancedBy(move)) return encodeChanged(false)
     const writer = new ByteWriter(event.value.length + 256)
     writeStreamRecord(writer, event)
     const events = { count: 1, bytes: writer.view() }
     checkEvents(events, true)
-    const dead = deadLettersOf(stream.name, group)
+    const dead = deadLettersOf(stream.name, group.name)
     this.checkStreamLimit(dead)
     this.growth?.add(this.streams.storedBytesMax(events)).check()
     this.appendTo(dead, events)
-    return encodeChanged(this.streams.move(stream, group, [move]))
+    return encodeChanged(this.streams.groups.move(stream, group, [move]))
   }
 
   set(reader: ByteReader): Uint8Array {
@@ -156,12 +199,44 @@ export class StreamCommands {
     const group = latin1(args.group)
     if (stream === undefined || (group !== '' && !stream.groups.has(group))) return encodeChanged(false)
     if (group === '') this.streams.remove(stream)
-    else this.streams.removeGroup(stream, group)
+    else this.streams.groups.remove(stream, existingGroup(stream, args.group))
     return encodeChanged(true)
   }
 
   private get times(): EntryTimes {
-    return { logTime: this.context.leases.logTime, wallTime: this.context.sync.wallTime }
+    const { leases, sync } = this.context
+    return { logTime: leases.logTime, wallTime: sync.wallTime, graceMs: leases.graceMs }
+  }
+
+  private get hasJobs(): boolean {
+    return this.context.activation.flagOn(jobsFlag)
+  }
+
+  /** Whether a plain move ends with an event that was handled ahead of a waiting key. */
+  private repeats(stream: Stream, group: Group, { partition, next, keepsWaiting }: StreamMove): boolean {
+    if (keepsWaiting === true || !group.waiting.has(partition)) return false
+    this.context.meter.reserve(prices.readRecord + streamLimits.eventBytes)
+    return firstUnhandled(this.streams.blocks, stream, group, { partition, from: next - 1, maxBytes: 1 }) >= next
+  }
+
+  private checkDelayed(count: number): void {
+    const { delayed, sizes } = this.streams
+    this.delayedToAdd += count
+    if (this.delayedToAdd > streamLimits.delayedAtOnce) throw tooMany('delayedAtOnce', streamLimits.delayedAtOnce)
+    if (delayed.count + this.delayedToAdd > sizes.delayedEvents) throw tooMany('delayedEvents', sizes.delayedEvents)
+    // This also pays for the release, which no command causes.
+    this.context.meter.charge(count * (2 * prices.writtenRecord + prices.readRecord))
+  }
+
+  private checkWaitingKeys(group: Group, move: StreamMove): void {
+    const { waitingKeys } = this.streams.sizes
+    const count = (group.waiting.get(move.partition)?.size ?? 0) + this.keysToAdd
+    const written = move.keepsWaiting === true ? 1 : count
+    if (written > 0) this.context.meter.reserve(prices.writtenRecord * written)
+    if (!group.isGrownBy(move)) return
+    if (count >= waitingKeys) throw tooMany('waitingKeys', waitingKeys)
+    this.keysToAdd++
+    this.growth?.add(waitingKeyBytes)
   }
 
   private appendTo(name: string, events: NewEvents): readonly SequenceRun[] {
@@ -185,7 +260,7 @@ export class StreamCommands {
     if (stream.groups.size >= streams.sizes.groups) throw tooMany('groups', streams.sizes.groups)
     // Groups count against no quota, but they take memory.
     this.growth?.add(0).check()
-    streams.begin(stream, group, args.begin || stream.next)
+    streams.groups.begin(stream, group, args.begin || stream.next)
     return true
   }
 
@@ -194,24 +269,26 @@ export class StreamCommands {
     if (held !== undefined && this.context.sync.holder(held) === undefined) {
       throw new NitroError('NotHeld', '', { details: { token: held.token } })
     }
-    const stream = this.streams.find(checkStreamName(name))
-    if (stream !== undefined && (number === 0 || number === stream.number)) return stream
-    throw new NitroError('NotFound', '', { details: { stream: name.slice() } })
+    return existingStream(this.streams, name, number)
   }
 
   private groupOf(
     args: Pick<MoveArgs, 'stream' | 'group' | 'held' | 'number'>,
     moves: readonly StreamMove[],
-  ): { readonly stream: Stream; readonly group: string } {
+    outerToken?: number,
+  ): { readonly stream: Stream; readonly group: Group } {
     const stream = this.streamOf(args)
-    const group = latin1(args.group)
-    const places = stream.groups.get(group)
-    if (places === undefined) throw new NitroError('NotFound', '', { details: { group: args.group.slice() } })
-    for (const { partition, next } of moves) {
+    const group = existingGroup(stream, args.group)
+    const { places, rewoundAt } = group
+    const token = args.held?.token ?? outerToken ?? Infinity
+    if (token <= rewoundAt) throw new NitroError('NotHeld', 'the group was rewound', { details: { token } })
+    for (const move of moves) {
+      const { partition, next } = move
       const place = places[partition]
       if (place === undefined) throw invalid({ partition, has: places.length })
       // A group may begin with a sequence that has not come yet.
       if (next > Math.max(stream.next, place.next)) throw invalid({ next, limit: stream.next })
+      this.checkWaitingKeys(group, move)
     }
     return { stream, group }
   }

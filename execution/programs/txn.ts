@@ -61,7 +61,8 @@ export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
     if (context.meter.isOn) reserveCondition(context, condition, count)
     return holds(context.state, condition, start, stop, count)
   })
-  return new TxnRun(context).whole(path)
+  const [guard] = request.conditions
+  return new TxnRun(context).whole(path, path.succeeded && guard?.target === 'held' ? guard.grant.token : undefined)
 }
 
 type RangeCondition = Extract<Condition, { readonly range: KeyRange }>
@@ -127,6 +128,8 @@ class TxnRun {
   private attached: Map<number, number> | undefined
   /** The operations on streams that have been checked and not run, the next one first. */
   private streams: { readonly commands: StreamCommands; readonly checked: PreparedOperation[] } | undefined
+  /** The token of the grant in the first condition, by which a stream's consumer guards its transaction. */
+  private token: number | undefined
   /** How many more bytes reads may answer. */
   private readBudget = 0
 
@@ -144,7 +147,8 @@ class TxnRun {
     return this.finish()
   }
 
-  whole(path: Path): Uint8Array {
+  whole(path: Path, token: number | undefined): Uint8Array {
+    this.token = token
     this.checkPath(path)
     this.begin()
     this.run(path)
@@ -179,7 +183,7 @@ class TxnRun {
     if (op.kind === 'range' && meter.isOn) reserveRange(meter, state, limits, op.request)
     if (op.kind === 'stream') {
       this.streams ??= { commands: new StreamCommands(this.context, this.growth), checked: [] }
-      this.streams.checked.push(this.streams.commands.operation(op))
+      this.streams.checked.push(this.streams.commands.operation(op, this.token))
     } else if (op.kind === 'range') checkRangeRequest(state, limits, op.request)
     else if (op.kind === 'delete') this.checkDelete(op)
     else this.checkPut(op)

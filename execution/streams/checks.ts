@@ -34,12 +34,19 @@ export function deadLettersOf(stream: string, group: string): string {
 
 /**
  * Throws `MalformedFrame`, `KeyTooLarge` or `ValueTooLarge`. Events must carry dead-letter details if and only if
- * `buried` is set.
+ * `buried` is set. Returns how many are delayed.
  */
-export function checkEvents({ bytes, count }: NewEvents, buried: boolean, allowsTrace = false): void {
+export function checkEvents(
+  { bytes, count }: NewEvents,
+  buried: boolean,
+  allowsTrace = false,
+  allowsDue = false,
+): number {
+  let delayed = 0
   const reader = new ByteReader(bytes)
   for (let left = count; left > 0; left--) {
-    event.read(reader, allowsTrace)
+    event.read(reader, allowsTrace, allowsDue)
+    if (event.dueMs >= 0) delayed++
     if (event.isBuried !== buried) throw new NitroError('MalformedFrame', 'stream: only a burial has a reason')
     checkLength('ValueTooLarge', 'event', event.valueBytes, streamLimits.eventBytes)
     checkLength('ValueTooLarge', 'reason', event.reasonBytes, streamLimits.reasonBytes)
@@ -48,6 +55,7 @@ export function checkEvents({ bytes, count }: NewEvents, buried: boolean, allows
     checkLength('KeyTooLarge', 'id', event.idEnd - event.idAt, streamLimits.keyBytes)
   }
   reader.finish()
+  return delayed
 }
 
 export function tooMany(name: string, limit: number): NitroError {

@@ -3,6 +3,7 @@
  * comes first.
  *
  *   `e`, u64 number of the stream, then: 1 its head | 2, name: a group | 3, u16: a piece of its tail
+ *                                        | 4, name of a group, 0, partition and id in digits: a waiting key
  */
 import { latin1 } from '../../base/index.ts'
 import { blockKey } from '../keys/flush.ts'
@@ -10,7 +11,7 @@ import { blockKey } from '../keys/flush.ts'
 const tag = 0x65
 const kindAt = 9
 
-export const streamRecordKinds = { head: 1, group: 2, piece: 3 } as const
+export const streamRecordKinds = { head: 1, group: 2, piece: 3, waiting: 4 } as const
 
 /** Blocks of streams have the ids from this one on. */
 export const firstStreamBlock = 2 ** 40
@@ -25,6 +26,10 @@ export function groupKey(stream: number, group: string): string {
 
 export function pieceKey(stream: number, piece: number): string {
   return prefix(stream, streamRecordKinds.piece) + String.fromCharCode(piece >> 8, piece & 0xff)
+}
+
+export function waitingKey(stream: number, group: string, partition: number, id: number): string {
+  return `${prefix(stream, streamRecordKinds.waiting)}${group}\0${partition} ${id}`
 }
 
 export function isStreamKey(key: Uint8Array): boolean {

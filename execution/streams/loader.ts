@@ -1,18 +1,21 @@
 /**
  * Restores streams from the database or a snapshot. Records arrive in key order: all blocks, then each stream's head,
- * groups and tail pieces.
+ * groups, tail pieces and waiting keys.
  */
 import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
+import { readWaitingKey } from '../format/stream-codec.ts'
 import { EventOffsets } from '../format/stream-record-codec.ts'
 import { damaged } from '../keys/record.ts'
 import { stored } from './blocks.ts'
 import type { StreamBlock } from './blocks.ts'
+import { noSequence } from './delayed.ts'
+import { decodeGroup } from './group.ts'
 import { RecentIds, idAt } from './ids.ts'
 import { pieceKey, readStreamKey, streamRecordKinds } from './keys.ts'
 import { RunCursor, addRunsHash } from './runs.ts'
 import type { Runs } from './runs.ts'
 import type { StreamsMetadata } from './metadata.ts'
-import { decodeGroup, decodeHead } from './stream.ts'
+import { decodeHead } from './stream.ts'
 import type { Stream } from './stream.ts'
 import type { Streams } from './streams.ts'
 
@@ -40,7 +43,8 @@ export class StreamLoader {
   /** Throws `StateDamaged`. */
   loadBlock(id: number, bytes: Uint8Array): void {
     const { stream, block, runs } = this.streams.blocks.load(id, bytes)
-    this.scan(stream, runs).blocks.push(block)
+    if (block.first === noSequence) stored('a delayed event', () => this.streams.delayed.register(stream, block, runs))
+    else this.scan(stream, runs).blocks.push(block)
   }
 
   /** Throws `StateDamaged` or `UnsupportedFormat`. */
@@ -53,8 +57,13 @@ export class StreamLoader {
       this.current = stored('the head of a stream', () => decodeHead(number, content()))
     } else if (current?.number !== number) throw damaged('the head of a stream is missing')
     else if (kind === streamRecordKinds.group) {
-      const places = stored('a group of a stream', () => decodeGroup(current.settings.partitions, content()))
-      current.groups.set(rest, places)
+      const group = stored('a group of a stream', () => decodeGroup(rest, current.settings.partitions, content()))
+      current.groups.set(rest, group)
+    } else if (kind === streamRecordKinds.waiting) {
+      const group = current.groups.get(rest.slice(0, rest.indexOf('\0')))
+      if (group === undefined) throw damaged('a group of a stream is missing')
+      const reader = content()
+      stored('a waiting key', () => this.streams.groups.setKey(group, reader.uint(), readWaitingKey(reader)))
     } else if (latin1(key) === pieceKey(number, this.pieces.length)) this.pieces.push(value.slice())
     else throw damaged('a piece of a stream is missing')
   }

@@ -1,16 +1,16 @@
 /**
- * The in-memory state of one stream, and the stored format of its head and of its consumer groups' places (offsets).
+ * The in-memory state of one stream, and the stored format of its head.
  *
  *   head    u8 format, latin1 name, settings, uint next, uint touched, uint last time, uint last log time,
- *           the tail: uint first sequence, uint first log time, 4 x u32 hash
- *   group   partitions x (uint next, uint attempts)
+ *           the tail: uint first sequence, uint first log time, 4 x u32 hash,
+ *           once an event was delayed: uint time of the last delayed append, uint last released sequence
  */
 import { ByteWriter, NitroError } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
-import type { StreamPlace } from '../format/stream-codec.ts'
 import { readStreamSettings, writeStreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamBlock } from './blocks.ts'
+import type { Group } from './group.ts'
 import type { RecentIds } from './ids.ts'
 import { StreamTail } from './tail.ts'
 
@@ -36,8 +36,11 @@ export class Stream {
   readonly end: StreamTail = new StreamTail()
   /** Undefined until an event has an id. */
   ids: RecentIds | undefined
-  /** By group name, the offset in each partition. */
-  readonly groups: Map<string, StreamPlace[]> = new Map()
+  readonly groups: Map<string, Group> = new Map()
+  /** The time from which the last delay was counted, in ms since 1970. */
+  delayedAtMs = 0
+  /** The sequence of the last event that had been delayed. */
+  lastReleased = 0
 
   constructor(number: number, name: string, settings: StreamSettings) {
     this.number = number
@@ -51,13 +54,15 @@ export class Stream {
   }
 }
 
-export function encodeHead({ name, settings, next, touched, lastAtMs, lastLogMs, end }: Stream): ByteWriter {
+export function encodeHead(stream: Stream): ByteWriter {
+  const { name, settings, next, touched, lastAtMs, lastLogMs, end, delayedAtMs, lastReleased } = stream
   const writer = new ByteWriter(name.length + 128)
   writer.u8(format)
   writer.latin1(name)
   writeStreamSettings(writer, settings)
   for (const number of [next, touched, lastAtMs, lastLogMs, end.first, end.sinceMs]) writer.uint(number)
   for (const lane of end.hash) writer.u32(lane)
+  if (delayedAtMs > 0 || lastReleased > 0) for (const number of [delayedAtMs, lastReleased]) writer.uint(number)
   return writer
 }
 
@@ -73,22 +78,10 @@ export function decodeHead(number: number, reader: ByteReader): Stream {
   stream.end.first = reader.uint()
   stream.end.sinceMs = reader.uint()
   stream.end.hash.set([reader.u32(), reader.u32(), reader.u32(), reader.u32()])
+  if (reader.remaining > 0) {
+    stream.delayedAtMs = reader.uint()
+    stream.lastReleased = reader.uint()
+  }
   reader.finish()
   return stream
-}
-
-export function encodeGroup(places: readonly StreamPlace[]): ByteWriter {
-  const writer = new ByteWriter(16 + 8 * places.length)
-  for (const { next, attempts } of places) {
-    writer.uint(next)
-    writer.uint(attempts)
-  }
-  return writer
-}
-
-/** Throws `MalformedFrame`. */
-export function decodeGroup(partitions: number, reader: ByteReader): StreamPlace[] {
-  const places = Array.from({ length: partitions }, () => ({ next: reader.uint(), attempts: reader.uint() }))
-  reader.finish()
-  return places
 }

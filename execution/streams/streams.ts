@@ -1,18 +1,21 @@
 /**
- * The replicated state of all event streams: appends and deduplicates events, moves the offsets of consumer groups, and
+ * The replicated state of all event streams: appends and deduplicates events, releases delayed ones, and
  * applies retention. Commands must already be validated (`programs/streams.ts`).
  */
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
-import type { SequenceRun, StreamMove } from '../format/stream-codec.ts'
+import type { SequenceRun } from '../format/stream-codec.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
-import { EventOffsets } from '../format/stream-record-codec.ts'
+import { EventOffsets, dueBits } from '../format/stream-record-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { StreamBlocks } from './blocks.ts'
-import { Heads } from './heads.ts'
+import { DelayedEvents, delayedEventBytes, noSequence } from './delayed.ts'
+import { Groups, waitingKeyBytes } from './groups.ts'
+import { Heads, recordBytes } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
 import type { StreamsMetadata } from './metadata.ts'
+import { expiredBlocks, expiryOf, isTailOld } from './retention.ts'
 import { Stream } from './stream.ts'
 
 /** Sizes that affect answers and stored records, so they must be the same on every node. Only tests override them. */
@@ -27,6 +30,10 @@ export interface StreamSizes {
   readonly ids: number
   readonly streams: number
   readonly groups: number
+  readonly waitingKeys: number
+  readonly delayedEvents: number
+  /** How much one entry releases of the events that are due, as the quota counts them. */
+  readonly releasedBytes: number
 }
 
 const defaultSizes: StreamSizes = {
@@ -36,12 +43,16 @@ const defaultSizes: StreamSizes = {
   ids: streamLimits.ids,
   streams: streamLimits.streams,
   groups: streamLimits.groups,
+  waitingKeys: streamLimits.waitingKeys,
+  delayedEvents: streamLimits.delayedEvents,
+  releasedBytes: 256 * 1024,
 }
 
-/** A tail becomes a block at this fraction of the retention time, so that the events of a slow stream expire too. */
-const tailAgeFraction = 1 / 4
-/** The estimated size of a changed head or group in the next flush. */
-const recordBytes = 64
+/**
+ * Delays ignore a step back of the wall time up to this, as at a change of leader, so that equal delays keep their order.
+ * A longer step is taken for the correction of a wrong clock.
+ */
+const clockStepMsMax = 60_000
 /** The longest head of a run of events: its time, count and length. */
 const runHeadBytesMax = 16
 
@@ -49,6 +60,8 @@ const runHeadBytesMax = 16
 export interface EntryTimes {
   readonly logTime: number
   readonly wallTime: number
+  /** How old these times may be when a command is sent. */
+  readonly graceMs: number
 }
 
 /** Events of a command, which have been checked. */
@@ -61,15 +74,17 @@ export class Streams {
   readonly sizes: StreamSizes
   readonly blocks: StreamBlocks
   readonly heads: Heads = new Heads()
-  /** Roughly what the next seal would write, in bytes. */
-  dirtyBytes = 0
+  readonly groups: Groups = new Groups(this.heads)
+  readonly delayed: DelayedEvents
   /** Called with the name of each stream that gets events or is removed. It must not call the machine. */
   changed: ((name: string) => void) | undefined
   private readonly byName = new Map<string, Stream>()
+  private readonly byNumber = new Map<number, Stream>()
   private sorted: readonly Stream[] | undefined
   /** The streams with a non-empty tail, least recently appended first. */
   private readonly open = new Set<Stream>()
   private openBytes = 0
+  private dirtyEventBytes = 0
   private made = 0
   private appends = 0
   private readonly event = new EventOffsets()
@@ -77,15 +92,29 @@ export class Streams {
   constructor(readBlock: BlockReader, cacheBytes: number, sizes: Partial<StreamSizes> | undefined) {
     this.sizes = { ...defaultSizes, ...sizes }
     this.blocks = new StreamBlocks(readBlock, cacheBytes)
+    this.delayed = new DelayedEvents(this.blocks)
+  }
+
+  /** Roughly what the next seal would write, in bytes. */
+  get dirtyBytes(): number {
+    return this.dirtyEventBytes + this.heads.dirtyBytes
+  }
+
+  /** The log time after which a stream has events that are too old. */
+  get nextExpiry(): number {
+    let next = Infinity
+    for (const stream of this.byName.values()) next = Math.min(next, expiryOf(stream))
+    return next
   }
 
   get count(): number {
     return this.byName.size
   }
 
-  /** The stored size of all events. */
+  /** The size of all events and waiting keys, as the quota counts it. */
   get bytes(): number {
-    return this.openBytes + this.blocks.bytes
+    const { blocks, delayed, groups } = this
+    return this.openBytes + blocks.bytes + delayed.count * delayedEventBytes + groups.waitingKeys * waitingKeyBytes
   }
 
   /** Whether there ever was a stream. */
@@ -113,29 +142,33 @@ export class Streams {
   make(name: string, settings: StreamSettings): Stream {
     const stream = new Stream(++this.made, name, settings)
     this.byName.set(name, stream)
+    this.byNumber.set(stream.number, stream)
     this.sorted = undefined
-    this.touch(stream)
+    this.heads.changed(stream)
     return stream
   }
 
   set(stream: Stream, settings: StreamSettings, { logTime }: EntryTimes): void {
     stream.settings = settings
-    this.touch(stream)
+    this.heads.changed(stream)
     this.retain(stream, logTime)
   }
 
   remove(stream: Stream): void {
+    for (const group of stream.groups.values()) this.groups.remove(stream, group)
     this.heads.remove(stream)
+    this.delayed.removeAll(stream.number)
     for (const block of stream.blocks) this.blocks.drop(block)
     this.clearTail(stream)
     this.byName.delete(stream.name)
+    this.byNumber.delete(stream.number)
     this.sorted = undefined
-    this.dirtyBytes += recordBytes
     this.changed?.(stream.name)
   }
 
   /**
    * Appends events and returns their sequences. An event with a duplicate id is skipped, unless it is a dead letter.
+   * A delayed event gets its sequence when it is released.
    */
   append(stream: Stream, { bytes, count }: NewEvents, times: EntryTimes): readonly SequenceRun[] {
     const { event, sizes } = this
@@ -147,37 +180,50 @@ export class Streams {
     let waiting = 0
     for (let left = count; left > 0; left--) {
       event.read(reader)
-      const sequence = stream.next + waiting
-      const known = event.idAt < 0 ? 0 : this.deduplicate(stream, bytes, sequence)
+      const next = stream.next + waiting
+      const sequence = this.admit(stream, bytes, next, times)
+      const isAdded = sequence === next
       const last = sequences.at(-1)
-      if (last !== undefined && last.first + last.count === (known || sequence)) last.count++
-      else sequences.push({ first: known || sequence, count: 1 })
-      if (known === 0) waiting++
-      const end = known === 0 ? event.end : event.at
-      if (known === 0 && left > 1 && stream.end.length + end - from < sizes.blockBytes) continue
+      if (last !== undefined && last.first + last.count === sequence) last.count++
+      else sequences.push({ first: sequence, count: 1 })
+      if (isAdded) waiting++
+      const end = isAdded ? event.end : event.at
+      if (isAdded && left > 1 && stream.end.length + end - from < sizes.blockBytes) continue
       if (waiting > 0) this.addRun(stream, bytes.subarray(from, end), waiting, times)
       from = event.end
       waiting = 0
     }
     this.retain(stream, times.logTime)
-    for (const oldest of this.open) {
-      if (this.openBytes <= sizes.openBytes) break
-      this.close(oldest)
-    }
+    this.limitTails()
     return sequences
+  }
+
+  /** Moves delayed events that are due into their streams, by due time and then by append. Throws `StateDamaged`. */
+  release(times: EntryTimes): void {
+    for (let left = this.sizes.releasedBytes; left > 0 && this.delayed.nextDueMs <= times.wallTime;) {
+      const { stream: number, bytes, id } = this.delayed.take()
+      const stream = this.byNumber.get(number) as Stream
+      if (id !== undefined) this.idsOf(stream).add(id, stream.next)
+      stream.lastReleased = stream.next
+      this.addRun(stream, bytes, 1, times)
+      left -= bytes.length + delayedEventBytes
+    }
+    this.limitTails()
   }
 
   /** The most that appending these events adds to {@link bytes}. A run ends with a block, and before a duplicate. */
   storedBytesMax({ bytes, count }: NewEvents): number {
     const { event } = this
     const reader = new ByteReader(bytes)
+    let delayed = 0
     let runs = 1 + Math.ceil(bytes.length / this.sizes.blockBytes)
     for (let left = count; left > 0; left--) {
       event.read(reader)
       // Skipping a longer duplicate saves more than the next head takes.
       if (event.idAt >= 0 && event.end - event.at < runHeadBytesMax) runs++
+      if (event.dueMs >= 0) delayed++
     }
-    return bytes.length + Math.min(runs, count) * runHeadBytesMax
+    return bytes.length + Math.min(runs + 2 * delayed, count) * runHeadBytesMax + delayed * delayedEventBytes
   }
 
   /** Applies the retention of all streams. */
@@ -185,39 +231,11 @@ export class Streams {
     for (const stream of this.all()) this.retain(stream, logTime)
   }
 
-  /** Makes a group that begins with this sequence. */
-  begin(stream: Stream, group: string, next: number): void {
-    stream.groups.set(
-      group,
-      Array.from({ length: stream.settings.partitions }, () => ({ next, attempts: 0 })),
-    )
-    this.moved(stream, group)
-  }
-
-  /** Applies the moves that advance a group's offsets. Returns false if none does. */
-  move(stream: Stream, group: string, moves: readonly StreamMove[]): boolean {
-    const places = stream.groups.get(group) ?? []
-    let isMoved = false
-    for (const { partition, next, attempts } of moves) {
-      if (!isAhead(places, { partition, next, attempts })) continue
-      places[partition] = { next, attempts }
-      isMoved = true
-    }
-    if (isMoved) this.moved(stream, group)
-    return isMoved
-  }
-
-  removeGroup(stream: Stream, group: string): void {
-    this.heads.removeGroup(stream, group)
-    stream.groups.delete(group)
-    this.dirtyBytes += recordBytes
-  }
-
   /** Returns the database writes for all changes since the last call. */
   seal(): readonly KvChange[] {
     const changes = this.heads.seal(this.sizes.pieceBytes)
     this.blocks.seal(changes)
-    this.dirtyBytes = 0
+    this.dirtyEventBytes = 0
     return changes
   }
 
@@ -228,25 +246,47 @@ export class Streams {
     this.blocks.nextId = nextBlock
     for (const stream of [...streams].sort((a, b) => a.touched - b.touched)) {
       this.byName.set(stream.name, stream)
+      this.byNumber.set(stream.number, stream)
       if (stream.end.length > 0) this.open.add(stream)
       this.openBytes += stream.end.length
     }
   }
 
   /**
-   * Returns the sequence of an earlier event with the current event's id. If there is none, registers the id under
-   * `sequence` and returns 0.
+   * Returns the sequence of the current event: that of an earlier event with its id, none if it is delayed, and
+   * otherwise `next`, under which the caller must add it.
    */
-  private deduplicate(stream: Stream, bytes: Uint8Array, sequence: number): number {
+  private admit(stream: Stream, bytes: Uint8Array, next: number, times: EntryTimes): number {
     const { event } = this
-    stream.ids ??= new RecentIds(this.sizes.ids)
-    const ids = stream.ids
-    const id = idAt(bytes, event.idAt, event.idEnd)
-    const known = ids.sequenceOf(id)
-    // Ids of dropped events must be ignored, because a restarted node would not know them.
-    if (known >= stream.first && !event.isBuried) return known
-    ids.add(id, sequence)
-    return 0
+    const id = event.idAt < 0 ? undefined : idAt(bytes, event.idAt, event.idEnd)
+    if (id !== undefined) {
+      const known = this.idsOf(stream).sequenceOf(id)
+      // Ids of dropped events must be ignored, because a restarted node would not know them.
+      if (known >= stream.first && !event.isBuried) return known
+      if (this.delayed.hasId(stream.number, id) && !event.isBuried) return noSequence
+    }
+    if (event.dueMs >= 0) {
+      this.delay(stream, bytes, times)
+      return noSequence
+    }
+    if (id !== undefined) this.idsOf(stream).add(id, next)
+    return next
+  }
+
+  private idsOf(stream: Stream): RecentIds {
+    return (stream.ids ??= new RecentIds(this.sizes.ids))
+  }
+
+  private delay(stream: Stream, bytes: Uint8Array, { wallTime, graceMs }: EntryTimes): void {
+    const { at, traceEnd, dueMs, hasTime } = this.event
+    const nowMs = stream.delayedAtMs - wallTime > clockStepMsMax ? wallTime : Math.max(stream.delayedAtMs, wallTime)
+    const atMs = hasTime ? Math.max(dueMs, nowMs) : nowMs + graceMs + dueMs
+    const plain = bytes.slice(at, traceEnd)
+    plain[0] = (plain[0] as number) & ~dueBits
+    this.delayed.add(stream.number, plain, Math.min(atMs, streamLimits.dueMs))
+    this.dirtyEventBytes += plain.length
+    stream.delayedAtMs = nowMs
+    this.heads.changed(stream)
   }
 
   private addRun(stream: Stream, events: Uint8Array, count: number, { logTime, wallTime }: EntryTimes): void {
@@ -260,10 +300,10 @@ export class Streams {
     stream.next += count
     stream.bytes += length
     this.openBytes += length
-    this.dirtyBytes += length
+    this.dirtyEventBytes += length
     this.open.delete(stream)
     this.open.add(stream)
-    this.touch(stream)
+    this.heads.changed(stream)
     if (end.length >= blockBytes) this.close(stream)
     this.changed?.(stream.name)
   }
@@ -271,7 +311,7 @@ export class Streams {
   private close(stream: Stream): void {
     stream.blocks.push(this.blocks.add(stream.number, stream.end, stream.lastAtMs, stream.lastLogMs))
     this.clearTail(stream)
-    this.touch(stream)
+    this.heads.changed(stream)
   }
 
   private clearTail(stream: Stream): void {
@@ -280,38 +320,21 @@ export class Streams {
     stream.end.clear(stream.next)
   }
 
-  /**
-   * Drops the oldest blocks while at least `retainBytes` remain without them, or all their events are older than
-   * `retainMs`.
-   */
+  private limitTails(): void {
+    for (const oldest of this.open) {
+      if (this.openBytes <= this.sizes.openBytes) break
+      this.close(oldest)
+    }
+  }
+
   private retain(stream: Stream, logTime: number): void {
-    const { retainBytes, retainMs } = stream.settings
-    if (stream.end.length > 0 && logTime - stream.end.sinceMs > retainMs * tailAgeFraction) this.close(stream)
-    let dropped = 0
-    for (const block of stream.blocks) {
-      if (stream.bytes - block.length < retainBytes && logTime - block.lastLogMs <= retainMs) break
+    if (isTailOld(stream, logTime)) this.close(stream)
+    const count = expiredBlocks(stream, logTime)
+    if (count === 0) return
+    for (const block of stream.blocks.splice(0, count)) {
       this.blocks.drop(block)
       stream.bytes -= block.length
-      dropped++
     }
-    if (dropped === 0) return
-    stream.blocks.splice(0, dropped)
-    this.dirtyBytes += recordBytes
+    this.dirtyEventBytes += recordBytes
   }
-
-  private touch(stream: Stream): void {
-    this.heads.changed(stream)
-    this.dirtyBytes += recordBytes
-  }
-
-  private moved(stream: Stream, group: string): void {
-    this.heads.moved(stream, group)
-    this.dirtyBytes += recordBytes
-  }
-}
-
-/** Whether a move would advance the offset of its partition. */
-export function isAhead(places: readonly Omit<StreamMove, 'partition'>[], move: StreamMove): boolean {
-  const place = places[move.partition]
-  return place !== undefined && (move.next === place.next ? move.attempts > place.attempts : move.next > place.next)
 }

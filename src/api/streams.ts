@@ -26,6 +26,10 @@ export interface NewStreamEvent {
    * 1,024 bytes, if it would make the request too large, and until flag 11 is on.
    */
   readonly traceContext?: string | undefined
+  /** Keeps the event out of the stream for this long, in ms by the cluster's wall clock. Needs flag 13 unless it is 0. */
+  readonly delayMs?: number | undefined
+  /** Keeps the event out of the stream until this time, in ms since 1970. Needs flag 13. */
+  readonly dueAtMs?: number | undefined
 }
 
 /** An event as it is read. */
@@ -113,6 +117,36 @@ export interface StreamMove {
   readonly next: number
   /** Default 0. */
   readonly attempts?: number | undefined
+  /** Leaves the partition's waiting keys behind. Otherwise every event before `next` counts as handled. Needs flag 13. */
+  readonly keepsWaiting?: boolean | undefined
+  /**
+   * A key that begins to wait at an event which this move passes, advances, or ends its wait by reaching `next`. Implies
+   * `keepsWaiting`.
+   */
+  readonly waitingKey?: StreamWaitingKey | undefined
+}
+
+/** A key that lags behind the offset of its partition, because one of its events has failed. */
+export interface StreamWaitingKey {
+  /** Identifies the key: the result of `waitingIdOf` of `nitrostate/execution`. */
+  readonly id: number
+  /** The key's events from this sequence number on are not handled. */
+  readonly next: number
+  /** A change that keeps `next` is ignored unless it raises this. */
+  readonly version: number
+  /** How many attempts at the key's next event have failed, and how many have begun since without an end. */
+  readonly attempts: number
+  readonly crashes: number
+  /** When the first of them failed, and when the next is due, in ms since 1970. */
+  readonly sinceMs: number
+  readonly dueMs: number
+}
+
+/** The waiting keys of a group in one partition, with the offset of all other keys. */
+export interface StreamWaitingKeys extends StreamPlace {
+  /** How many keys may wait. */
+  readonly limit: number
+  readonly keys: readonly StreamWaitingKey[]
 }
 
 /** Options of the requests that change a consumer group's offsets. */
@@ -147,15 +181,23 @@ export interface StreamInfo {
   readonly next: number
   readonly bytes: number
   readonly groups: number
+  /** How many events are not due yet. They have no sequence numbers, and are not part of `bytes`. */
+  readonly delayed: number
 }
 
 /** The settings, size and consumer groups of a stream. */
 export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings {
-  readonly groups: readonly { readonly name: string; readonly places: readonly StreamPlace[] }[]
+  readonly groups: readonly {
+    readonly name: string
+    /** For each partition, the offset before which every event is handled. */
+    readonly places: readonly StreamPlace[]
+    /** The revision at the last rewind, if any. Grants with tokens up to it can't move the group. */
+    readonly rewoundAt?: number
+  }[]
 }
 
 /**
- * The streams of a cluster. Appending, setting and removing require write permission on the key `\0n` NAMESPACE
+ * The streams of a cluster. Appending, setting, rewinding and removing require write permission on the key `\0n` NAMESPACE
  * `/streams/` NAME. Everything else requires read permission on it.
  *
  * Every method throws `InvalidArgument` or `KeyTooLarge` for an invalid name, and `UnknownProgram` until all members
@@ -165,7 +207,7 @@ export interface EventStreams {
   /**
    * Appends events atomically and returns their sequence numbers. A duplicate id returns the sequence number of the
    * original event. The first append creates the stream. Throws `ValueTooLarge`, `LimitExceeded` for too many streams,
-   * and `RequestTooLarge` for more than 1.5 MiB at once.
+   * and `RequestTooLarge` for more than 1.5 MiB at once. The number is 0 for an event that is delayed.
    */
   append(stream: string, events: readonly NewStreamEvent[], options?: RequestOptions): Promise<readonly number[]>
   /** Like `append`, as an operation for a transaction. */
@@ -197,15 +239,28 @@ export interface EventStreams {
   /**
    * Dead-letters an event: atomically moves the group's offset past it and appends it to the stream
    * `STREAM.dead.GROUP`. Returns false if the group is already past the event. Throws `NotFound`, `NotHeld`,
-   * `LimitExceeded`.
+   * `LimitExceeded`. `why.move` replaces the plain move past the event.
    */
   bury(
     stream: string,
     group: string,
     event: StreamEvent,
-    why: { readonly attempts: number; readonly reason: string },
+    why: { readonly attempts: number; readonly reason: string; readonly move?: StreamMove | undefined },
     options?: StreamGroupOptions,
   ): Promise<boolean>
+  /**
+   * Sets a group's offsets in all partitions, backwards or forwards, and forgets its waiting keys. From then on, moves
+   * under a grant that was taken earlier fail with `NotHeld`. Returns the new offset, which is at least the oldest
+   * retained event. Throws `NotFound`, `InvalidArgument` beyond the end, and `UnknownProgram` until flag 13 is on.
+   */
+  rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number>
+  /** Returns the keys of a partition that wait for a retry, or undefined until flag 13 is on. Throws `NotFound`. */
+  waitingKeys(
+    stream: string,
+    group: string,
+    partition: number,
+    options?: ReadOptions,
+  ): Promise<StreamWaitingKeys | undefined>
   /** Updates the given settings, creating the stream if it does not exist. Returns the resulting settings. */
   set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings>
   /**

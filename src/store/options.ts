@@ -286,6 +286,7 @@ export const streamAppendRules = new OptionRules<RequestOptions>(request, {
     guards,
     retention,
     { names: ['key', 'id'], type: 'bytes', advice: 'give it in each event, as in [{ value, key, id }]' },
+    { names: ['delayMs', 'dueAtMs'], advice: 'give it in each event, as in [{ value, delayMs }]' },
   ],
 })
 export const streamReadRules = new OptionRules<StreamReadOptions>(
@@ -306,11 +307,13 @@ export const streamSettingsRules = new OptionRules<StreamSettings>(
   { unsupported: [retention] },
 )
 export const streamOrGroupRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
+export const streamRewindRules = new OptionRules<RequestOptions>(request)
+export const waitingKeysRules = new OptionRules<ReadOptions>(read)
 export const streamListRules = new OptionRules<ReadOptions & { prefix: string }>(
   { prefix: 'string', ...read },
   { unsupported: [onlyPrefix, { names: ['limit'], advice: 'leave the loop when you have enough' }] },
 )
 export const eventRules = new OptionRules<NewStreamEvent>(
-  { value: 'any', key: 'bytes', id: 'bytes', traceContext: 'any' },
+  { value: 'any', key: 'bytes', id: 'bytes', traceContext: 'any', delayMs: 'number', dueAtMs: 'number' },
   { unsupported: [{ names: ['ttl'], advice: retention.advice }] },
 )

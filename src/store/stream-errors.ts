@@ -13,6 +13,14 @@ export function explainStreamError(error: unknown, stream: string): unknown {
   return message === undefined ? error : new NitroError(code, message, { details, executed })
 }
 
+/** Explains the refusal of a request that needs flag 13. Until then, members can't read it, as older releases can't. */
+export function explainJobsError(error: unknown, what: string): unknown {
+  if (!isNitroError(error) || error.executed !== 'no') return error
+  if (!['MalformedFrame', 'UnsupportedFormat', 'UnknownProgram'].includes(error.code)) return error
+  const message = `${what} needs flag 13, which is not in force: "nitrostate status" shows which member lacks it`
+  return new NitroError('UnknownProgram', message, { details: { program: 'streams' } })
+}
+
 function messageOf(code: string, details: ErrorDetails, stream: string): string | undefined {
   const shown = (field: string): string => {
     const value = details[field]

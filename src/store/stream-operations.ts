@@ -10,7 +10,14 @@ import {
   encodeMoveArgs,
   streamLimits,
 } from '../../execution/codec.ts'
-import type { Grant, MoveArgs, StreamRecord, Txn, StreamOperation } from '../../execution/codec.ts'
+import type {
+  Grant,
+  MoveArgs,
+  StreamMove as EncodedMove,
+  StreamRecord,
+  Txn,
+  StreamOperation,
+} from '../../execution/codec.ts'
 import type {
   BytesLike,
   Condition,
@@ -39,7 +46,9 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
  */
 export function explainTxnError(error: unknown, txn: Txn): unknown {
   if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' || !hasStreams(txn)) return error
-  return new NitroError('UnknownProgram', 'streams need flag 5', { details: { program: 'streams' } })
+  return new NitroError('UnknownProgram', 'streams need flag 5, and delayed events flag 13', {
+    details: { program: 'streams' },
+  })
 }
 
 function hasStreams({ success, failure }: Txn): boolean {
@@ -57,7 +66,8 @@ export function appendArgs(
   const records = Array.from(events, recordOf)
   const args = encodeAppendArgs(name, records)
   if (events.every(({ traceContext }: NewStreamEvent) => traceContext === undefined)) return { args }
-  const traced = records.map(({ value, key, id }, at) => ({
+  const traced = records.map(({ value, key, id, due }, at) => ({
+    due,
     value,
     key,
     id,
@@ -83,7 +93,16 @@ function recordOf(event: NewStreamEvent): StreamRecord {
       details,
     })
   }
-  return { value: bytes, key: nameOf(key, 'key'), id: nameOf(id, 'id') }
+  return { value: bytes, key: nameOf(key, 'key'), id: nameOf(id, 'id'), due: dueOf(event) }
+}
+
+function dueOf({ delayMs, dueAtMs }: NewStreamEvent): StreamRecord['due'] {
+  if (dueAtMs === undefined) {
+    const ms = checkNumber(delayMs, 'delayMs')
+    return ms === 0 ? undefined : { kind: 'delay', ms }
+  }
+  if (delayMs === undefined) return { kind: 'time', ms: requireNumber(dueAtMs, 'dueAtMs') }
+  throw new NitroError('InvalidArgument', 'an event takes delayMs or dueAtMs, not both')
 }
 
 function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefined {
@@ -136,10 +155,21 @@ export function moveArgs(
   options: Pick<StreamGroupOptions, 'guard' | 'number'>,
 ): Uint8Array {
   checkList(moves, 'the moves', '[{ partition: 0, next: 12 }]')
-  const checked = moves.map(({ partition, next, attempts }) => ({
+  return encodeMoveArgs({ ...groupOf(stream, group, options), moves: moves.map(checkMove) })
+}
+
+export function checkMove({ partition, next, attempts, keepsWaiting, waitingKey: key }: StreamMove): EncodedMove {
+  if (key !== undefined) {
+    checkObject(key, 'waitingKey', 'one of waitingKeys()')
+    for (const field of ['id', 'next', 'version', 'attempts', 'crashes', 'sinceMs', 'dueMs'] as const) {
+      requireNumber(key[field], `waitingKey.${field}`)
+    }
+  }
+  return {
     partition: requireNumber(partition, 'partition'),
     next: requireNumber(next, 'next'),
     attempts: checkNumber(attempts, 'attempts'),
-  }))
-  return encodeMoveArgs({ ...groupOf(stream, group, options), moves: checked })
+    keepsWaiting,
+    key,
+  }
 }

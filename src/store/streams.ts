@@ -2,14 +2,25 @@
  * Implements the low-level stream API on top of an `Engine`: validates arguments, encodes requests and decodes
  * responses.
  */
-import { NitroError, checkList, checkObject, emptyBytes, text, utf8 } from '../../base/index.ts'
+import {
+  ByteReader,
+  NitroError,
+  checkList,
+  checkObject,
+  emptyBytes,
+  isNitroError,
+  text,
+  utf8,
+} from '../../base/index.ts'
 import { decodeAppended, decodeStreamChanged, encodeMoveArgs, streamLimits } from '../../execution/codec.ts'
 import {
   decodeStreamFacts,
   decodeStreamReading,
   decodeStreamSettings,
   decodeStreams,
+  decodeWaitingKeys,
   encodeBuryArgs,
+  encodeGroupAt,
   encodeStreamList,
   encodeStreamRead,
   encodeStreamRemove,
@@ -33,6 +44,7 @@ import type {
   StreamReadOptions,
   StreamSettings,
   StreamStatus,
+  StreamWaitingKeys,
 } from '../api/index.ts'
 import { owned } from './entry.ts'
 import { checkNumber, requireNumber } from './input.ts'
@@ -41,10 +53,21 @@ import {
   streamListRules,
   streamOrGroupRules,
   streamReadRules,
+  streamRewindRules,
   streamSettingsRules,
+  waitingKeysRules,
 } from './options.ts'
-import { explainStreamError } from './stream-errors.ts'
-import { appendArgs, appended, groupBytes, groupOf, moveArgs, moved, streamBytes } from './stream-operations.ts'
+import { explainJobsError, explainStreamError } from './stream-errors.ts'
+import {
+  appendArgs,
+  appended,
+  checkMove,
+  groupBytes,
+  groupOf,
+  moveArgs,
+  moved,
+  streamBytes,
+} from './stream-operations.ts'
 import { maySendTraces } from './stream-traces.ts'
 
 /** The default timeout of a long-poll read, in addition to its waiting time. */
@@ -55,6 +78,16 @@ export function createStreams(engine: Engine): EventStreams {
   function command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
     return engine.command('nitro streams', method, args, options).catch((error: unknown) => {
       throw explainStreamError(error, stream)
+    })
+  }
+
+  /** Undefined if the member is of a release without this query. Flag 13 is off in its cluster then. */
+  function newerQuery(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array | undefined> {
+    return engine.query('nitro streams', method, args, options).then(owned, (error: unknown) => {
+      if (isNitroError(error, 'UnknownMethod')) return undefined
+      // Release 0.2.0 first checks the prefix of an unknown query as if it were a name.
+      if (method === 'jobList' && isNitroError(error, 'PermissionDenied')) return undefined
+      throw error
     })
   }
 
@@ -70,7 +103,12 @@ export function createStreams(engine: Engine): EventStreams {
       streamAppendRules.check(options, 'append')
       const { args, tracedArgs } = appendArgs(stream, events)
       const isTraced = tracedArgs !== undefined && (await maySendTraces(engine, tracedArgs, options))
-      return decodeAppended(await command(stream, 'append', isTraced ? tracedArgs : args, options))
+      try {
+        return decodeAppended(await command(stream, 'append', isTraced ? tracedArgs : args, options))
+      } catch (error) {
+        const isDelayed = events.some(({ delayMs = 0, dueAtMs }) => delayMs > 0 || dueAtMs !== undefined)
+        throw isDelayed ? explainJobsError(error, 'a delayed event') : error
+      }
     },
 
     async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
@@ -120,14 +158,41 @@ export function createStreams(engine: Engine): EventStreams {
       stream: string,
       group: string,
       event: StreamEvent,
-      why: { readonly attempts: number; readonly reason: string },
+      why: { readonly attempts: number; readonly reason: string; readonly move?: StreamMove | undefined },
       options: StreamGroupOptions = {},
     ): Promise<boolean> {
       const { sequence, key, id, value } = event
       const reason = utf8(why.reason).slice(0, streamLimits.reasonBytes)
       const burial = { sequence, attempts: requireNumber(why.attempts, 'attempts'), reason }
-      const args = encodeBuryArgs({ ...groupOf(stream, group, options), event: { key, id, value, burial } })
+      const move = why.move && checkMove(why.move)
+      const args = encodeBuryArgs({ ...groupOf(stream, group, options), move, event: { key, id, value, burial } })
       return decodeStreamChanged(await command(stream, 'bury', args, options))
+    },
+
+    async rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number> {
+      streamRewindRules.check(options, 'rewind')
+      const next = to === 'end' ? 0 : Math.max(1, requireNumber(to, 'to'))
+      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), next)
+      try {
+        return new ByteReader(await command(stream, 'rewind', args, options)).uint()
+      } catch (error) {
+        throw explainJobsError(error, 'rewinding a group')
+      }
+    },
+
+    async waitingKeys(
+      stream: string,
+      group: string,
+      partition: number,
+      options?: ReadOptions,
+    ): Promise<StreamWaitingKeys | undefined> {
+      waitingKeysRules.check(options, 'waitingKeys')
+      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), requireNumber(partition, 'partition'))
+      const payload = await newerQuery('waitingKeys', args, options).catch((error: unknown) => {
+        throw explainStreamError(error, stream)
+      })
+      const found = payload && decodeWaitingKeys(payload)
+      return found?.limit === 0 ? undefined : found
     },
 
     async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
@@ -169,12 +234,16 @@ export function createStreams(engine: Engine): EventStreams {
       const groups: StreamStatus['groups'][number][] = []
       for (let after = emptyBytes; ;) {
         const args = encodeStreamStatus(name, group, after)
-        const facts = decodeStreamFacts(owned(await engine.query('nitro streams', 'status', args, options)))
+        const newer = await newerQuery('jobStatus', args, options)
+        const payload = newer ?? owned(await engine.query('nitro streams', 'status', args, options))
+        const facts = decodeStreamFacts(payload, newer !== undefined)
         if (facts === undefined) return undefined
-        const { settings, found, more, ...row } = facts
-        for (const one of found) groups.push({ name: text(one.name), places: one.places })
+        const { settings, found, more, delayed = 0, ...row } = facts
+        for (const { rewoundAt = 0, ...one } of found) {
+          groups.push({ name: text(one.name), places: one.places, ...(rewoundAt > 0 && { rewoundAt }) })
+        }
         const last = found.at(-1)
-        if (!more || last === undefined) return { name: stream, ...row, ...settings, groups }
+        if (!more || last === undefined) return { name: stream, ...row, delayed, ...settings, groups }
         after = last.name
       }
     },
@@ -184,8 +253,10 @@ export function createStreams(engine: Engine): EventStreams {
       const prefix = utf8(options.prefix ?? '')
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)
-        const { streams, more } = decodeStreams(owned(await engine.query('nitro streams', 'list', args, options)))
-        for (const { name, ...row } of streams) yield { name: text(name), ...row }
+        const newer = await newerQuery('jobList', args, options)
+        const payload = newer ?? owned(await engine.query('nitro streams', 'list', args, options))
+        const { streams, more } = decodeStreams(payload, newer !== undefined)
+        for (const { name, delayed = 0, ...row } of streams) yield { name: text(name), ...row, delayed }
         const last = streams.at(-1)
         if (!more || last === undefined) return
         after = last.name

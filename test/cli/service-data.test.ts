@@ -117,6 +117,24 @@ describe('service stream', () => {
     expect((await run('stream read seen --from 2999-01-01')).out).toBe('')
   })
 
+  test('rewinds a group, and lists delayed events', async () => {
+    await app.stream('again').append([1, 2, 3])
+    await app.stream('again').append(4, { delayMs: 1e9 })
+    await node.streams.begin('default/again', 'g', 'end')
+    expect(await json('stream rewind again g --to 2')).toEqual({ position: 2 })
+    expect(await json('stream groups again')).toMatchObject([{ position: 2, lag: 2 }])
+    expect(await run('stream rewind again g')).toMatchObject({ code: 2, err: expect.stringContaining('--to') })
+    expect(await run('stream rewind again g --to 9')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('ends before 4'),
+    })
+    expect(await run('stream rewind again h --to 1')).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('no group h'),
+    })
+    expect((await run('stream list')).out).toMatch(/DELAYED\nagain .* 1\n/)
+  })
+
   test('says during an upgrade that streams wait for their flag', async () => {
     const world = new World()
     const older = await world.open('a', { flagsUpTo: 4 })

@@ -88,6 +88,8 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
       moved: [...group, []],
       bury: [...group, { value: bytes }, { attempts: 1, reason: '' }],
       remove: ['a/s'],
+      rewind: [...group, 1],
+      waitingKeys: [...group, 0],
       status: ['a/s'],
       list: [],
     }),
@@ -236,7 +238,7 @@ export function serviceCalls(app: service.App): Calls {
     }),
     ...methods('Records', app.records('r'), { put: ['i', bytes], delete: ['i'], find: [] }),
     ...methods('Settings', app.settings(), { get: ['p'], set: ['p', 1], delete: ['p'], versions: [], rollback: [1] }),
-    ...methods('Stream', stream, { append: [1], appended: [1], status: [] }),
+    ...methods('Stream', stream, { append: [1], appended: [1], rewind: ['g', 1], status: [] }),
     'Stream.read': needing({ from: 1 }, (options) => stream.read(options)),
     'Stream.consume': needing({ from: 1 }, (options) => stream.consume('g', nothing, options)),
   }

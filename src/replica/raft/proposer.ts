@@ -125,8 +125,8 @@ export class Proposer {
 
   /** Proposes an empty entry to advance log time, when a deadline is due and no such entry is pending. */
   proposeTime(machine: Machine): void {
-    const due = machine.nextDeadline
-    if (due === undefined || due > this.options.logClock.now() || this.timeEntry > machine.appliedIndex) return
+    const { logClock, ports } = this.options
+    if (!machine.needsEntry(logClock.now(), ports.clock.wallMs()) || this.timeEntry > machine.appliedIndex) return
     this.builder.clear()
     try {
       this.timeEntry = this.options.core.propose(this.finishEntry()).index

@@ -315,8 +315,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       this.reads.fallBackIfSlow(core, this.nowMs(), this.delayMs / 4)
     }
     // While a call blocks applying, further entries would not end the deadline.
-    const due = memberStatus.machine?.interruptedCall ? undefined : memberStatus.machine?.nextDeadline
-    if (due !== undefined && due <= this.logClock.now()) this.own.needTime()
+    const machine = memberStatus.machine?.interruptedCall ? undefined : memberStatus.machine
+    if (machine?.needsEntry(this.logClock.now(), this.options.ports.clock.wallMs()) === true) this.own.needTime()
     for (const { bytes } of this.own.toRetransmit(this.nowMs(), this.delayMs)) this.outbox.batch(0, bytes)
     this.voterSet.changes.retransmit(this.nowMs(), this.delayMs, (signed) => this.outbox.change(signed))
     this.quorum.update()

@@ -81,6 +81,7 @@ export const properties = [
   'events are appended once',
   'effects of events are there once',
   'places never go back',
+  'delayed events come when due',
   'notices come at most once',
   'settings end equal',
   'documents converge',

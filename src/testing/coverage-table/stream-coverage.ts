@@ -51,6 +51,7 @@ export class StreamCoverage implements Picture, StreamListener {
     if ('executed' in outcome) {
       return coverage.hit(outcome.executed === 'no' ? 'stream: surely not appended' : 'stream: outcome unknown')
     }
+    if (outcome.sequence === 0) return coverage.hit('stream: event delayed')
     const there = log.streams.get(streams.get(label) ?? '')?.events.get(outcome.sequence)?.label ?? label
     coverage.hit(there === label ? 'stream: appended' : 'stream: id was known')
   }

@@ -372,6 +372,8 @@ function pickStreams(
       pieceBytes: random.pick([16, 128]),
       openBytes: random.pick([300, 16 << 20]),
       ids: random.pick([3, 10_000]),
+      waitingKeys: random.pick([2, 1_000]),
+      releasedBytes: random.pick([300, 256 << 10]),
     },
   }
 }

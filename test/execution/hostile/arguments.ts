@@ -309,17 +309,37 @@ function streams({ gen, machine, value }) {
     held: gen.flag(0.1) ? grantOf(gen, machine) : undefined,
     number: gen.number(0),
   })
-  const move = () => ({ partition: gen.number(0, 1), next: sequence(), attempts: gen.number(0, 1) })
+  const due = () => ({ kind: gen.pick('delay', 'time'), ms: gen.number(0, 1_000) })
+  const times = () => ({ sinceMs: gen.number(0), dueMs: gen.number(0) })
+  const key = () => ({
+    id: gen.number(1, 2),
+    next: sequence(),
+    version: gen.number(0, 1),
+    attempts: 1,
+    crashes: 0,
+    ...times(),
+  })
+  const move = () => ({
+    partition: gen.number(0, 1),
+    next: sequence(),
+    attempts: gen.number(0, 1),
+    ...gen.pick({}, {}, { keepsWaiting: true }, { key: key() }),
+  })
   const burial = () => ({ sequence: sequence(), attempts: gen.number(3), reason: value() })
   return {
     commands: {
       append: () =>
         encodeAppendArgs(
           stream(),
-          gen.list(4, () => ({ ...event(), trace: optional() })),
+          gen.list(4, () => ({ ...event(), trace: optional(), due: gen.flag(0.2) ? due() : undefined })),
         ),
       move: () => encodeMoveArgs({ ...group(), ...gen.pick({ begin: sequence() }, { moves: gen.list(2, move) }) }),
-      bury: () => encodeBuryArgs({ ...group(), event: { ...event(), burial: burial() } }),
+      bury: () =>
+        encodeBuryArgs({
+          ...group(),
+          event: { ...event(), burial: burial() },
+          move: gen.flag(0.2) ? move() : undefined,
+        }),
       set: () =>
         encodeStreamSet(stream(), {
           partitions: gen.number(0, 2),
@@ -327,6 +347,7 @@ function streams({ gen, machine, value }) {
           retainMs: gen.number(0, 1_000),
         }),
       remove: () => encodeStreamRemove(stream(), gen.bytes('', 'mail')),
+      rewind: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence()),
     },
     queries: {
       read: () =>
@@ -341,6 +362,9 @@ function streams({ gen, machine, value }) {
         }),
       status: () => codec.encodeStreamStatus(stream(), emptyBytes, emptyBytes),
       list: () => codec.encodeStreamList(emptyBytes, emptyBytes, 0),
+      jobStatus: () => codec.encodeStreamStatus(stream(), gen.bytes('', 'mail'), emptyBytes),
+      jobList: () => codec.encodeStreamList(emptyBytes, emptyBytes, 0),
+      waitingKeys: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), gen.number(0, 1)),
       storesTraces: none,
     },
   }

@@ -9,7 +9,7 @@ import { createApp } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions, Event, From, Stream } from '../../../src/platform/service/index.ts'
 import type { ClientProcess } from '../../../src/testing/cluster/client-process.ts'
 import { cluster } from '../../../src/testing/index.ts'
-import type { Cluster } from '../../../src/testing/index.ts'
+import type { Cluster, ClusterOptions } from '../../../src/testing/index.ts'
 
 /** One incarnation of an app's process. */
 export interface AppInstance {
@@ -19,6 +19,9 @@ export interface AppInstance {
   /** Never resolves once the process is killed. */
   readonly pause: (ms: number) => Promise<void>
 }
+
+/** `flagsUpTo` holds the first member back. */
+type FixtureOptions = Partial<ClusterOptions> & { readonly flagsUpTo?: number }
 
 export class StreamFixture {
   readonly world: Cluster
@@ -30,8 +33,9 @@ export class StreamFixture {
     this.world = world
   }
 
-  static async begin(size = 1, seed = 1): Promise<StreamFixture> {
-    const world = cluster(size, { seed })
+  static async begin(size = 1, seed = 1, { flagsUpTo, ...options }: FixtureOptions = {}): Promise<StreamFixture> {
+    const world = cluster(size, { seed, ...options })
+    world.member('n1').flagsUpTo = flagsUpTo
     world.startAll()
     await world.until(() => world.converged(), 10_000)
     await world.run(1_000)

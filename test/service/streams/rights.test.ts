@@ -48,9 +48,14 @@ test('a service may do everything with the streams of its namespace', async () =
 test('a service of another namespace may do nothing with them', async () => {
   const app = await serviceApp('bank/billing', 'shop')
   const orders = app.stream('orders')
-  const uses = [orders.append(1), orders.status(), orders.consume('g', () => undefined, { from: 1 }).ready()]
+  const uses = [
+    orders.append(1),
+    orders.status(),
+    orders.rewind('billing', 1),
+    orders.consume('g', () => undefined, { from: 1 }).ready(),
+  ]
   const denied = { reason: { code: 'PermissionDenied' } }
-  expect(await Promise.allSettled(uses)).toMatchObject([denied, denied, denied])
+  expect(await Promise.allSettled(uses)).toMatchObject([denied, denied, denied, denied])
   await app.close()
 })
 

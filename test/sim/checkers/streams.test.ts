@@ -191,7 +191,7 @@ test('a place never goes back, so no event is buried twice', async () => {
   const { append, bury, inMachine, found } = await scene()
   await append(1)
   await bury(1)
-  inMachine.groups.set(group, [{ next: 1, attempts: 0 }])
+  inMachine.groups.get(group)?.places.fill({ next: 1, attempts: 0 })
   await append(2)
   await bury(1)
   expect(await found()).toEqual([

@@ -52,6 +52,79 @@ export const streams: readonly Mutant[] = [
     breaks: ['events are appended once'],
   },
   {
+    name: 'releases-jobs-early',
+    why: 'an entry that releases one delayed event also releases those that are nearly due',
+    climate: 'streams',
+    patches: [
+      {
+        file: 'execution/streams/streams.ts',
+        find: 'nextDueMs <= times.wallTime',
+        replace: 'nextDueMs <= times.wallTime + 200',
+      },
+    ],
+    breaks: ['delayed events come when due'],
+  },
+  {
+    name: 'releases-jobs-in-any-order',
+    why: 'delayed events with one due time are not ordered by their appends',
+    climate: 'streams',
+    patches: [{ file: 'execution/streams/delayed.ts', find: '{ id: block.id, deadline', replace: '{ id: 0, deadline' }],
+    breaks: ['delayed events come when due'],
+  },
+  {
+    name: 'loses-a-released-job',
+    why: 'an event that is due together with the next one is taken and not appended',
+    climate: 'streams',
+    patches: [
+      {
+        file: 'execution/streams/streams.ts',
+        find: '      this.addRun(stream, bytes, 1, times)',
+        replace: '      if (this.delayed.nextDueMs > times.wallTime) this.addRun(stream, bytes, 1, times)',
+      },
+    ],
+    breaks: ['delayed events come when due'],
+  },
+  {
+    name: 'overtakes-a-waiting-key',
+    why: 'a partition handles the later events of a key that waits for a retry',
+    climate: 'streams',
+    patches: [
+      {
+        file: 'src/platform/service/streams/waiting-keys.ts',
+        find: '    return waiting !== undefined\n',
+        replace: '    return false\n',
+      },
+    ],
+    breaks: ['keys keep their order'],
+  },
+  {
+    name: 'forgets-the-backlog-of-a-key',
+    why: 'a new owner ends the wait of a key after its failed event, without the events that were skipped for it',
+    climate: 'streams',
+    patches: [
+      {
+        file: 'src/platform/service/streams/waiting-keys.ts',
+        find: 'last: found.next - 1',
+        replace: 'last: stored.next',
+      },
+    ],
+    breaks: ['no event is lost'],
+  },
+  {
+    name: 'commits-a-retry-without-its-key',
+    why: 'the transaction of a retry leaves the stored key at its event, so the next owner repeats its effect',
+    climate: 'streams',
+    patches: [
+      {
+        file: 'src/platform/service/streams/catch-up.ts',
+        find: 'attempts + 1, keys.moveTo(key, sequence + 1))',
+        replace:
+          'attempts + 1, { ...keys.moveTo(key, sequence), waitingKey: { ...key.stored, next: sequence, version: key.stored.version + 1 } })',
+      },
+    ],
+    breaks: ['effects of events are there once'],
+  },
+  {
     name: 'notice-goes-on-after-maybe',
     why: 'a broadcast that may have reached one member of a queue is sent to the next one',
     climate: 'streams',

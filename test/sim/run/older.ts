@@ -42,7 +42,7 @@ function unite(classes: readonly object[]): void {
 }
 
 /** Unpacks the release, unless that was done, below `node_modules`, where it finds its dependencies. */
-function unpacked({ version, archive }: Release): string {
+export function unpacked({ version, archive }: Release): string {
   const place = join(process.cwd(), `node_modules/.cache/nitrostate-${version}`)
   if (!existsSync(place)) {
     const partial = `${place}-${process.pid}`

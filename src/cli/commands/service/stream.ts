@@ -1,5 +1,5 @@
 /**
- * `nitrostate service stream list|read|groups|retry|set`: inspects and configures the event streams that apps use with
+ * `nitrostate service stream list|read|groups|retry|rewind|set`: inspects and configures the event streams that apps use with
  * `app.stream`, and retries dead letters.
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -16,12 +16,15 @@ import { printRecord } from '../../output.ts'
 import { eventsOf, groupsOf, otherNamespaces, retry, setStream } from '../../streams.ts'
 import type { ReadFlags, Retention } from '../../streams.ts'
 
+type Start = NonNullable<ReadFlags['from']>
+
 const examples = `
 Examples:
   nitrostate service stream read orders --from latest --follow
   nitrostate service stream groups orders                 # how far each group is
   nitrostate service stream read orders.dead.billing      # what billing has given up, and why
   nitrostate service stream retry orders billing          # append these events again
+  nitrostate service stream rewind orders billing --to 2026-01-31T12:00Z
   nitrostate service stream set orders --retain-size 1G --retain-time 30d`
 
 export function streamCommand(context: CliContext): Command {
@@ -32,6 +35,7 @@ export function streamCommand(context: CliContext): Command {
     .addCommand(readCommand(context))
     .addCommand(groupsCommand(context))
     .addCommand(retryCommand(context))
+    .addCommand(rewindCommand(context))
     .addCommand(setCommand(context))
 }
 
@@ -45,16 +49,19 @@ function listCommand(context: CliContext): Command {
       withApp(context, command, async (scope) => {
         const { client, namespace, output = 'table', timeoutMs } = scope
         const prefix = `${namespace}/`
-        const rows = []
-        for await (const { name, first, next, bytes, groups } of client.streams.list({ prefix, timeoutMs })) {
-          rows.push({
+        const streams = []
+        for await (const stream of client.streams.list({ prefix, timeoutMs })) streams.push(stream)
+        const showsDelayed = output !== 'table' || streams.some(({ delayed }) => delayed > 0)
+        const rows = streams.map(({ name, first, next, bytes, groups, delayed }) => {
+          const row = {
             name: name.slice(prefix.length),
             events: next - first,
             last: next - 1,
             sizeBytes: Measure.size(bytes),
             groups,
-          })
-        }
+          }
+          return showsDelayed ? Object.assign(row, { delayed }) : row
+        })
         await printList(context, output, rows, { main: 'name', what: 'streams' })
         const others = output === 'table' ? await otherNamespaces(scope) : []
         if (others.length === 0) return
@@ -106,6 +113,22 @@ function retryCommand(context: CliContext): Command {
     })
 }
 
+function rewindCommand(context: CliContext): Command {
+  return subcommand('rewind', 'move a group to another event, also while its consumers run')
+    .argument('<group>', 'name of the group')
+    .addOption(
+      new Option('--to <start>', 'earliest, latest, a sequence, or a time such as 2026-01-31T12:00Z')
+        .argParser(parseStart)
+        .makeOptionMandatory(),
+    )
+    .action(async (name: string, group: string, { to }: { readonly to: Start }, command: Command) => {
+      await announce(context, command)
+      await withApp(context, command, async ({ app, output = 'table', timeoutMs }) => {
+        await printRecord(context, output, await app.stream(name).rewind(group, to, { timeoutMs }), 'position')
+      })
+    })
+}
+
 function setCommand(context: CliContext): Command {
   return subcommand('set', 'set the retention of a stream, or create one; prints its settings')
     .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
@@ -121,7 +144,7 @@ function setCommand(context: CliContext): Command {
     })
 }
 
-function parseStart(value: string): ReadFlags['from'] {
+function parseStart(value: string): Start {
   if (value === 'earliest' || value === 'latest') return value
   if (/^\d+$/.test(value)) return integer(1)(value)
   if (/^\d{4}-\d\d-\d\d/.test(value) && Date.parse(value) >= 0) return new Date(value)

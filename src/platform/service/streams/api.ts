@@ -29,7 +29,17 @@ export interface AppendOptions extends RequestOptions {
    * the original sequence number.
    */
   readonly id?: string | undefined
+  /**
+   * Keeps the event out of the stream for so many milliseconds, by the cluster's wall clock. It then takes its place at
+   * the end of the stream. 0 or less is no delay.
+   */
+  readonly delayMs?: number | undefined
+  /** Like `delayMs`, until this time. A time in the past is due at once. */
+  readonly at?: Date | undefined
 }
+
+/** Options of {@link Stream.appended}. */
+export type AppendedOptions = Pick<AppendOptions, 'key' | 'id' | 'delayMs' | 'at'>
 
 /** An event of a stream. */
 export interface Event<T> {
@@ -37,7 +47,7 @@ export interface Event<T> {
   /** The position of the event in the stream. Starts at 1 and increases by one across all partitions. */
   readonly sequence: number
   readonly key: string | undefined
-  /** When the event was appended. */
+  /** When the event entered the stream: at its append, or at the end of its delay. */
   readonly at: Date
   /** For a dead letter, the original event's sequence number and why it could not be handled. */
   readonly burial: StreamBurial | undefined
@@ -61,12 +71,32 @@ export interface ReadEventsOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The pauses between the attempts at an event. */
+export interface BackoffOptions {
+  /** The first pause in milliseconds. Default 100. */
+  readonly initialMs?: number | undefined
+  /** The longest pause in milliseconds. Default 30,000, or `initialMs` if that is more. */
+  readonly maxMs?: number | undefined
+  /** How much longer each pause is than the one before; at least 1. Default 2. */
+  readonly factor?: number | undefined
+}
+
 /** Options of {@link Stream.consume}. */
 export interface ConsumeOptions {
   /** Where a new group starts. An existing group continues from its stored offsets. */
   readonly from: From
-  /** How often an event is tried before it becomes a dead letter. Default 5. */
+  /** How often an event is tried before it becomes a dead letter. Default 5, and no limit with `retryForMs`. */
   readonly attempts?: number | undefined
+  /** How long an event is tried before it becomes a dead letter, in milliseconds from its first failure. */
+  readonly retryForMs?: number | undefined
+  readonly backoff?: BackoffOptions | undefined
+  /**
+   * The time limit of one attempt in milliseconds. After it the attempt has failed, `context.signal` aborts, and
+   * `context.txn()` commits nothing. Default: none.
+   */
+  readonly timeoutMs?: number | undefined
+  /** Which later events are held up by one that waits for its next attempt: its partition's (default), or its key's. */
+  readonly order?: 'partition' | 'key' | undefined
   /**
    * How long this consumer may be unresponsive before its partitions are reassigned, in milliseconds. At least 1,000.
    * Default 10,000.
@@ -98,8 +128,8 @@ export interface GroupStatus {
   /** The sequence number of the group's oldest unhandled event, or one past the last event if all are handled. */
   readonly position: number
   /**
-   * The number of events from `position` to the end. Some may already be handled, because partitions advance
-   * independently.
+   * The number of events from `position` to the end. Some may already be handled, because partitions and
+   * waiting keys advance independently. Delayed events count once they are due.
    */
   readonly lag: number
 }
@@ -112,6 +142,8 @@ export interface StreamSummary {
   readonly last: number
   readonly bytes: number
   readonly partitions: number
+  /** How many events are not due yet. */
+  readonly delayed: number
   readonly groups: readonly GroupStatus[]
 }
 
@@ -122,7 +154,8 @@ export interface StreamSummary {
 export interface Stream<In = unknown, Out = In> {
   /**
    * Appends an event, or an array of events atomically. Returns the sequence number of the last one, or 0 for an empty
-   * array. Appends from one app with the same key keep their call order, even if they are not awaited.
+   * array and for delayed events. Appends from one app with the same key keep their call order, even if they are not
+   * awaited.
    *
    * Throws `InvalidArgument` if the schema rejects an event or the stream has a different number of partitions,
    * `Overloaded` if too many appends are pending, `ValueTooLarge`, `RequestTooLarge`, `Timeout`.
@@ -132,7 +165,7 @@ export interface Stream<In = unknown, Out = In> {
    * Like `append`, as an operation for a transaction, including `context.txn()`. An array counts as a single event
    * here. The schema must be synchronous.
    */
-  appended(event: In, options?: Pick<AppendOptions, 'key' | 'id'>): Op<{ readonly sequence: number }>
+  appended(event: In, options?: AppendedOptions): Op<{ readonly sequence: number }>
   /**
    * Yields events in sequence order. Throws `InvalidArgument`, with `details.sequence`, at an event that the schema
    * rejects, and `NotFound` if the stream is removed during the iteration.
@@ -144,5 +177,10 @@ export interface Stream<In = unknown, Out = In> {
    * they take effect exactly once. Throws `InvalidArgument`.
    */
   consume(group: string, handler: (event: Event<Out>, context: Context) => unknown, options: ConsumeOptions): Consumer
+  /**
+   * Moves a group to another position, backwards or forwards, also while its consumers run. Returns the sequence number
+   * with which the group goes on. Throws `NotFound`, and `InvalidArgument` for a sequence beyond the end.
+   */
+  rewind(group: string, to: From, options?: RequestOptions): Promise<{ readonly position: number }>
   status(options?: RequestOptions): Promise<StreamSummary>
 }

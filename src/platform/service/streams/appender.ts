@@ -14,6 +14,8 @@ import type { Abortable } from '../call/aborts.ts'
 import type { EncodedEvents } from './events.ts'
 
 const commandsMax = 2
+/** The target number of delayed events in a batch. Each is a record of its own for the members. */
+const delayedMax = 1_000
 /** Stands for no deadline: twelve days. */
 const commandMs = 2 ** 30
 
@@ -67,6 +69,8 @@ export class Appender {
   private bytes = 0
   private commands = 0
   private isPlanned = false
+  /** Until the cluster has taken a delayed event, their batches are separate, so that a refusal fails no other append. */
+  private takesDelays = false
   private alarm: { readonly atMs: number; readonly timer: Timer } | undefined
   private whenIdle: (() => void) | undefined
 
@@ -135,14 +139,17 @@ export class Appender {
     const batch: Append[] = []
     const passed = new Set<string>()
     let bytes = 0
+    let delayed = 0
     for (const append of this.waiting) {
-      const { key } = append.request
+      const { key, events, isDelayed } = append.request
       if (!append.isReady || (key !== undefined && (this.busy.has(key) || passed.has(key)))) {
         if (key !== undefined) passed.add(key)
         continue
       }
       bytes += append.request.bytes
-      if (batch.length > 0 && bytes > this.limits.commandBytes) break
+      if (isDelayed === true) delayed += events.length
+      const isForeign = !this.takesDelays && isDelayed !== batch[0]?.request.isDelayed
+      if (batch.length > 0 && (bytes > this.limits.commandBytes || delayed > delayedMax || isForeign)) break
       batch.push(append)
     }
     return batch
@@ -160,6 +167,7 @@ export class Appender {
     try {
       const sequences = await this.ports.send(events, { timeoutMs: commandMs, signal: this.ending.signal })
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
+      this.takesDelays ||= batch[0]?.request.isDelayed === true
       let count = 0
       for (const append of batch) {
         count += append.request.events.length

@@ -4,7 +4,17 @@
  */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
-import type { Condition, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult, StreamEvent } from '../../../api/index.ts'
+import type {
+  Condition,
+  Op,
+  RequestOptions,
+  Store,
+  StoreTxn,
+  Txn,
+  TxnResult,
+  StreamEvent,
+  StreamMove,
+} from '../../../api/index.ts'
 import type { ParentCall } from '../parent-call.ts'
 import type { Context } from '../api.ts'
 import { handlerTxn, handlerResult, withMarker } from '../handler-txn.ts'
@@ -19,10 +29,10 @@ export interface PartitionScope {
   readonly store: Store
   readonly guard: Condition
   readonly signal: AbortSignal
-  /** By the monotonic clock; Infinity until the consumer leaves its group. */
+  /** By the monotonic clock; Infinity without a time limit, until the consumer leaves its group. */
   deadlineMs: number
-  /** Returns the operation that moves the group's offset past an event. */
-  readonly movePast: (sequence: number) => Op
+  /** Returns the operation that moves the group's offset. */
+  readonly moved: (move: StreamMove) => Op
 }
 
 export class Attempt implements Context, ParentCall {
@@ -30,13 +40,16 @@ export class Attempt implements Context, ParentCall {
   readonly user = undefined
   readonly #scope: PartitionScope
   readonly #event: StreamEvent
+  readonly #past: StreamMove
   #headers: Map<string, string> | undefined
   #replyHeaders: Map<string, string> | undefined
   #committing: Promise<unknown> | undefined
   #isOver = false
   #place: 'before' | 'behind' | 'unknown' = 'before'
 
-  constructor(scope: PartitionScope, event: StreamEvent) {
+  /** `past` is the move that marks the event as handled. */
+  constructor(scope: PartitionScope, event: StreamEvent, past: StreamMove) {
+    this.#past = past
     this.#scope = scope
     this.#event = event
   }
@@ -99,6 +112,8 @@ export class Attempt implements Context, ParentCall {
   }
 
   async #begin(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
+    const reason: unknown = this.signal.reason
+    if (isNitroError(reason, 'Timeout')) throw reason
     if (this.#isOver) throw refused('the handler of this event has ended: await its transaction')
     if (this.#place === 'behind' || this.#committing !== undefined) throw refused('an event has one transaction')
     if (this.#place === 'unknown') throw lost()
@@ -112,11 +127,11 @@ export class Attempt implements Context, ParentCall {
   }
 
   async #commit(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
-    const { store, guard, movePast } = this.#scope
+    const { store, guard, moved } = this.#scope
     const all = store
       .txn()
       .if(guard)
-      .then(withMarker(userTxn, movePast(this.#event.sequence)))
+      .then(withMarker(userTxn, moved(this.#past)))
     this.#place = 'unknown'
     const done = await all.commit(options).catch((error: unknown) => {
       if (isNitroError(error, 'NotHeld')) throw lost()

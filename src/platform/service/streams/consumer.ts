@@ -14,7 +14,7 @@ import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
 import type { ConsumerSettings } from './input.ts'
 import { Partition, finalCommitMs } from './partition.ts'
-import type { ConsumerContext } from './partition.ts'
+import type { ConsumerContext } from './consumer-context.ts'
 import { OffsetCommitter } from './offsets.ts'
 import { firstFrom, waitMs } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
@@ -228,17 +228,28 @@ export class GroupConsumer implements Consumer {
     this.partitions.delete(partition)
   }
 
-  /** Polls the end of the stream to update the lag while handlers are busy. Returns a function that stops polling. */
+  /** Polls the stream, to update the lag while handlers are busy and to notice a rewind. Returns a function that stops it. */
   private followEnd({ state, stream, number, group, rejoin }: ConsumerContext, signal: AbortSignal): () => void {
     const { scheduler, lagged } = this.params
     let timer: Timer
     const ask = async (): Promise<void> => {
-      const status = await state.streams.status(stream, { group, signal })
-      if (status?.number !== number) return rejoin(new NitroError('NotFound', 'the stream was removed'))
-      for (const partition of this.partitions) partition.grown(status.next)
+      const isBusy = this.lag > 0
+      // An idle consumer costs the cluster no read barrier. Its waiting reads tell it of a removal.
+      const status = await state.streams.status(stream, {
+        group,
+        signal,
+        consistency: isBusy ? 'linearizable' : 'committed',
+      })
+      if (status?.number !== number)
+        return isBusy ? rejoin(new NitroError('NotFound', 'the stream was removed')) : undefined
+      const rewoundAt = status.groups[0]?.rewoundAt ?? 0
+      for (const partition of this.partitions) {
+        partition.grown(status.next)
+        if (partition.token <= rewoundAt) rejoin(new NitroError('NotHeld', 'the group was rewound'))
+      }
     }
     const look = async (): Promise<void> => {
-      if (this.lag > 0) await ask().catch(() => undefined)
+      if (this.partitions.size > 0) await ask().catch(() => undefined)
       lagged()
       if (!signal.aborted) timer = scheduler.after(lagEveryMs, () => void look())
     }

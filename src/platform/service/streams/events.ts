@@ -13,10 +13,12 @@ import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
 import { wrongOption } from '../wrong-option.ts'
-import type { AppendOptions, Event } from './api.ts'
+import type { AppendedOptions, Event } from './api.ts'
+import { readDue } from './input.ts'
 
 /** The maximum overhead of an event in a command, besides its value, key and id. */
 const framingBytes = 8
+const dueBytes = 8
 /** The space for events in one command. The rest is reserved for the header and the stream name. */
 const commandBytesMax = maxCommandBytes - 2048
 
@@ -25,16 +27,22 @@ export interface EncodedEvents {
   readonly events: readonly NewStreamEvent[]
   /** An upper bound on their size in a command. */
   readonly bytes: number
+  readonly isDelayed?: boolean | undefined
 }
 
-/** Throws `ValueTooLarge`, `KeyTooLarge`, `RequestTooLarge`, `NotCanonical`, `InvalidArgument`. */
+/** Throws `ValueTooLarge`, `KeyTooLarge`, `RequestTooLarge`, `LimitExceeded`, `NotCanonical`, `InvalidArgument`. */
 export function encodeEvents(
   values: readonly unknown[],
-  options: Pick<AppendOptions, 'key' | 'id'>,
+  options: AppendedOptions,
   traceContext: string | undefined,
 ): EncodedEvents {
   const key = nameBytes(options.key, 'key')
   const first = nameBytes(options.id, 'id')
+  const due = readDue(options)
+  if (due !== undefined && values.length > streamLimits.delayedAtOnce) {
+    const details = { name: 'delayedAtOnce', limit: streamLimits.delayedAtOnce }
+    throw new NitroError('LimitExceeded', `one append can delay at most ${details.limit} events`, { details })
+  }
   const events: NewStreamEvent[] = []
   let bytes = 0
   for (const one of values) {
@@ -43,13 +51,13 @@ export function encodeEvents(
       throw tooLarge('ValueTooLarge', 'the event', value.length, streamLimits.eventBytes)
     // Each event of a list needs an id of its own, which no other append has.
     const id = first === undefined || events.length === 0 ? first : nameBytes(`${options.id}\0${events.length}`, 'id')
-    bytes += value.length + (key?.length ?? 0) + (id?.length ?? 0) + framingBytes
+    bytes += value.length + (key?.length ?? 0) + (id?.length ?? 0) + framingBytes + (due === undefined ? 0 : dueBytes)
     if (bytes > commandBytesMax) throw tooLarge('RequestTooLarge', 'the list of events', bytes, commandBytesMax)
-    events.push({ value, key, id, traceContext })
+    events.push({ value, key, id, traceContext, ...due })
   }
   // Trace contexts count towards a batch, but not towards the limit: they are dropped if they do not fit.
   if (traceContext !== undefined) bytes = Math.min(commandBytesMax, bytes + events.length * (traceContext.length + 2))
-  return { events, bytes }
+  return { events, bytes, isDelayed: due !== undefined }
 }
 
 /** Builds an append operation for a transaction. It does not use the client, which may not be connected yet. */

@@ -3,11 +3,13 @@
  */
 import { NitroError, OptionRules, checkObject, durationOf, timerMsMax } from '../../../../base/index.ts'
 import { streamLimits } from '../../../../execution/codec.ts'
-import type { StreamSettings } from '../../../api/index.ts'
+import type { NewStreamEvent, StreamSettings } from '../../../api/index.ts'
 import { isDate, newDate } from '../codecs/dates.ts'
 import type { Schema } from '../definition/contract.ts'
 import { wrongOption } from '../wrong-option.ts'
-import type { ConsumeOptions, From, StreamOptions } from './api.ts'
+import type { AppendedOptions, BackoffOptions, ConsumeOptions, From, StreamOptions } from './api.ts'
+import { defaultAttempts } from './retries.ts'
+import type { RetryPolicy } from './retries.ts'
 
 const streamRules = new OptionRules<StreamOptions>(
   { schema: 'any', partitions: 'any', retainBytes: 'any', retainMs: 'any' },
@@ -15,7 +17,21 @@ const streamRules = new OptionRules<StreamOptions>(
 )
 
 const consumeRules = new OptionRules<ConsumeOptions>(
-  { from: 'any', attempts: 'any', ttlMs: 'any', ttl: 'any' },
+  {
+    from: 'any',
+    attempts: 'any',
+    retryForMs: 'any',
+    backoff: 'any',
+    timeoutMs: 'any',
+    order: 'any',
+    ttlMs: 'any',
+    ttl: 'any',
+  },
+  { strict: true },
+)
+
+const backoffRules = new OptionRules<BackoffOptions>(
+  { initialMs: 'any', maxMs: 'any', factor: 'any' },
   { strict: true },
 )
 
@@ -52,30 +68,65 @@ export function readStreamOptions(options: StreamOptions): {
 /** Options of a consumer, with their defaults. */
 export interface ConsumerSettings {
   readonly from: From
-  readonly attempts: number
+  readonly retries: RetryPolicy
+  readonly handlerTimeoutMs: number | undefined
+  readonly order: 'partition' | 'key'
   readonly ttlMs: number
 }
 
 export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
   checkObject(options, 'the third argument of consume()', "{ from: 'earliest' }")
   consumeRules.check(options, 'consume()')
-  const { from, attempts = 5 } = options
+  const { from, timeoutMs, order = 'partition' } = options
+  if (order !== 'partition' && order !== 'key') throw wrongOption('order', order, "'partition' or 'key'")
   const ttlMs = durationOf(options, 'ttl') ?? 10_000
   return {
     from: checkFrom(from),
-    attempts: whole(attempts, 'attempts', 1),
+    retries: readRetryPolicy(options),
+    handlerTimeoutMs: timeoutMs === undefined ? undefined : checkTimeout(timeoutMs),
+    order,
     ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
   }
 }
 
-export function checkFrom(from: unknown): From {
+function readRetryPolicy({ attempts, retryForMs, backoff = {} }: ConsumeOptions): RetryPolicy {
+  checkObject(backoff, 'backoff', '{ initialMs: 1000, maxMs: 60_000 }')
+  backoffRules.check(backoff, 'backoff')
+  const { initialMs = 100, factor = 2 } = backoff
+  whole(initialMs, 'backoff.initialMs', 1, timerMsMax)
+  const { maxMs = Math.max(30_000, initialMs) } = backoff
+  if (!Number.isFinite(factor) || factor < 1) throw wrongOption('backoff.factor', factor, 'a number from 1 on')
+  const usualAttempts = retryForMs === undefined ? defaultAttempts : Infinity
+  return {
+    attempts: attempts === undefined ? usualAttempts : whole(attempts, 'attempts', 1),
+    retryForMs: retryForMs === undefined ? Infinity : whole(retryForMs, 'retryForMs', 1),
+    initialMs,
+    maxMs: whole(maxMs, 'backoff.maxMs', backoff.initialMs ?? 1, timerMsMax),
+    factor,
+  }
+}
+
+/** When the events of an append are due; undefined if they are not delayed. */
+export function readDue({ delayMs, at }: AppendedOptions): Pick<NewStreamEvent, 'delayMs' | 'dueAtMs'> | undefined {
+  if (at !== undefined) {
+    if (!isDate(at) || Number.isNaN(at.getTime())) throw wrongOption('at', at, 'a valid Date')
+    if (delayMs !== undefined) throw new NitroError('InvalidArgument', 'an append takes delayMs or at, not both')
+    return { dueAtMs: Math.max(0, at.getTime()) }
+  }
+  if (delayMs === undefined) return undefined
+  if (!Number.isFinite(delayMs) || delayMs > streamLimits.dueMs)
+    throw wrongOption('delayMs', delayMs, 'a number of milliseconds')
+  return delayMs > 0 ? { delayMs: Math.ceil(delayMs) } : undefined
+}
+
+export function checkFrom(from: unknown, name = 'from'): From {
   if (from === 'earliest' || from === 'latest') return from
   if (typeof from === 'number' && Number.isSafeInteger(from) && from >= 0) return from
   if (isDate(from) && !Number.isNaN(from.getTime())) return newDate(Math.max(0, from.getTime()))
   const must = "'earliest', 'latest', a sequence or a Date"
   throw from === undefined
-    ? new NitroError('InvalidArgument', `from is missing: say ${must}`)
-    : wrongOption('from', from, must)
+    ? new NitroError('InvalidArgument', `${name} is missing: say ${must}`)
+    : wrongOption(name, from, must)
 }
 
 export function checkTimeout(timeoutMs: unknown): number {

@@ -1,6 +1,7 @@
 /**
  * Commits a stream consumer's offsets for all its partitions in one command, with one command in flight. The command
  * succeeds only while the consumer holds its partition locks. Checking one lock is enough, because they share a lease.
+ * It is the oldest one, because a rewind of the group voids the locks that were taken before it.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
@@ -15,8 +16,11 @@ const everyMs = 50
 export interface Place {
   readonly partition: number
   readonly guard: Condition
+  readonly token: number
   next: number
   attempts: number
+  /** Whether keys may wait behind `next`. */
+  keepsWaiting: boolean
   /** Called when the cluster reports that the grant is not held. */
   readonly lost: () => void
 }
@@ -103,7 +107,7 @@ export class OffsetCommitter {
       const { places, timer, whenSent, whenWritten } = this.batch
       this.batch = new OffsetBatch()
       timer?.cancel()
-      const written = this.commit([...places])
+      const written = this.commit([...places].sort((a, b) => a.token - b.token))
       scheduler.endOfTurn(() => whenSent.forEach((resolve) => resolve()))
       await written
       for (const resolve of whenWritten) resolve()
@@ -113,7 +117,12 @@ export class OffsetCommitter {
 
   private async commit(places: readonly Place[]): Promise<void> {
     const { state, stream, number, group, retrier, signal } = this.ports
-    const moves = places.map(({ partition, next, attempts }) => ({ partition, next, attempts }))
+    const moves = places.map(({ partition, next, attempts, keepsWaiting }) => ({
+      partition,
+      next,
+      attempts,
+      keepsWaiting,
+    }))
     for (const [at, { guard, lost }] of places.entries()) {
       try {
         await retrier.run(signal, () => state.streams.move(stream, group, moves.slice(at), { guard, number, signal }))

@@ -1,75 +1,43 @@
 /**
  * Processes one stream partition while a consumer holds its grant. Events run one at a time, and each is retried until
- * it is handled or buried (dead-lettered).
+ * it is handled or buried (dead-lettered): in place, or after the partition has left it behind as a waiting key.
  *
  * To detect events that crash the process, each partition has a barrier that stays raised while it has an owner. A new
  * owner that finds the barrier raised records each attempt in the log before starting it. For example, if event 7 kills
  * every process that handles it, its stored attempt count grows with each crash, until an owner dead-letters it without
  * running it.
  */
-import { NitroError, isNativePromise, messageOf, stackOf } from '../../../../base/index.ts'
-import type { TurnBudget, Timer } from '../../../../base/index.ts'
-import type { Barrier, OwnedItem, StreamEvent, StreamPlace } from '../../../api/index.ts'
+import { NitroError } from '../../../../base/index.ts'
+import type { Timer } from '../../../../base/index.ts'
+import type { OwnedItem, StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
-import { noSpaceIn } from '../no-space.ts'
-import { withParentCall } from '../parent-call.ts'
-import type { Around, Context } from '../api.ts'
-import { interceptHandler } from '../serve/interceptors.ts'
-import { startConsumerSpan } from '../spans.ts'
-import type { Event } from './api.ts'
-import { Attempt } from './attempt.ts'
 import type { PartitionScope } from './attempt.ts'
-import { UnreadableEvent, decodeEvent } from './events.ts'
-import type { Place, OffsetCommitter } from './offsets.ts'
+import { CatchUp, turnMs } from './catch-up.ts'
+import type { ConsumerContext } from './consumer-context.ts'
+import { EventRunner, crashed } from './event-runner.ts'
+import type { Failure } from './event-runner.ts'
+import type { Place } from './offsets.ts'
 import { waitMs } from './reader.ts'
-import type { StreamSpec } from './reader.ts'
-import type { Retrier, StreamBackend, StreamPorts } from './backend.ts'
+import { crashesMax, noSpacePauseMs, pauseAfter } from './retries.ts'
+import { WaitingKeys } from './waiting-keys.ts'
 
 /** After a crash, attempts are recorded in advance for this many events. */
 const carefulEvents = 1_000
-/** With fewer crashes, an event may merely have run concurrently with the one that caused them. */
-const crashesMin = 3
-const firstPauseMs = 100
-const longestPauseMs = 30_000
-/** The pause before an event is tried again for which the cluster had no room. */
-const noSpacePauseMs = 2_000
 /** How often a handover that waits for a handler checks that the consumer is still healthy. */
 const healthCheckMs = 50
 /** The timeout for the final offset commit. */
 export const finalCommitMs = 1_000
-
-/** What the partitions of a consumer have in common. */
-export interface ConsumerContext extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec {
-  readonly owner: object
-  readonly handler: (event: Event<unknown>, context: Context) => unknown
-  readonly interceptors: readonly Around[]
-  readonly attempts: number
-  readonly drainMs: number
-  /** Aborts when the consumer leaves its group, to close or to start over. */
-  readonly leaving: AbortSignal
-  readonly turns: TurnBudget
-  /** Runs an attempt in isolation from this app's other events that are suspected of causing a crash. */
-  readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
-  readonly retrier: Retrier
-  readonly places: OffsetCommitter
-  readonly state: StreamBackend['state']
-  readonly stream: string
-  readonly number: number
-  readonly group: string
-  readonly pageBytes: number
-  readonly barrierOf: (partition: number) => Barrier
-  /** Makes the consumer rejoin, because its view of its grants or offsets is no longer valid. */
-  readonly rejoin: (why: unknown) => void
-}
-
-/** How an attempt has ended; undefined if the event is handled. */
-type Failure = { readonly error: unknown; readonly isNoSpace: boolean } | undefined
 
 export class Partition {
   private readonly work: ConsumerContext
   private readonly owned: OwnedItem
   private readonly place: Place
   private readonly scope: PartitionScope
+  private readonly runner: EventRunner
+  private readonly keys: WaitingKeys
+  private readonly catchUp: CatchUp
+  /** When the waiting keys get their next turn. */
+  private turnEndsMs = 0
   /**
    * Aborts when the running handler is out of time. `owned.signal` aborts earlier, and only prevents new events from
    * starting.
@@ -87,7 +55,6 @@ export class Partition {
   private carefulLeft = carefulEvents
   /** Whether the takeover completed, so that the offset must be committed at handover. */
   private isTaken = false
-  private isAttempting = false
   private isWaitingForRoom = false
   private windDownTimer: Timer | undefined
 
@@ -98,7 +65,7 @@ export class Partition {
     const lost = (): void => this.giveUp(new NitroError('LockLost', `the grant of partition ${partition} is over`))
     this.work = work
     this.owned = owned
-    this.place = { partition, guard, next: 0, attempts: 0, lost }
+    this.place = { partition, guard, token: owned.token, next: 0, attempts: 0, keepsWaiting: false, lost }
     this.scope = {
       owner,
       name,
@@ -107,12 +74,28 @@ export class Partition {
       guard,
       signal: this.over.signal,
       deadlineMs: Infinity,
-      movePast: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
+      moved: (move) => state.streams.moved(stream, group, [move], { number }),
     }
+    this.runner = new EventRunner(work, this.scope, (why) => this.giveUp(why))
+    this.keys = new WaitingKeys(work, this.place, this.over.signal)
+    this.catchUp = new CatchUp({
+      work,
+      place: this.place,
+      keys: this.keys,
+      runner: this.runner,
+      signal: owned.signal,
+      isEnding: () => this.isEnding,
+      needsCare: (sequence, hasFailed) => (hasFailed ? sequence < this.carefulBelow : this.takeCare(sequence)),
+    })
+  }
+
+  /** The fencing token of the grant. */
+  get token(): number {
+    return this.place.token
   }
 
   get lag(): number {
-    return Math.max(0, this.end - this.place.next)
+    return Math.max(0, this.end - this.keys.lowest)
   }
 
   /** Updates the known end of the stream, which a busy partition does not learn from reads. */
@@ -140,7 +123,7 @@ export class Partition {
     const { places, barrierOf } = this.work
     const { place } = this
     const isInOrder = !isCutShort && (this.isWaitingForRoom || !this.isCareful(place.next))
-    place.attempts = this.begun
+    if (this.countsFailures) place.attempts = this.begun
     await Promise.all([places.write(place), isInOrder && barrierOf(place.partition).lift({ timeoutMs: finalCommitMs })])
   }
 
@@ -164,7 +147,7 @@ export class Partition {
     } catch (error) {
       return this.giveUp(error)
     }
-    if (this.isAttempting && !leaving.aborted) {
+    if (this.runner.isAttempting && !leaving.aborted) {
       const isOverdue = clock.monotonicMs() >= warnAtMs
       if (isOverdue) this.warnOfSlowHandler()
       this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown(isOverdue ? Infinity : warnAtMs))
@@ -188,28 +171,77 @@ export class Partition {
     return sequence < this.carefulBelow && this.carefulLeft > 0
   }
 
+  /** Like {@link isCareful}, and counts the event. */
+  private takeCare(sequence: number): boolean {
+    const isCareful = this.isCareful(sequence)
+    if (isCareful) this.carefulLeft--
+    return isCareful
+  }
+
+  /** With `retryForMs` the offset's count of attempts leaves out failures, which a later owner would take for crashes. */
+  private get countsFailures(): boolean {
+    return this.work.retries.retryForMs === Infinity
+  }
+
   private async handleAll(): Promise<void> {
-    const { state, stream, number, pageBytes, retrier, places, turns } = this.work
-    const { place } = this
-    const { signal } = this.owned
+    const { clock, places, turns } = this.work
+    const { place, keys } = this
     await this.takeOver()
     while (!this.isEnding) {
-      const options = { from: place.next, number, partitions: [place.partition], maxBytes: pageBytes, signal }
-      // The remaining events may all belong to other partitions. Don't wait then, so that the offset skips them
-      // immediately.
-      const wait = this.lag > 0 ? 0 : waitMs
-      const { events, first, next, upTo, hasGap } = await retrier.run(signal, () =>
-        state.streams.read(stream, { ...options, waitMs: wait, traceContext: true }),
-      )
-      this.end = next
-      if (hasGap) this.skipTo(first)
+      const { events, upTo } = await this.read()
       for (const event of events) {
+        if (keys.isFull || (keys.byId.size > 0 && clock.monotonicMs() >= this.turnEndsMs)) await this.serveWaiting()
         if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
         while (places.isDue) await places.sent()
-        if (this.isEnding || !(await this.settle(event))) return
+        if (this.isEnding) return
+        if (keys.holdsBack(event)) this.moveTo(event.sequence + 1)
+        else if (!(await this.settle(event))) return
       }
       if (upTo > place.next) this.moveTo(upTo)
+      if (keys.byId.size > 0) await this.serveWaiting()
     }
+  }
+
+  private async read(): Promise<StreamPage> {
+    const { state, stream, number, pageBytes, retrier } = this.work
+    const { partition, next: from } = this.place
+    const { signal } = this.owned
+    // The remaining events may all belong to other partitions. Don't wait then, so that the offset skips them
+    // immediately.
+    const wait = this.end > from ? 0 : Math.min(waitMs, this.keys.restMs)
+    const options = {
+      from,
+      number,
+      partitions: [partition],
+      maxBytes: pageBytes,
+      signal,
+      waitMs: wait,
+      traceContext: true,
+    }
+    const page = await retrier.run(signal, () => state.streams.read(stream, options))
+    this.end = page.next
+    if (page.hasGap) {
+      this.runner.reportGap(partition, from, page.first)
+      this.moveTo(page.first)
+    }
+    return page
+  }
+
+  /** Gives the waiting keys a turn, and further turns until another key could wait. */
+  private async serveWaiting(): Promise<void> {
+    const { clock, scheduler, order, retrier } = this.work
+    const { keys, catchUp, place } = this
+    await catchUp.turn()
+    while (keys.isFull && !this.isEnding) {
+      if (order === 'key') {
+        retrier.warn(
+          new NitroError('LimitExceeded', `${keys.limit} keys of partition ${place.partition} wait for a retry`),
+        )
+      }
+      await pause(scheduler, Math.min(waitMs, keys.restMs), this.owned.signal)
+      await catchUp.turn()
+    }
+    this.turnEndsMs = clock.monotonicMs() + turnMs
   }
 
   private async takeOver(): Promise<void> {
@@ -218,23 +250,14 @@ export class Partition {
     const status = await retrier.run(signal, () => state.streams.status(stream, { group, signal }))
     const found: StreamPlace | undefined = status?.groups[0]?.places[this.place.partition]
     if (found === undefined || status?.number !== number) throw new NitroError('NotFound', 'the group was removed')
-    this.place.next = found.next
+    const { next, attempts } = (await this.keys.load(signal)) ?? found
+    this.place.next = next
     this.end = status.next
-    this.begun = found.attempts
+    this.begun = attempts
     // The request is not cancelled by the signal, because a raised barrier must be lifted again.
     const wasLifted = await retrier.run(signal, () => barrierOf(this.place.partition).raise())
     this.carefulBelow = wasLifted ? 0 : status.next
     this.isTaken = !this.over.signal.aborted
-  }
-
-  private skipTo(first: number): void {
-    const { partition, next } = this.place
-    this.work.metrics?.add('nitrostate_stream_gaps_total')
-    this.work.logger.warn(
-      { partition, from: next, to: first - 1 },
-      'retention has dropped events that a group had not read',
-    )
-    this.moveTo(first)
   }
 
   private moveTo(next: number, isWritten = false): void {
@@ -245,117 +268,84 @@ export class Partition {
     if (!isWritten) this.work.places.changed(this.place)
   }
 
-  /** Handles or dead-letters an event. Returns false if the partition stops first. */
+  private past({ sequence }: StreamEvent): StreamMove {
+    const { partition, keepsWaiting } = this.place
+    return { partition, next: sequence + 1, keepsWaiting }
+  }
+
+  /** Handles or dead-letters an event, or lets its key wait. Returns false if the partition stops first. */
   private async settle(event: StreamEvent): Promise<boolean> {
-    const { attempts, scheduler, alone } = this.work
-    const isCareful = this.isCareful(event.sequence)
-    if (isCareful) this.carefulLeft--
+    const { retries, clock, scheduler, alone } = this.work
+    const isCareful = this.takeCare(event.sequence)
     // A count in the log never falls, so it may include attempts that found no room. It condemns only after a crash.
-    if (isCareful && this.begun >= Math.max(attempts, crashesMin))
-      return this.bury(event, 'its process ended while it was handled')
+    if (isCareful && this.begun >= crashesMax(retries)) return this.bury(event, crashed)
     let failure = await (this.begun > 0 ? alone(() => this.suspect(event)) : this.attempt(event, isCareful))
+    let failedAtMs: number | undefined
     while (failure !== undefined && !this.over.signal.aborted) {
-      const { error, isNoSpace } = failure
-      this.isWaitingForRoom = isNoSpace
-      if (isNoSpace) this.begun--
-      else if (error instanceof UnreadableEvent || this.begun >= attempts) return this.bury(event, messageOf(error))
-      const pauseMs = isNoSpace ? noSpacePauseMs : Math.min(longestPauseMs, firstPauseMs * 2 ** (this.begun - 1))
+      let pauseMs: number | undefined = noSpacePauseMs
+      this.isWaitingForRoom = failure.kind === 'noSpace'
+      if (this.isWaitingForRoom) this.begun--
+      else {
+        failedAtMs ??= clock.monotonicMs()
+        pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
+        if (failure.kind === 'unreadable' || pauseMs === undefined) return this.bury(event, failure)
+        if (await this.leaveBehind(event, pauseMs)) return true
+      }
       await pause(scheduler, pauseMs, this.owned.signal)
       if (this.isEnding) return false
       this.isWaitingForRoom = false
-      failure = await this.attempt(event, isCareful || this.begun > 0)
+      failure = await this.attempt(event, this.countsFailures && (isCareful || this.begun > 0))
     }
     return this.place.next > event.sequence
   }
 
   /**
+   * Lets the key of a failed event wait, if that is needed and possible. `retryForMs` needs it in either order, to store
+   * the time of the first failure.
+   */
+  private async leaveBehind(event: StreamEvent, pauseMs: number): Promise<boolean> {
+    const { order, retrier } = this.work
+    if (order === 'partition' && this.countsFailures) return false
+    if (this.keys.limit === 0 && (await this.keys.load(this.owned.signal)) === undefined) {
+      const message = "order: 'key' needs flag 13; until that is in force, a failed event holds up its partition"
+      if (order === 'key') retrier.warn(new NitroError('UnknownProgram', message))
+      return false
+    }
+    await this.keys.add(event, this.begun, pauseMs)
+    this.moveTo(event.sequence + 1, true)
+    return true
+  }
+
+  /**
    * Runs an event that is suspected of a crash, and commits the result before the next suspect can crash the process.
    */
-  private async suspect(event: StreamEvent): Promise<Failure> {
+  private async suspect(event: StreamEvent): Promise<Failure | undefined> {
     if (this.isEnding) return undefined
     const failure = await this.attempt(event, true)
     if (!this.over.signal.aborted) await this.work.places.write(this.place)
     return failure
   }
 
-  private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure> {
-    const { place, over } = this
-    const { metrics, places } = this.work
-    this.isAttempting = true
+  private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure | undefined> {
+    const { place, over, runner } = this
+    const { places } = this.work
     place.next = event.sequence
     if (isCounted) {
+      runner.isAttempting = true
       // After a crash, the previous owner may have made one unrecorded attempt.
       place.attempts = Math.max(1, this.begun) + 1
       await places.write(place)
       if (over.signal.aborted) return undefined
     }
     this.begun++
-    const attempt = new Attempt(this.scope, event)
-    let failure: Failure
-    try {
-      await withParentCall(attempt, () => this.callInSpan(event, attempt))
-    } catch (error) {
-      const noSpace = noSpaceIn(error)
-      failure = { error, isNoSpace: noSpace !== undefined }
-      if (noSpace === undefined) this.logFailure(event, error)
-      else this.work.retrier.warn(noSpace)
-    }
-    const committing = Attempt.end(attempt)
-    if (committing !== undefined) await committing
-    this.isAttempting = false
-    const found = Attempt.place(attempt)
-    if (found === 'unknown')
-      this.giveUp(new NitroError('LockLost', `the transaction of event ${event.sequence} has no answer`))
-    else if (found === 'behind' || failure === undefined) {
-      metrics?.add('nitrostate_stream_events_handled_total')
-      this.moveTo(event.sequence + 1, found === 'behind')
-      return undefined
-    }
-    return failure
+    const outcome = await runner.run(event, this.begun, this.past(event))
+    if (typeof outcome !== 'string') return outcome
+    if (outcome !== 'lost') this.moveTo(event.sequence + 1, outcome === 'committed')
+    return undefined
   }
 
-  private callInSpan(event: StreamEvent, attempt: Attempt): unknown {
-    const span = startConsumerSpan(this.work.name, this.work.group, attempt)
-    if (span === undefined) return this.call(event, attempt)
-    span.set({
-      'messaging.message.id': String(event.sequence),
-      'messaging.destination.partition.id': String(event.partition),
-    })
-    return span.around(() => this.call(event, attempt))
-  }
-
-  private call(stored: StreamEvent, attempt: Attempt): unknown {
-    const { schema, handler, interceptors } = this.work
-    const pass = (event: Event<unknown>): unknown => {
-      if (interceptors.length === 0) return handler(event, attempt)
-      const passing = {
-        service: attempt.service,
-        endpoint: attempt.endpoint,
-        input: event.value,
-        headers: new Map(attempt.headers),
-      }
-      return interceptHandler(interceptors, passing, () => handler(event, attempt))
-    }
-    const event = decodeEvent(stored, schema)
-    return isNativePromise(event) ? event.then(pass) : pass(event)
-  }
-
-  private logFailure({ sequence }: StreamEvent, error: unknown): void {
-    const { logger, metrics } = this.work
-    // After an abort, an error is just the handler stopping.
-    if (this.over.signal.aborted || error instanceof UnreadableEvent) return
-    metrics?.add('nitrostate_stream_handlers_failed_total')
-    const fields = { sequence, attempt: this.begun, reason: messageOf(error), stack: stackOf(error) }
-    logger.error(fields, 'the handler of an event failed')
-  }
-
-  private async bury(event: StreamEvent, reason: string): Promise<boolean> {
-    const { state, stream, number, name, group, retrier, logger, metrics } = this.work
-    const { guard, signal } = this.scope
-    const why = { attempts: this.begun, reason }
-    await retrier.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
-    metrics?.add('nitrostate_stream_dead_letters_total')
-    logger.error({ sequence: event.sequence, ...why }, `an event has become a dead letter in ${name}.dead.${group}`)
+  private async bury(event: StreamEvent, failure: Failure): Promise<boolean> {
+    await this.runner.bury(event, this.begun, failure, this.past(event))
     this.moveTo(event.sequence + 1, true)
     return true
   }

@@ -108,8 +108,8 @@ export async function summaryOf(
   const { streams } = backend.state
   const stream = fullName(backend, name)
   const status = await streams.status(stream, options)
-  if (status === undefined) return { first: 1, last: 0, bytes: 0, partitions: 0, groups: [] }
-  const { first, next, bytes, partitions } = status
+  if (status === undefined) return { first: 1, last: 0, bytes: 0, partitions: 0, delayed: 0, groups: [] }
+  const { first, next, bytes, partitions, delayed } = status
   checkPartitions(name, settings, partitions)
   const groups: GroupStatus[] = []
   for (const group of status.groups) {
@@ -121,7 +121,7 @@ export async function summaryOf(
     }
     groups.push({ name: group.name, position, lag: next - position })
   }
-  return { first, last: next - 1, bytes, partitions, groups }
+  return { first, last: next - 1, bytes, partitions, delayed, groups }
 }
 
 /** Groups the partitions by offset, lowest first. */

@@ -6,7 +6,17 @@ import { NitroError, OptionRules, TurnBudget, checkObject, messageOf } from '../
 import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
-import type { AppendOptions, ConsumeOptions, Consumer, Event, ReadEventsOptions, Stream, StreamOptions } from './api.ts'
+import type {
+  AppendOptions,
+  AppendedOptions,
+  ConsumeOptions,
+  Consumer,
+  Event,
+  From,
+  ReadEventsOptions,
+  Stream,
+  StreamOptions,
+} from './api.ts'
 import { Appender } from './appender.ts'
 import { GroupConsumer } from './consumer.ts'
 import { appendOp, checkValues, encodeEvents } from './events.ts'
@@ -20,18 +30,23 @@ import {
   streamName,
 } from './input.ts'
 import { finalCommitMs } from './partition.ts'
-import { readEvents, summaryOf } from './reader.ts'
+import { firstFrom, readEvents, summaryOf } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
 import { fullName, setStream } from './backend.ts'
 import type { StreamBackend, StreamPorts } from './backend.ts'
 import { inCreateSpan, inSendSpan } from './producer-spans.ts'
 
 const appendRules = new OptionRules<AppendOptions>(
-  { key: 'any', id: 'any', signal: 'any', timeoutMs: 'any' },
+  { key: 'any', id: 'any', delayMs: 'any', at: 'any', signal: 'any', timeoutMs: 'any' },
   { strict: true },
 )
 
-const appendedRules = new OptionRules<Pick<AppendOptions, 'key' | 'id'>>({ key: 'any', id: 'any' }, { strict: true })
+const appendedRules = new OptionRules<AppendedOptions>(
+  { key: 'any', id: 'any', delayMs: 'any', at: 'any' },
+  { strict: true },
+)
+
+const rewindRules = new OptionRules<RequestOptions>({ signal: 'any', timeoutMs: 'any' }, { strict: true })
 
 const readEventsRules = new OptionRules<ReadEventsOptions>(
   { from: 'any', follow: 'truthy', signal: 'any' },
@@ -87,6 +102,7 @@ export class Streams {
         inCreateSpan(described.name, (trace) => this.appended(described, settingsKey, event, given, trace)),
       read: (given) => this.read(described, given),
       consume: (group, handler, given) => this.consume(described, group, handler, given),
+      rewind: (group, to, given = {}) => this.rewind(described, group, to, given),
       status: async (given: RequestOptions = {}) => summaryOf(await this.options.backend(), described, given),
     }
   }
@@ -130,19 +146,19 @@ export class Streams {
     if (values.length === 0) return { sequence: 0 }
     const checked = stream.schema && checkValues(stream.schema, values)
     checked?.catch(() => undefined)
-    const { events, bytes } = encodeEvents(values, options, traceContext)
+    const { events, bytes, isDelayed } = encodeEvents(values, options, traceContext)
     const shared = this.sharedOf(stream.name)
     const prepared = this.prepare(shared, stream, settingsKey)
     const isFree = checked === undefined && shared.beginning.size === 0
     const after = isFree ? prepared : Promise.all([checked, prepared, ...shared.beginning])
-    return shared.appender.append({ events, bytes, key, timeoutMs, signal, after })
+    return shared.appender.append({ events, bytes, isDelayed, key, timeoutMs, signal, after })
   }
 
   private appended(
     stream: StreamSpec,
     settingsKey: string,
     event: unknown,
-    options: Pick<AppendOptions, 'key' | 'id'>,
+    options: AppendedOptions,
     traceContext: string | undefined,
   ): Op<{ readonly sequence: number }> {
     checkObject(options, 'the second argument of appended()', "{ key: 'customer-3' }")
@@ -203,6 +219,24 @@ export class Streams {
     void consumer.tried.then(() => beginning.delete(consumer.tried))
     void consumer.ended.then(() => this.consumers.delete(consumer))
     return consumer
+  }
+
+  private async rewind(
+    { name }: StreamSpec,
+    group: string,
+    to: From,
+    options: RequestOptions,
+  ): Promise<{ readonly position: number }> {
+    checkObject(options, 'the third argument of rewind()', '{ timeoutMs: 5000 }')
+    rewindRules.check(options, 'rewind()')
+    groupName(group)
+    const from = checkFrom(to, 'the position')
+    const backend = await this.options.backend()
+    const { streams } = backend.state
+    const stream = fullName(backend, name)
+    const known = typeof from === 'object' ? await firstFrom(streams, stream, { ...options, from }) : from
+    const next = known === 'earliest' ? 1 : known === 'latest' ? 'end' : known
+    return { position: await streams.rewind(stream, group, next, options) }
   }
 
   private alone<T>(attempt: () => Promise<T>): Promise<T> {

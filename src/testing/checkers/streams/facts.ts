@@ -25,6 +25,9 @@ export interface EventDelivery {
   readonly sequence: number
 }
 
+/** The delay of an append, or its time in ms since 1970. */
+export type Due = { readonly delayMs: number } | { readonly atMs: number }
+
 /** An app asks to append events in one step. */
 export interface AppendBegan {
   readonly kind: 'append began'
@@ -37,6 +40,7 @@ export interface AppendBegan {
    * don't.
    */
   readonly source: string | undefined
+  readonly due?: Due | undefined
 }
 
 /** An app knows the outcome of an append. */

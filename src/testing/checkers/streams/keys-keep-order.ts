@@ -1,5 +1,5 @@
 /**
- * Checks "keys keep their order": one process's stream appends with the same key are in the log in the order of the
+ * Checks "keys keep their order": one process's undelayed appends with the same key are in the log in the order of the
  * calls, and no handler receives an event before its consumer group has finished the previous event of that key.
  */
 import type { Checker, Report } from '../checker.ts'
@@ -29,7 +29,8 @@ export class KeysKeepOrder implements Checker, StreamListener {
 
   told(fact: Fact): void {
     if (fact.kind === 'event begun') this.begun.push({ event: fact, reports: this.handled.reports })
-    if (fact.kind !== 'append began' || fact.source === undefined || fact.key === undefined) return
+    if (fact.kind !== 'append began' || fact.source === undefined || fact.key === undefined || fact.due !== undefined)
+      return
     for (const label of fact.labels) this.sources.set(label, fact.source)
   }
 

@@ -16,6 +16,8 @@ const namespace = 'default/'
 
 type MachineStream = ReturnType<Machine['streams']['all']>[number]
 
+type MachineGroup = NonNullable<ReturnType<MachineStream['groups']['get']>>
+
 export interface LoggedEvent {
   readonly sequence: number
   readonly label: number
@@ -41,6 +43,8 @@ export interface LoggedStream {
   readonly name: string
   first: number
   next: number
+  /** How many events are not due yet. */
+  delayed: number
   /** By sequence. Events that retention dropped in the entry that appended them are missing. */
   readonly events: Map<number, LoggedEvent>
   readonly groups: Map<string, LoggedGroup>
@@ -57,6 +61,8 @@ export interface Retention {
 
 /** Receives the changes of an entry once the model has recorded all of them. */
 export interface StreamListener {
+  /** Comes before the entry's changes. */
+  entered?(entry: Entry, wallTime: number): void
   /** `idsKnown` is the number of ids that a stream remembers. */
   appended?(stream: LoggedStream, event: LoggedEvent, idsKnown: number): void
   /** Retention has dropped events. `before` was the stream's first sequence until this entry. */
@@ -74,6 +80,8 @@ export class StreamLog implements Picture {
   /** Whether the model is complete. It becomes false permanently when a part of the log is missed. */
   whole = true
   readonly streams: Map<string, LoggedStream> = new Map()
+  /** How long after the last entry the next delayed event is due. */
+  nextDueInMs = Infinity
   private readonly listeners: StreamListener[] = []
   private index = 0
 
@@ -93,7 +101,7 @@ export class StreamLog implements Picture {
     if (machine.appliedIndex > this.index && streamsOf(machine).length > 0) this.whole = false
   }
 
-  applied(_node: string, _entry: Entry, machine: Machine): void {
+  applied(_node: string, entry: Entry, machine: Machine): void {
     if (!this.whole || machine.appliedIndex <= this.index || machine.damage !== undefined) return
     this.index = machine.appliedIndex
     const changes: Change[] = []
@@ -101,8 +109,13 @@ export class StreamLog implements Picture {
       const logged = this.streamOf(stream.name.slice(namespace.length))
       this.takeEvents(machine, stream, logged, changes)
       takePlaces(stream, logged, changes)
+      // Release 0.2.0 delays no events.
+      const { delayed } = machine.streams as Partial<Machine['streams']>
+      logged.delayed = delayed?.countOf(stream.number) ?? 0
+      this.nextDueInMs = (delayed?.nextDueMs ?? Infinity) - machine.wallTime
     }
     for (const listener of this.listeners) {
+      listener.entered?.(entry, machine.wallTime)
       for (const change of changes) change(listener)
       listener.settled?.()
     }
@@ -111,7 +124,7 @@ export class StreamLog implements Picture {
   private streamOf(name: string): LoggedStream {
     let logged = this.streams.get(name)
     if (logged === undefined) {
-      logged = { name, first: 1, next: 1, events: new Map(), groups: new Map(), lastOfKey: new Map() }
+      logged = { name, first: 1, next: 1, delayed: 0, events: new Map(), groups: new Map(), lastOfKey: new Map() }
       this.streams.set(name, logged)
     }
     return logged
@@ -136,7 +149,8 @@ export class StreamLog implements Picture {
 }
 
 function takePlaces(stream: MachineStream, logged: LoggedStream, changes: Change[]): void {
-  for (const [name, places] of stream.groups) {
+  for (const [name, stored] of stream.groups) {
+    const places = placesOf(stored, logged.groups.get(name)?.places ?? [])
     const group = logged.groups.get(name) ?? { from: Math.min(...places.map(({ next }) => next)), places }
     for (const [partition, after] of places.entries()) {
       const before = group.places[partition] ?? after
@@ -146,6 +160,18 @@ function takePlaces(stream: MachineStream, logged: LoggedStream, changes: Change
     group.places = [...places]
     logged.groups.set(name, group)
   }
+}
+
+/**
+ * The offsets before which a group has finished every event. A waiting key counts its attempts itself, so the offset keeps
+ * the count that it had. In release 0.2.0 a group is the list of its offsets.
+ */
+function placesOf(group: MachineGroup | StreamPlace[], before: readonly StreamPlace[]): readonly StreamPlace[] {
+  if (Array.isArray(group)) return group
+  return group.places.map((_, partition) => {
+    const [lowest, known] = [group.lowest(partition), before[partition]]
+    return group.waiting.has(partition) && known?.next === lowest.next ? known : lowest
+  })
 }
 
 function read(machine: Machine, { name, number }: MachineStream, from: number): readonly PlacedRecord[] {

@@ -2,6 +2,7 @@
 import type { Checker, Checkers } from '../checker.ts'
 import type { OneHistory } from '../store/one-history.ts'
 import { AppendedOnce } from './appended-once.ts'
+import { DelaysKept } from './delays-kept.ts'
 import { EffectsOnce } from './effects-once.ts'
 import { HandledEvents } from './handled-events.ts'
 import { KeysKeepOrder } from './keys-keep-order.ts'
@@ -29,6 +30,7 @@ export function addStreamCheckers(checkers: Checkers, history: OneHistory): Stre
   add(new AppendedOnce(report('events are appended once')))
   add(new EffectsOnce(log, handled, report('effects of events are there once')))
   add(new PlacesRise(report('places never go back')))
+  add(new DelaysKept(log, report('delayed events come when due')))
   checkers.add(new BroadcastsOnce(report('notices come at most once')))
   return { log, settings: checkers.add(new SettingsEndEqual(report('settings end equal'))) }
 }

@@ -2,7 +2,8 @@
  * The consumer groups of the simulator's stream workload. Every app is a member of each. Their handlers take time,
  * throw, and kill their processes.
  */
-import type { Consumer, Context, Event, From } from '../../../../platform/service/index.ts'
+import { isNitroError } from '../../../../../base/index.ts'
+import type { ConsumeOptions, Consumer, Context, Event, From } from '../../../../platform/service/index.ts'
 import { put } from '../../../../store/index.ts'
 import { effectKey, labelOf } from '../../../checkers/streams/facts.ts'
 import type { EventDelivery } from '../../../checkers/streams/facts.ts'
@@ -22,6 +23,8 @@ export const groups: readonly Group[] = [
   { stream: 'orders', group: 'billing', from: 'earliest', hasEffect: true },
   { stream: 'orders', group: 'mailing', from: 'earliest', hasEffect: false },
   { stream: 'ticks', group: 'counting', from: 'latest', hasEffect: false },
+  { stream: 'jobs', group: 'working', from: 'earliest', hasEffect: true },
+  { stream: 'jobs', group: 'mailing', from: 'earliest', hasEffect: false },
 ]
 
 /**
@@ -39,10 +42,16 @@ export function consume(worker: Worker): readonly Consumer[] {
   return groups.map((one) =>
     streams[one.stream].consume(one.group, (event, context) => handle(worker, one, event, context), {
       from: one.from,
-      attempts,
+      ...(one.stream === 'jobs' ? jobOptions(worker) : { attempts }),
       ttlMs,
     }),
   )
+}
+
+/** A few consumers keep the order of the partition, as while a change of that option is rolled out. */
+function jobOptions({ world }: Worker): Partial<ConsumeOptions> {
+  const order = world.random.chance(0.85) ? 'key' : 'partition'
+  return { order, retryForMs: 1_000, timeoutMs: 400, backoff: { initialMs: 200, maxMs: 500 } }
 }
 
 async function handle(worker: Worker, of: Group, { sequence, value }: Event<string>, context: Context): Promise<void> {
@@ -57,7 +66,10 @@ async function handle(worker: Worker, of: Group, { sequence, value }: Event<stri
   }
   // Some handlers take so long that the grant of their partition ends first.
   if (random.chance(0.3)) await takeTime(worker, !isCalm && random.chance(0.05) ? 2_000 : 30)
-  if (event.label % poisonEvery === 0 || (!isCalm && random.chance(0.04))) throw new Error('this is not to be handled')
+  if (isNitroError(context.signal.reason, 'Timeout')) world.hit('group: handler went on after its time limit')
+  const failureRate = stream === 'jobs' ? 0.25 : 0.04
+  if (event.label % poisonEvery === 0 || (!isCalm && random.chance(failureRate)))
+    throw new Error('this is not to be handled')
   if (hasEffect) await writeEffect(worker, event, context)
   world.tell({ kind: 'event handled', ...event })
   // Once the transaction has committed, an error must change nothing.

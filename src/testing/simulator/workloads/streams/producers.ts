@@ -2,6 +2,7 @@
  * The operations of the simulator's stream workload: appending in various ways, and reading without a consumer group.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
+import type { AppendedOptions } from '../../../../platform/service/index.ts'
 import { put } from '../../../../store/index.ts'
 import { labelOf, labelled } from '../../../checkers/streams/facts.ts'
 import { pickTimeout, streamNames } from './worker.ts'
@@ -12,19 +13,20 @@ const recentAppendsMax = 6
 
 /** Most values are short. Some fill a small block by themselves. */
 function valueOf({ random }: StreamWorld, label: number): string {
-  return labelled(label, random.chance(0.1) ? random.between(0, 400) : random.between(0, 30))
+  // The dot ends the label in a command, where a delay may follow.
+  return `${labelled(label, random.chance(0.1) ? random.between(0, 400) : random.between(0, 30))}.`
 }
 
 /** Records an append from its beginning to its end. Resolves with its sequence. */
 export async function recorded(
   world: StreamWorld,
-  { stream, count, key, id }: AppendRequest,
+  { stream, count, key, id, due }: AppendRequest,
   source: string | undefined,
   run: (values: readonly string[]) => Promise<{ readonly sequence: number }>,
 ): Promise<number> {
   const labels = Array.from({ length: count }, () => world.fresh())
   const label = labels.at(-1) ?? 0
-  world.tell({ kind: 'append began', stream, labels, key, id, source })
+  world.tell({ kind: 'append began', stream, labels, key, id, source, due })
   try {
     const { sequence } = await run(labels.map((one) => valueOf(world, one)))
     world.tell({ kind: 'append ended', label, outcome: { sequence } })
@@ -38,9 +40,21 @@ export async function recorded(
 function append({ world, streams, source }: Worker, request: AppendRequest): Promise<number> {
   const { stream, key, id } = request
   return recorded(world, request, source, (values) =>
-    streams[stream].append(values, { key, id, ...pickTimeout(world) }),
+    streams[stream].append(values, { key, id, ...dueOptions(request), ...pickTimeout(world) }),
   )
 }
+
+function dueOptions({ due }: AppendRequest): AppendedOptions | undefined {
+  return due !== undefined && 'atMs' in due ? { at: new Date(due.atMs) } : due
+}
+
+function pickJob({ world: { random }, life }: Worker): AppendRequest {
+  const atMs = Math.floor(life.clock.wallMs() + random.between(0, 2_000))
+  const due = random.pick([undefined, { delayMs: 300 }, { delayMs: 2_000 }, { atMs }])
+  return { stream: 'jobs', count: random.pick([1, 1, 3]), key: random.pick(keys), id: undefined, due }
+}
+
+const job: StreamOperation = { weight: 3, run: (worker) => append(worker, pickJob(worker)) }
 
 function pickAppend({ random }: StreamWorld): AppendRequest {
   const stream = random.chance(0.6) ? 'orders' : 'ticks'
@@ -80,11 +94,12 @@ const withId: StreamOperation = {
 /** An append beside a put, in a transaction. */
 const inTransaction: StreamOperation = {
   weight: 1,
-  async run({ app, world, streams }) {
-    const request = { ...pickAppend(world), count: 1 }
+  async run(worker) {
+    const { app, world, streams } = worker
+    const request = { ...(world.random.chance(0.3) ? pickJob(worker) : pickAppend(world)), count: 1 }
     const { store } = await app.state()
     await recorded(world, request, undefined, async ([value = '']) => {
-      const appended = streams[request.stream].appended(value, { key: request.key })
+      const appended = streams[request.stream].appended(value, { key: request.key, ...dueOptions(request) })
       const done = await store.txn().then(appended, put('streams/last', value)).commit(pickTimeout(world))
       return done.results[0] as { readonly sequence: number }
     })
@@ -127,4 +142,4 @@ export function expected(error: unknown): void {
   if (!isNitroError(error)) throw error
 }
 
-export const streamOperations: readonly StreamOperation[] = [awaited, unawaited, withId, inTransaction, reading]
+export const streamOperations: readonly StreamOperation[] = [awaited, unawaited, withId, inTransaction, job, reading]

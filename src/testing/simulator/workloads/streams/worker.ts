@@ -1,13 +1,13 @@
 /** The streams of the simulator's stream workload, and the context that its operations share. */
 import type { App, Stream } from '../../../../platform/service/index.ts'
-import type { StreamFact } from '../../../checkers/streams/facts.ts'
+import type { Due, StreamFact } from '../../../checkers/streams/facts.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../../runtime/process.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
 import type { CoverageRow } from '../../../coverage-table/rows.ts'
 
-/** `orders` keeps all its events; `ticks` keeps few, so that retention overtakes its readers. */
-export const streamNames = ['orders', 'ticks'] as const
+/** `orders` keeps all its events; `ticks` keeps few, so that retention overtakes its readers. `jobs` has delays. */
+export const streamNames = ['orders', 'ticks', 'jobs'] as const
 
 export type StreamName = (typeof streamNames)[number]
 
@@ -31,6 +31,7 @@ export interface AppendRequest {
   readonly count: number
   readonly key: string | undefined
   readonly id: string | undefined
+  readonly due?: Due | undefined
 }
 
 /** An app in one life of its process. */
@@ -56,6 +57,7 @@ export function streamsOf(app: App, { partitions, retention }: Knobs): Worker['s
   return {
     orders: app.stream<string>('orders', { partitions }),
     ticks: app.stream<string>('ticks', { partitions: 2, ...retention }),
+    jobs: app.stream<string>('jobs', { partitions }),
   }
 }
 

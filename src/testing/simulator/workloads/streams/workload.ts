@@ -21,6 +21,8 @@ const loops = 2
 const startAgainMs = 200
 /** How long each step after the faults may take. The grants of dead consumers expire sooner, even by slow clocks. */
 const stepMs = 30_000
+/** Events are due later than this only if a wall clock was far ahead. */
+const dueSoonMs = 13_000
 const settingsMs = 10_000
 const lookEveryMs = 100
 const operations = [...streamOperations, ...broadcastAndSettingsOperations]
@@ -147,6 +149,7 @@ export class StreamWorkload {
   private unhandled(): string[] {
     const { log } = this.cluster.watched.streams
     if (!log.whole) return []
+    if (log.nextDueInMs < dueSoonMs) return [`an event that is due in ${log.nextDueInMs} ms stays delayed`]
     return groups.flatMap(({ stream, group }) => {
       const logged = log.streams.get(stream)
       const places = logged?.groups.get(group)?.places

@@ -1,0 +1,84 @@
+/**
+ * The progress of one consumer group, and its stored format.
+ *
+ *   group         partitions x (uint next, uint attempts), [uint revision of the last rewind]
+ *   waiting key   uint partition, waiting key
+ *
+ * An event is handled if it lies before the offset of its key. That is the offset of its partition, unless the key waits:
+ *
+ *   sequence   1  2  3  4  5  6  7        partition: next 7
+ *   key        a  b  a  c  b  a  c        waiting:   b, next 2
+ *   handled    x     x  x     x
+ */
+import { ByteWriter } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
+import type { StreamMove, StreamPlace, WaitingKey } from '../format/stream-codec.ts'
+
+export class Group {
+  /** As latin1. */
+  readonly name: string
+  /** The offset in each partition. */
+  readonly places: StreamPlace[]
+  /** By partition and id. No inner map is empty, and each key is behind the offset of its partition. */
+  readonly waiting: Map<number, Map<number, WaitingKey>> = new Map()
+  /** Grants with tokens up to this revision were taken before the last rewind, and can't move the group. */
+  rewoundAt = 0
+
+  constructor(name: string, places: StreamPlace[]) {
+    this.name = name
+    this.places = places
+  }
+
+  /** The offset before which every event of the partition is handled. */
+  lowest(partition: number): StreamPlace {
+    const place = this.places[partition] as StreamPlace
+    let { next } = place
+    for (const key of this.waiting.get(partition)?.values() ?? []) next = Math.min(next, key.next)
+    return next === place.next ? place : { next, attempts: 0 }
+  }
+
+  isHandled(partition: number, id: number, sequence: number): boolean {
+    return sequence < (this.waiting.get(partition)?.get(id) ?? (this.places[partition] as StreamPlace)).next
+  }
+
+  /** Whether a move would advance the group. A move that arrives twice, or after a later one, does not. */
+  isAdvancedBy(move: StreamMove): boolean {
+    const { partition, key } = move
+    const place = this.places[partition] as StreamPlace
+    if (key === undefined) {
+      return isAhead(move, place) || (move.keepsWaiting !== true && move.next > this.lowest(partition).next)
+    }
+    const known = this.waiting.get(partition)?.get(key.id)
+    if (known === undefined) return key.next >= place.next && key.next < move.next
+    return key.next === known.next ? key.version > known.version : key.next > known.next
+  }
+
+  /** Whether a move would add a waiting key. */
+  isGrownBy(move: StreamMove): boolean {
+    const { partition, key } = move
+    return key !== undefined && this.waiting.get(partition)?.has(key.id) !== true && this.isAdvancedBy(move)
+  }
+}
+
+export function isAhead(one: StreamPlace, other: StreamPlace): boolean {
+  return one.next === other.next ? one.attempts > other.attempts : one.next > other.next
+}
+
+export function encodeGroup({ places, rewoundAt }: Group): ByteWriter {
+  const writer = new ByteWriter(24 + 8 * places.length)
+  for (const { next, attempts } of places) {
+    writer.uint(next)
+    writer.uint(attempts)
+  }
+  if (rewoundAt > 0) writer.uint(rewoundAt)
+  return writer
+}
+
+/** A group without waiting keys. Throws `MalformedFrame`. */
+export function decodeGroup(name: string, partitions: number, reader: ByteReader): Group {
+  const places = Array.from({ length: partitions }, () => ({ next: reader.uint(), attempts: reader.uint() }))
+  const group = new Group(name, places)
+  if (reader.remaining > 0) group.rewoundAt = reader.uint()
+  reader.finish()
+  return group
+}

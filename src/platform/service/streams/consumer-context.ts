@@ -1,0 +1,33 @@
+/** The settings and services that a stream consumer hands to its partitions. */
+import type { TurnBudget } from '../../../../base/index.ts'
+import type { Barrier } from '../../../api/index.ts'
+import type { Around, Context } from '../api.ts'
+import type { Event } from './api.ts'
+import type { Retrier, StreamBackend, StreamPorts } from './backend.ts'
+import type { ConsumerSettings } from './input.ts'
+import type { OffsetCommitter } from './offsets.ts'
+import type { StreamSpec } from './reader.ts'
+
+/** What the partitions of a consumer have in common. */
+export interface ConsumerContext
+  extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings {
+  readonly owner: object
+  readonly handler: (event: Event<unknown>, context: Context) => unknown
+  readonly interceptors: readonly Around[]
+  readonly drainMs: number
+  /** Aborts when the consumer leaves its group, to close or to start over. */
+  readonly leaving: AbortSignal
+  readonly turns: TurnBudget
+  /** Runs an attempt in isolation from this app's other events that are suspected of causing a crash. */
+  readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
+  readonly retrier: Retrier
+  readonly places: OffsetCommitter
+  readonly state: StreamBackend['state']
+  readonly stream: string
+  readonly number: number
+  readonly group: string
+  readonly pageBytes: number
+  readonly barrierOf: (partition: number) => Barrier
+  /** Makes the consumer rejoin, because its view of its grants or offsets is no longer valid. */
+  readonly rejoin: (why: unknown) => void
+}

@@ -1,0 +1,170 @@
+/** Runs the handler for the events of one partition, within its time limit, and dead-letters events. */
+import { NitroError, isNativePromise, messageOf, stackOf } from '../../../../base/index.ts'
+import type { StreamEvent, StreamMove } from '../../../api/index.ts'
+import { onAbort } from '../../../waiting/index.ts'
+import { noSpaceIn } from '../no-space.ts'
+import { withParentCall } from '../parent-call.ts'
+import { interceptHandler } from '../serve/interceptors.ts'
+import { startConsumerSpan } from '../spans.ts'
+import type { Event } from './api.ts'
+import { Attempt } from './attempt.ts'
+import type { PartitionScope } from './attempt.ts'
+import type { ConsumerContext } from './consumer-context.ts'
+import { UnreadableEvent, decodeEvent } from './events.ts'
+
+/** Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. */
+export interface Failure {
+  readonly kind: 'failed' | 'noSpace' | 'unreadable' | 'crashed'
+  readonly reason: string
+}
+
+export const crashed: Failure = { kind: 'crashed', reason: 'its process ended while it was handled' }
+
+/** How an attempt has ended. `committed`: its transaction has moved the group. `lost`: the partition was given up. */
+type Outcome = 'handled' | 'committed' | 'lost' | Failure
+
+interface TimeLimit {
+  readonly scope: PartitionScope
+  /** Rejects when the time is up. */
+  readonly expired: Promise<never>
+  cancel(): void
+}
+
+export class EventRunner {
+  /** True until an attempt ends. A caller that records an attempt in advance sets it before that. */
+  isAttempting = false
+  private readonly work: ConsumerContext
+  private readonly scope: PartitionScope
+  private readonly giveUp: (why: unknown) => void
+
+  constructor(work: ConsumerContext, scope: PartitionScope, giveUp: (why: unknown) => void) {
+    this.work = work
+    this.scope = scope
+    this.giveUp = giveUp
+  }
+
+  /** Makes the attempt with this number. Its transaction commits the move `past`. */
+  async run(event: StreamEvent, number: number, past: StreamMove): Promise<Outcome> {
+    if (this.scope.signal.aborted) return 'lost'
+    const { handlerTimeoutMs, metrics } = this.work
+    const limit = handlerTimeoutMs === undefined ? undefined : this.limitTo(handlerTimeoutMs)
+    const attempt = new Attempt(limit?.scope ?? this.scope, event, past)
+    let failure: Failure | undefined
+    this.isAttempting = true
+    try {
+      const running = withParentCall(attempt, () => this.callInSpan(event, attempt))
+      await (limit === undefined ? running : Promise.race([running, limit.expired]))
+    } catch (error) {
+      failure = this.failed(event, number, error)
+    }
+    limit?.cancel()
+    // A commit that was sent in time decides the attempt, even after the time limit.
+    const committing = Attempt.end(attempt)
+    if (committing !== undefined) await committing
+    this.isAttempting = false
+    const found = Attempt.place(attempt)
+    if (found === 'unknown') {
+      this.giveUp(new NitroError('LockLost', `the transaction of event ${event.sequence} has no answer`))
+      return 'lost'
+    }
+    if (found === 'before' && failure !== undefined) return this.scope.signal.aborted ? 'lost' : failure
+    metrics?.add('nitrostate_stream_events_handled_total')
+    return found === 'behind' ? 'committed' : 'handled'
+  }
+
+  /** Dead-letters an event, together with the move `past`. */
+  async bury(event: StreamEvent, attempts: number, { kind, reason }: Failure, past: StreamMove): Promise<void> {
+    const { state, stream, number, name, group, retries, retrier, logger, metrics } = this.work
+    const { guard, signal } = this.scope
+    const why = { attempts, reason, move: past.keepsWaiting === true ? past : undefined }
+    await retrier.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
+    metrics?.add('nitrostate_stream_dead_letters_total')
+    const { retryForMs } = retries
+    const limit = retryForMs === Infinity ? { hint: 'set retryForMs to try events for longer' } : { retryForMs }
+    const fields = { sequence: event.sequence, attempts, reason, ...(kind === 'failed' && limit) }
+    logger.error(fields, `an event has become a dead letter in ${name}.dead.${group}`)
+  }
+
+  /** Reports that retention has dropped the events in [from, first). */
+  reportGap(partition: number, from: number, first: number): void {
+    const { logger, metrics } = this.work
+    metrics?.add('nitrostate_stream_gaps_total')
+    logger.warn({ partition, from, to: first - 1 }, 'retention has dropped events that a group had not read')
+  }
+
+  private limitTo(timeoutMs: number): TimeLimit {
+    const { scope: outer, work } = this
+    const ending = new AbortController()
+    const untilMs = work.clock.monotonicMs() + timeoutMs
+    let expire: (error: NitroError) => void
+    const expired = new Promise<never>((_, reject) => (expire = reject))
+    const timer = work.scheduler.after(timeoutMs, () => {
+      const error = new NitroError('Timeout', `the handler took longer than its timeoutMs of ${timeoutMs}`, {
+        executed: 'no',
+      })
+      expire(error)
+      ending.abort(error)
+    })
+    const detach = onAbort(outer.signal, () => {
+      timer.cancel()
+      ending.abort(outer.signal.reason)
+    })
+    return {
+      expired,
+      scope: {
+        ...outer,
+        signal: ending.signal,
+        get deadlineMs(): number {
+          return Math.min(untilMs, outer.deadlineMs)
+        },
+      },
+      cancel() {
+        timer.cancel()
+        detach()
+      },
+    }
+  }
+
+  private callInSpan(event: StreamEvent, attempt: Attempt): unknown {
+    const span = startConsumerSpan(this.work.name, this.work.group, attempt)
+    if (span === undefined) return this.call(event, attempt)
+    span.set({
+      'messaging.message.id': String(event.sequence),
+      'messaging.destination.partition.id': String(event.partition),
+    })
+    return span.around(() => this.call(event, attempt))
+  }
+
+  private call(stored: StreamEvent, attempt: Attempt): unknown {
+    const { schema, handler, interceptors } = this.work
+    const pass = (event: Event<unknown>): unknown => {
+      if (interceptors.length === 0) return handler(event, attempt)
+      const passing = {
+        service: attempt.service,
+        endpoint: attempt.endpoint,
+        input: event.value,
+        headers: new Map(attempt.headers),
+      }
+      return interceptHandler(interceptors, passing, () => handler(event, attempt))
+    }
+    const event = decodeEvent(stored, schema)
+    return isNativePromise(event) ? event.then(pass) : pass(event)
+  }
+
+  private failed({ sequence }: StreamEvent, attempt: number, error: unknown): Failure {
+    const { logger, metrics, retrier } = this.work
+    const reason = messageOf(error)
+    if (error instanceof UnreadableEvent) return { kind: 'unreadable', reason }
+    const noSpace = noSpaceIn(error)
+    if (noSpace !== undefined) {
+      retrier.warn(noSpace)
+      return { kind: 'noSpace', reason }
+    }
+    // After an abort, an error is just the handler stopping.
+    if (!this.scope.signal.aborted) {
+      metrics?.add('nitrostate_stream_handlers_failed_total')
+      logger.error({ sequence, attempt, reason, stack: stackOf(error) }, 'the handler of an event failed')
+    }
+    return { kind: 'failed', reason }
+  }
+}

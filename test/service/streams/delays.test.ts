@@ -1,0 +1,110 @@
+/** Delayed appends of apps, on a virtual cluster. */
+import { expect, test } from 'vitest'
+import { StreamFixture, upTo } from './fixture.ts'
+
+const monthMs = 30 * 86_400_000
+
+test.each([
+  ['raft', 1],
+  ['bft', 4],
+] as const)('an idle %s cluster releases events when they are due, and drops old ones', async (consensus, size) => {
+  const fixture = await StreamFixture.begin(size, 1, { consensus })
+  const { app, client } = await fixture.startApp()
+  const jobs = app.stream('jobs', { retainMs: 8_000 })
+  expect(await fixture.answer(jobs.append('month', { key: 'k', delayMs: monthMs }))).toEqual({ sequence: 0 })
+  await fixture.answer(jobs.append('now', { key: 'k', delayMs: -1 }))
+  await fixture.world.run(1_000)
+  const committing = client.store
+    .txn()
+    .then(jobs.appended('soon', { key: 'k', delayMs: 2_000.5 }))
+    .commit()
+  await fixture.world.run(1_900)
+  await committing
+  expect(await fixture.values(jobs)).toEqual(['now'])
+  await fixture.world.run(3_000)
+  expect(await fixture.values(jobs)).toEqual(['now', 'soon'])
+  await fixture.world.run(10_000)
+  expect(await fixture.answer(jobs.status())).toMatchObject({ first: 3, last: 2, bytes: 0, delayed: 1 })
+})
+
+test('an event that became due while the cluster was stopped comes without any further write', async () => {
+  const fixture = await StreamFixture.begin()
+  const jobs = (await fixture.startApp()).app.stream('jobs')
+  await fixture.answer(jobs.append('x', { delayMs: 30_000 }))
+  fixture.world.crash('n1')
+  await fixture.world.run(40_000)
+  fixture.world.start('n1')
+  await fixture.world.run(5_000)
+  expect(await fixture.values(jobs)).toEqual(['x'])
+})
+
+test('delayed events count against the quota, and come although it is reached', async () => {
+  const fixture = await StreamFixture.begin()
+  const { app, client } = await fixture.startApp()
+  const jobs = app.stream('jobs')
+  await fixture.answer(client.admin.configure({ quotaBytes: 40_000 }))
+  await fixture.answer(jobs.append(upTo(100), { delayMs: 1_000 }))
+  await expect(fixture.answer(jobs.append(upTo(100), { delayMs: 1_000 }))).rejects.toMatchObject({ code: 'NoSpace' })
+  await fixture.answer(client.admin.configure({ quotaBytes: 1 }))
+  await fixture.world.run(1_500)
+  expect(await fixture.values(jobs)).toEqual(upTo(100))
+})
+
+test('during an upgrade only delays and rewinds are refused, and a running consumer starts to order by key after it', async () => {
+  const fixture = await StreamFixture.begin(3, 1, { flagsUpTo: 12 })
+  const { app, client } = await fixture.startApp()
+  const jobs = app.stream('jobs', { partitions: 1 })
+  const seen: unknown[] = []
+  jobs.consume('g', ({ value }) => (value === 'bad' ? Promise.reject(new Error('no')) : seen.push(value)), {
+    from: 1,
+    order: 'key',
+    retryForMs: monthMs,
+    backoff: { maxMs: 500 },
+  })
+  const refused = { reason: { code: 'UnknownProgram', message: expect.stringContaining('flag 13') } }
+  const appends = [jobs.append('bad'), jobs.append('late', { delayMs: 1 }), jobs.append('good')]
+  expect(await fixture.answer(Promise.allSettled(appends))).toMatchObject([
+    { value: { sequence: 1 } },
+    refused,
+    { value: { sequence: 2 } },
+  ])
+  const others = [
+    jobs.rewind('g', 1),
+    client.store
+      .txn()
+      .then(jobs.appended('late', { at: new Date(0) }))
+      .commit(),
+  ]
+  expect(await fixture.answer(Promise.allSettled(others))).toMatchObject([refused, refused])
+  await fixture.world.run(2_000)
+  expect(seen).toEqual([])
+  expect(fixture.log.join()).toContain("order: 'key' needs flag 13")
+  fixture.world.member('n1').flagsUpTo = undefined
+  fixture.world.restart('n1')
+  await fixture.until(() => seen.includes('good'))
+})
+
+test('a wrong option is named', async () => {
+  const fixture = await StreamFixture.begin()
+  const jobs = (await fixture.startApp()).app.stream('jobs')
+  for (const [options, message] of [
+    [{ delay: 5 }, 'delayMs'],
+    [{ delayMs: '5' }, 'delayMs'],
+    [{ delayMs: Number.NaN }, 'delayMs'],
+    [{ at: 5 }, 'a valid Date'],
+    [{ at: new Date('tomorrow') }, 'a valid Date'],
+    [{ at: new Date(5), delayMs: 5 }, 'not both'],
+  ])
+    await expect(jobs.append('x', options)).rejects.toThrow(message)
+  await expect(jobs.append(upTo(10_001), { delayMs: 1 })).rejects.toThrow('at most 10000')
+  for (const [options, message] of [
+    [{ order: 'keys' }, "'key'"],
+    [{ backoff: 1_000 }, 'initialMs'],
+    [{ backoff: { max: 5 } }, 'maxMs'],
+    [{ backoff: { initialMs: 9, maxMs: 8 } }, 'maxMs'],
+    [{ backoff: { factor: 0.5 } }, 'factor'],
+    [{ retryForMs: 0 }, 'retryForMs'],
+    [{ timeoutMs: monthMs }, 'timeoutMs'],
+  ])
+    expect(() => jobs.consume('g', () => undefined, { from: 1, ...options })).toThrow(message)
+})

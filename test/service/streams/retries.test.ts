@@ -1,0 +1,172 @@
+/** How consumers retry: backoff, time limits, `retryForMs` and `order: 'key'`. */
+import { describe, expect, test } from 'vitest'
+import { silentLogger } from '../../../base/index.ts'
+import { put } from '../../../src/store/index.ts'
+import { StreamFixture, upTo } from './fixture.ts'
+
+const byKey = { from: 1, order: 'key', retryForMs: 3_600_000, ttlMs: 2_000, backoff: { maxMs: 1_000 } } as const
+
+function fail(): never {
+  throw new Error('the database restarts')
+}
+
+async function scene(streamSizes = {}, appOptions = {}) {
+  const fixture = await StreamFixture.begin(1, 1, { sizes: { streamSizes } })
+  const instance = await fixture.startApp(appOptions)
+  const jobs = instance.app.stream('jobs', { partitions: 1 })
+  const lag = async () => (await fixture.answer(jobs.status())).groups[0].lag
+  const dead = () => fixture.read(instance.app.stream('jobs.dead.g'))
+  return { ...instance, fixture, jobs, lag, dead }
+}
+
+describe.each(['partition', 'key'] as const)('in the order of the %s', (order) => {
+  test('pauses follow the backoff, the last attempt is at the end of retryForMs, and the log names that option', async () => {
+    const lines: unknown[] = []
+    const logger = { ...silentLogger, error: (fields) => lines.push(fields), child: () => logger }
+    const { fixture, jobs, dead } = await scene({}, { logger })
+    const times: number[] = []
+    const backoff = { initialMs: 1_000, factor: 3, maxMs: 4_000 }
+    jobs.consume('g', () => (times.push(fixture.nowMs), fail()), { from: 1, order, backoff, retryForMs: 18_000 })
+    jobs.consume('h', fail, { from: 1, order })
+    await fixture.answer(jobs.append('x'))
+    await fixture.world.run(25_000)
+    expect(times.map((ms) => Math.round((ms - times[0]) / 1_000))).toEqual([0, 1, 4, 8, 12, 16, 18])
+    expect(await dead()).toMatchObject([{ burial: { attempts: 7 } }])
+    expect(lines.filter(({ attempts }) => attempts > 0)).toMatchObject([
+      { attempts: 5, hint: expect.stringContaining('retryForMs') },
+      { retryForMs: 18_000 },
+    ])
+  })
+
+  test('killed consumers neither shorten retryForMs nor begin it anew', async () => {
+    const { fixture, jobs, dead } = await scene()
+    await fixture.answer(jobs.append('x'))
+    const process = await fixture.startRestartingApp(({ app }) =>
+      app.stream('jobs').consume('g', fail, { ...byKey, order, retryForMs: 40_000 }),
+    )
+    for (let kills = 0; kills < 6; kills++) {
+      await fixture.world.run(6_000)
+      void fixture.kill(process)
+    }
+    expect(await dead()).toEqual([])
+    await fixture.world.run(8_000)
+    expect(await dead()).toMatchObject([{ burial: { reason: 'the database restarts' } }])
+  })
+
+  test('an event whose retries crash the process does not do so for all of retryForMs', async () => {
+    const { fixture, jobs, dead } = await scene()
+    await fixture.answer(jobs.append('x'))
+    let calls = 0
+    await fixture.startRestartingApp(({ app, process }) =>
+      app.stream('jobs').consume('g', () => (++calls === 1 ? fail() : fixture.kill(process)), { ...byKey, order }),
+    )
+    await fixture.world.run(40_000)
+    expect(await dead()).toMatchObject([{ burial: { reason: expect.stringContaining('process ended') } }])
+  })
+
+  test('a handler that is out of time is aborted, and its late commit writes nothing', async () => {
+    const { fixture, jobs, client, pause } = await scene()
+    const late: unknown[] = []
+    let calls = 0
+    jobs.consume(
+      'g',
+      async (_, { txn, signal, remainingMs }) => {
+        const call = ++calls
+        await pause(call === 1 ? 1_500 : 900)
+        await txn()
+          .then(put('done', `by ${call}`))
+          .commit()
+          .catch(({ code }) => late.push(code, signal.aborted, Math.round(remainingMs)))
+      },
+      { from: 1, order, timeoutMs: 1_000 },
+    )
+    await fixture.answer(jobs.append('x'))
+    await fixture.world.run(5_000)
+    const done = await fixture.answer(client.store.get('done'))
+    expect([done?.text(), done?.version, late]).toEqual(['by 2', 1, ['Timeout', true, 1_000]])
+  })
+
+  test('an outage of ten seconds makes no dead letter, and holds up what the order says', async () => {
+    const { fixture, jobs, lag } = await scene()
+    const seen: unknown[] = []
+    let isUp = false
+    const consumer = jobs.consume('g', ({ value }) => (!isUp && value.endsWith('!') ? fail() : seen.push(value)), {
+      ...byKey,
+      order,
+    })
+    const events = [['a!', 'a'], ['b', 'b'], ['a', 'a'], ['keyless!'], ['keyless']]
+    await fixture.answer(Promise.all(events.map(([value, key]) => jobs.append(value, { key }))))
+    await fixture.world.run(10_000)
+    expect([seen, await lag(), consumer.lag]).toEqual([order === 'key' ? ['b', 'keyless'] : [], 5, 5])
+    isUp = true
+    await fixture.world.run(2_000)
+    expect([seen.length, seen.filter((one) => one[0] === 'a'), await lag()]).toEqual([5, ['a!', 'a'], 0])
+  })
+})
+
+test('a commit that is in flight when the time is up counts, and the event is not repeated', async () => {
+  const { fixture, jobs, lag } = await scene()
+  let calls = 0
+  jobs.consume(
+    'g',
+    (_, { txn }) => {
+      calls++
+      fixture.world.pause('n1')
+      return txn().then(put('done', 'yes')).commit()
+    },
+    { from: 1, timeoutMs: 100 },
+  )
+  await fixture.answer(jobs.append('x'))
+  await fixture.until(() => fixture.log.join().includes('timeoutMs of 100'))
+  fixture.world.resume('n1')
+  await fixture.world.run(1_000)
+  expect([calls, await lag()]).toEqual([1, 0])
+})
+
+test('the long backlog of a failing key is one record, holds up no other key, and is handled in order by the next owner', async () => {
+  const { fixture, jobs, client, pause } = await scene()
+  const seen: unknown[] = []
+  await fixture.answer(jobs.append(upTo(30_000), { key: 'hot' }))
+  await fixture.answer(jobs.append('first', { key: 'cold' }))
+  const failing = jobs.consume('g', ({ key, value }) => (key === 'hot' ? fail() : seen.push(value)), byKey)
+  await fixture.until(() => seen.length === 1)
+  await fixture.answer(failing.close())
+  expect(await fixture.answer(client.streams.waitingKeys('shop/jobs', 'g', 0))).toMatchObject({
+    next: 30_002,
+    keys: [{ next: 1 }],
+  })
+  jobs.consume('g', ({ value }) => (seen.push(value) % 100 === 0 ? pause(10) : undefined), byKey)
+  await fixture.until(() => seen.length > 100)
+  await fixture.answer(jobs.append('second', { key: 'cold' }))
+  await fixture.until(() => seen.length === 30_002)
+  expect(seen.indexOf('second')).toBeLessThan(5_000)
+  expect(seen.filter((one) => one !== 'second')).toEqual(['first', ...upTo(30_000)])
+})
+
+test('at the limit of waiting keys the partition waits, says so, and goes on later', async () => {
+  const { fixture, jobs, lag } = await scene({ waitingKeys: 3 })
+  const tried = new Set()
+  let isUp = false
+  jobs.consume('g', ({ value }) => (tried.add(value), isUp || fail()), byKey)
+  await fixture.answer(jobs.append(upTo(9)))
+  await fixture.world.run(3_000)
+  expect([...tried]).toEqual([0, 1, 2])
+  expect(fixture.log.join()).toContain('3 keys of partition 0 wait')
+  isUp = true
+  await fixture.world.run(2_000)
+  expect([tried.size, await lag()]).toEqual([9, 0])
+})
+
+test('a waiting event that grows too old is reported, and its key goes on', async () => {
+  const { fixture, jobs, client } = await scene()
+  await fixture.answer(client.streams.set('shop/jobs', { partitions: 1, retainMs: 2_000 }))
+  await fixture.answer(jobs.append('x', { key: 'k' }))
+  const failing = jobs.consume('g', fail, byKey)
+  await fixture.world.run(5_000)
+  await fixture.answer(failing.close())
+  const seen: unknown[] = []
+  jobs.consume('g', ({ value }) => seen.push(value), byKey)
+  await fixture.answer(jobs.append('y', { key: 'k' }))
+  await fixture.until(() => seen.length > 0)
+  expect([seen, fixture.metrics.get('nitrostate_stream_gaps_total')]).toEqual([['y'], 1])
+})
