@@ -170,3 +170,13 @@ test('a waiting event that grows too old is reported, and its key goes on', asyn
   await fixture.until(() => seen.length > 0)
   expect([seen, fixture.metrics.get('nitrostate_stream_gaps_total')]).toEqual([['y'], 1])
 })
+
+test('without room for a waiting key an event is retried in place', async () => {
+  const { fixture, jobs, client, lag, pause } = await scene()
+  let calls = 0
+  jobs.consume('g', () => pause(500).then(() => ++calls > 2 || fail()), byKey)
+  await fixture.answer(jobs.append(['x', 'y']))
+  await fixture.answer(client.admin.configure({ quotaBytes: 1 }))
+  await fixture.world.run(5_000)
+  expect([calls, await lag()]).toEqual([4, 0])
+})

@@ -113,7 +113,7 @@ export class Attempt implements Context, ParentCall {
 
   async #begin(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
     const reason: unknown = this.signal.reason
-    if (isNitroError(reason, 'Timeout')) throw reason
+    if (isNitroError(reason, 'Timeout')) throw new NitroError('Timeout', reason.message, { executed: 'no' })
     if (this.#isOver) throw refused('the handler of this event has ended: await its transaction')
     if (this.#place === 'behind' || this.#committing !== undefined) throw refused('an event has one transaction')
     if (this.#place === 'unknown') throw lost()

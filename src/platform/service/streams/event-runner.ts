@@ -100,7 +100,7 @@ export class EventRunner {
     const expired = new Promise<never>((_, reject) => (expire = reject))
     const timer = work.scheduler.after(timeoutMs, () => {
       const error = new NitroError('Timeout', `the handler took longer than its timeoutMs of ${timeoutMs}`, {
-        executed: 'no',
+        executed: 'maybe',
       })
       expire(error)
       ending.abort(error)

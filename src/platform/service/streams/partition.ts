@@ -311,7 +311,7 @@ export class Partition {
       if (order === 'key') retrier.warn(new NitroError('UnknownProgram', message))
       return false
     }
-    await this.keys.add(event, this.begun, pauseMs)
+    if (!(await this.keys.add(event, this.begun, pauseMs))) return false
     this.moveTo(event.sequence + 1, true)
     return true
   }

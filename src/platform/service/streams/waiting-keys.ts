@@ -2,6 +2,7 @@
  * Tracks the keys of one partition that wait for a retry, and stores them in the cluster. A waiting key has an offset of
  * its own, behind that of its partition. Its events stay in the stream, so a backlog of any length takes no memory here.
  */
+import { isNitroError } from '../../../../base/index.ts'
 import { waitingIdOf } from '../../../../execution/format/stream-query-codec.ts'
 import type { StreamEvent, StreamMove, StreamPlace, StreamWaitingKey } from '../../../api/index.ts'
 import type { ConsumerContext } from './consumer-context.ts'
@@ -83,15 +84,26 @@ export class WaitingKeys {
     return waiting !== undefined
   }
 
-  /** Lets the key of the partition's next event wait. The same write moves the stored offset past the event. */
-  async add(event: StreamEvent, attempts: number, pauseMs: number): Promise<void> {
+  /**
+   * Lets the key of the partition's next event wait. The same write moves the stored offset past the event. Returns false
+   * if the cluster has no room for the key, so that handlers which make room can go on.
+   */
+  async add(event: StreamEvent, attempts: number, pauseMs: number): Promise<boolean> {
     const { sequence } = event
     const id = waitingIdOf(event.key, sequence)
     const key = { stored: { ...untried, id, next: sequence }, last: sequence, failedAtMs: 0, readyAtMs: 0 }
     this.place.keepsWaiting = true
     this.byId.set(id, key)
     this.postpone(key, attempts, pauseMs)
-    await this.write(sequence + 1)
+    const request = this.takeChanges(sequence + 1)
+    try {
+      await request()
+    } catch (error) {
+      // Only the refusal of the first request is final. After an unknown outcome, that request could still arrive.
+      if (isNitroError(error, 'NoSpace')) this.byId.delete(id)
+      else await this.work.retrier.run(this.signal, request)
+    }
+    return this.byId.has(id)
   }
 
   /** Notes the end of an attempt after which `attempts` have failed. */
@@ -133,13 +145,17 @@ export class WaitingKeys {
    * Stores all changes. It must end before the partition goes on, or the cluster would take later events of a key whose
    * wait has ended for skipped ones.
    */
-  async write(next: number = this.place.next): Promise<void> {
-    if (this.unwritten.size === 0) return
-    const { state, stream, number, group, retrier } = this.work
+  async write(): Promise<void> {
+    if (this.unwritten.size > 0) await this.work.retrier.run(this.signal, this.takeChanges(this.place.next))
+  }
+
+  /** Returns the request that stores the unwritten keys, and moves the partition to `next`. */
+  private takeChanges(next: number): () => Promise<unknown> {
+    const { state, stream, number, group } = this.work
     const { partition, guard } = this.place
     const { signal } = this
     const moves = [...this.unwritten].map(({ stored }) => ({ partition, next, waitingKey: stored }))
     this.unwritten.clear()
-    await retrier.run(signal, () => state.streams.move(stream, group, moves, { guard, number, signal }))
+    return () => state.streams.move(stream, group, moves, { guard, number, signal })
   }
 }
