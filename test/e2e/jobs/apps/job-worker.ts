@@ -7,7 +7,9 @@ import { createApp } from 'nitrostate/service'
 
 const timeoutMs = 3_000
 const quiet = (): void => undefined
-const logger = { debug: quiet, info: quiet, error: quiet, warn: console.error, child: () => logger }
+const warn = (fields: object, message: string): boolean =>
+  process.stderr.write(`${message} ${JSON.stringify(fields)}\n`)
+const logger = { debug: quiet, info: quiet, error: quiet, warn, child: () => logger }
 const app = createApp({ name: 'job-worker', logger })
 await app.state()
 const effects = app.stream('effects')

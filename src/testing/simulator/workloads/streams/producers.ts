@@ -3,6 +3,7 @@
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
 import type { AppendedOptions } from '../../../../platform/service/index.ts'
+import { newDate } from '../../../../platform/service/tools.ts'
 import { put } from '../../../../store/index.ts'
 import { labelOf, labelled } from '../../../checkers/streams/facts.ts'
 import { pickTimeout, streamNames } from './worker.ts'
@@ -45,7 +46,7 @@ function append({ world, streams, source }: Worker, request: AppendRequest): Pro
 }
 
 function dueOptions({ due }: AppendRequest): AppendedOptions | undefined {
-  return due !== undefined && 'atMs' in due ? { at: new Date(due.atMs) } : due
+  return due !== undefined && 'atMs' in due ? { at: newDate(due.atMs) } : due
 }
 
 function pickJob({ world: { random }, life }: Worker): AppendRequest {
