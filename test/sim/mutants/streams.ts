@@ -111,16 +111,16 @@ export const streams: readonly Mutant[] = [
     breaks: ['no event is lost'],
   },
   {
-    name: 'commits-a-retry-without-its-key',
-    why: 'the transaction of a retry leaves the stored key at its event, so the next owner repeats its effect',
+    name: 'repeats-what-passed-a-waiting-key',
+    why: 'a new owner begins at the oldest waiting key, and the machine takes its transactions for events that are handled',
     climate: 'streams',
     patches: [
       {
-        file: 'src/platform/service/streams/catch-up.ts',
-        find: 'attempts + 1, keys.moveTo(key, sequence + 1))',
-        replace:
-          'attempts + 1, { ...keys.moveTo(key, sequence), waitingKey: { ...key.stored, next: sequence, version: key.stored.version + 1 } })',
+        file: 'src/platform/service/streams/partition.ts',
+        find: '(await this.keys.load(signal)) ?? found',
+        replace: 'found',
       },
+      { file: 'execution/programs/streams.ts', find: ' || this.repeats(stream, group, one)', replace: '' },
     ],
     breaks: ['effects of events are there once'],
   },
