@@ -1,10 +1,9 @@
 /** Implements `nitrostate run`: packs the code and deploys it as a release, once or, with `--watch`, on every save. */
-import { type FSWatcher, watch } from 'node:fs'
-import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { checkServiceId, deploy, readService } from '../../platform/runner/deploy/index.ts'
-import { isFolder, listFolder, openCode, usesServices } from '../../platform/runner/sources/index.ts'
+import { isFolder, openCode, usesServices } from '../../platform/runner/sources/index.ts'
 import type { Code } from '../../platform/runner/sources/index.ts'
+import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { errorText } from '../failure.ts'
 import { showProgress } from '../progress.ts'
@@ -12,6 +11,7 @@ import { readSettings, settingsOf } from './settings.ts'
 import type { SettingFlags, Settings } from './settings.ts'
 import type { DeployScope } from './scope.ts'
 import { reportRollout } from './rollout-progress.ts'
+import { SaveWatcher } from './save-watcher.ts'
 
 export interface RunRequest {
   /** A folder, a repository or a package. */
@@ -22,16 +22,13 @@ export interface RunRequest {
   readonly waits: boolean
 }
 
-/** The debounce delay. Editors save a file in several steps. */
-const debounceMs = 200
-
 /** Deploys a release and reports its rollout. */
 export async function runOnce(context: CliContext, scope: DeployScope, request: RunRequest): Promise<void> {
   await release(context, scope, request, await prepareRelease(request, scope))
 }
 
 /** The packed code and its settings. Fetched sources have already been removed from the disk. */
-interface PreparedRelease extends Pick<Code, 'packed' | 'summary'> {
+interface PreparedRelease extends Pick<Code, 'packed' | 'summary' | 'warnings'> {
   readonly settings: Settings & { readonly name: string }
   /** The inferred kind, used only if the service is new. */
   readonly guess: 'app' | 'port' | undefined
@@ -54,21 +51,28 @@ async function prepareRelease(
       throw new NitroError('InvalidArgument', `"${code.name}" is no name of a service: give one with --name`)
     const settings = { ...given, name, source: code.source, running: true, command: command ?? given.command }
     const guess = given.kind === undefined ? ((await usesServices(code)) ? 'app' : 'port') : undefined
-    return { packed: code.packed, summary: code.summary, settings, guess }
+    return { packed: code.packed, summary: code.summary, warnings: code.warnings, settings, guess }
   } finally {
     await code.close()
   }
 }
 
+/** `shown` has the warnings and hints of earlier releases of this command, which are not repeated. */
 async function release(
   context: CliContext,
   scope: DeployScope,
   { waits }: RunRequest,
-  { packed, summary, settings, guess }: PreparedRelease,
+  { packed, summary, warnings, settings, guess }: PreparedRelease,
+  shown = new Set<string>(),
 ): Promise<void> {
   const { namespace, by } = scope
   const service = { namespace, name: settings.name }
   checkServiceId(service)
+  const noteOnce = async (line: string): Promise<void> => {
+    if (!shown.has(line)) await note(context, escapeText(line))
+    shown.add(line)
+  }
+  for (const warning of warnings) await noteOnce(`warning: ${warning}`)
   const isNew = guess !== undefined && (await readService(scope.client.store, service)).revision === 0
   if (isNew && guess === 'port')
     await note(context, `${service.name} is assumed to be a program that listens on PORT; use --kind to change that.`)
@@ -83,6 +87,8 @@ async function release(
   await progress.stop()
   const deployed = await written
   await reportRollout(context, scope, deployed, { summary, waits })
+  if (scope.output === 'table' && deployed.spec.env['NODE_ENV'] === undefined)
+    await noteOnce('hint: NODE_ENV is not set, so many packages run in development mode; add --env NODE_ENV=production')
 }
 
 /**
@@ -101,6 +107,7 @@ export async function runAtEachSave(
     if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation, { words: ['run'] }))
     else if (!(error instanceof DOMException)) throw error
   }
+  const shown = new Set<string>()
   let last = ''
   let cancel = new AbortController()
   let inFlight = Promise.resolve()
@@ -119,7 +126,7 @@ export async function runAtEachSave(
         cancel.abort()
         await inFlight
         cancel = new AbortController()
-        inFlight = release(context, { ...scope, signal: cancel.signal }, request, found).catch(report)
+        inFlight = release(context, { ...scope, signal: cancel.signal }, request, found, shown).catch(report)
       } catch (error) {
         // A failure on the first pass ends the command, because a mistake in the command line would recur on every
         // save.
@@ -131,56 +138,5 @@ export async function runAtEachSave(
     saves.close()
     cancel.abort()
     await inFlight
-  }
-}
-
-/** Watches the directories that are packed. A recursive watch would also go through all of `node_modules`. */
-class SaveWatcher {
-  private readonly context: CliContext
-  private readonly folder: string
-  private readonly signal: AbortSignal
-  private watchers: readonly FSWatcher[] = []
-  private hasChanged = false
-  private wake = (): void => {}
-
-  constructor(context: CliContext, folder: string, signal: AbortSignal) {
-    this.context = context
-    this.folder = folder
-    this.signal = signal
-    signal.addEventListener('abort', () => this.wake())
-  }
-
-  /** Updates the watchers to cover the directories that exist now. */
-  async rescan(): Promise<void> {
-    const { root, entries } = await listFolder(this.folder)
-    const before = this.watchers
-    const changed = (): void => {
-      this.hasChanged = true
-      this.wake()
-    }
-    const paths = ['', ...entries.filter(({ type }) => type === 'directory').map(({ path }) => path)]
-    this.watchers = paths.flatMap((path) => {
-      try {
-        return watch(join(root, path), changed).on('error', changed)
-      } catch (error) {
-        const { code, message } = error as NodeJS.ErrnoException
-        if (code === 'ENOENT') return []
-        throw new NitroError('InvalidArgument', `cannot watch ${this.folder}: ${message}`, { cause: error })
-      }
-    })
-    for (const watcher of before) watcher.close()
-  }
-
-  /** Resolves with true shortly after the next change, or with false when the signal aborts. */
-  async next(): Promise<boolean> {
-    if (!this.hasChanged && !this.signal.aborted) await new Promise<void>((resolve) => (this.wake = resolve))
-    if (!this.signal.aborted)
-      await new Promise<void>((resolve) => void this.context.scheduler.after(debounceMs, resolve))
-    this.hasChanged = false
-    return !this.signal.aborted
-  }
-
-  close(): void {
-    for (const watcher of this.watchers) watcher.close()
   }
 }

@@ -98,8 +98,15 @@ async function hintIfFull(context: CliContext, { client }: DeployScope): Promise
 
 function settingsRow(wanted: DesiredState | undefined): Row {
   if (wanted === undefined) return {}
-  const { single, memoryMb, domain, on } = wanted
-  return { single, memoryBytes: memoryMb * mebibyte, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
+  const { single, memoryMb, domain, sticky, crossSite, on } = wanted
+  return {
+    single,
+    memoryBytes: memoryMb * mebibyte,
+    domain,
+    sticky,
+    crossSite,
+    on: Object.entries(on).map((pair) => pair.join('=')),
+  }
 }
 
 /**
@@ -158,8 +165,9 @@ export async function printReleases(context: CliContext, scope: DeployScope, nam
   const nowMs = context.clock.wallMs()
   const rows = [...(await readReleases(client.store, service, readOptions))].flatMap(([release, value]): Row[] => {
     if (value === undefined) return []
-    const { kind, source, by, at, health, command } = value
+    const { kind, source, by, at, health, liveness, command } = value
     const env = Object.entries(value.env).map((pair) => pair.join('='))
+    const installEnv = value.installEnv && Object.entries(value.installEnv).map((pair) => pair.join('='))
     const instances = service.instances.filter((one) => one.release === release).length
     const own = {
       release,
@@ -170,7 +178,7 @@ export async function printReleases(context: CliContext, scope: DeployScope, nam
       by,
     }
     const made = Measure.moment(at, nowMs)
-    if (output !== 'table') return [{ ...own, at: made, health, command, env }]
+    if (output !== 'table') return [{ ...own, at: made, health, liveness, command, env, installEnv }]
     return [{ ...own, made, command: command && shellLine(command), env: env.join(' ') }]
   })
   await printRows(context, output, rows, 'release')

@@ -6,7 +6,7 @@ import { isNitroError } from '../../../base/index.ts'
 import { waitForRollout } from '../../platform/runner/deploy/index.ts'
 import type { DeployResult, ServiceState } from '../../platform/runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
-import type { CliContext } from '../context.ts'
+import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
 import type { DeployScope } from './scope.ts'
@@ -30,10 +30,12 @@ export async function reportRollout(
   await line.begin(wanted.running ? `release ${wanted.release}` : name)
   if (summary !== undefined) await line.add(isNewRelease ? summary : `${summary}, as before`)
   let ready: number | undefined
+  const warnings = new Set<string>()
   try {
     if (waits) {
       const steps = summary === undefined ? undefined : new HostProgress(context, line, wanted.release)
       const { instances } = await waitForRollout(scope, deployed, (state) => steps?.update(state) ?? Promise.resolve())
+      for (const { host, warning } of instances) if (warning !== undefined) warnings.add(`on ${host}, ${warning}`)
       ready = instances.filter(({ state }) => state === 'ready').length
       const count = wanted.instances === 'each host' ? ready : wanted.instances
       const ended = `${earlier.length === 1 ? 'release' : 'releases'} ${earlier.join(' and ')} ended`
@@ -48,6 +50,7 @@ export async function reportRollout(
     throw withHint(error, hint)
   }
   await line.end()
+  for (const warning of warnings) await note(context, `warning: ${escapeText(warning)}`)
   if (scope.output !== 'table')
     await printRecord(context, scope.output, { name, release: wanted.release, ready }, 'release')
 }

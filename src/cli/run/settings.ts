@@ -19,13 +19,18 @@ export type Settings = Change & { readonly name?: string | undefined }
 type Pairs = Readonly<Record<string, string>>
 
 /** The flags as commander parses them. */
-export interface SettingFlags extends Pick<Settings, 'name' | 'instances' | 'single' | 'kind'> {
+export interface SettingFlags extends Pick<
+  Settings,
+  'name' | 'instances' | 'single' | 'kind' | 'sticky' | 'crossSite'
+> {
   readonly env?: Pairs
+  readonly installEnv?: Pairs
   readonly unset?: readonly string[]
   readonly on?: Pairs
   readonly anywhere?: true
   readonly memory?: number
   readonly health?: string | false
+  readonly liveness?: string | false
   readonly domain?: string | false
 }
 
@@ -43,6 +48,7 @@ export function addSettingOptions(command: Command): Command {
       'set a variable; the value config:PATH is read from the settings; repeat for more',
       pairs,
     )
+    .option('--install-env <name=value>', 'like --env, but for installing packages, such as a registry token', pairs)
     .option('--unset <name>', 'remove a variable; repeat for more', names)
     .option('--single', 'never run it twice, not even during an update')
     .option('--no-single', 'allow more than one again')
@@ -52,8 +58,17 @@ export function addSettingOptions(command: Command): Command {
     .addOption(oneOf(new Option('--kind <kind>', 'an app, a program that listens on PORT, or a worker'), kinds))
     .option('--health <path>', 'it is ready when this path answers 2xx')
     .option('--no-health', 'remove the health check')
+    .option(
+      '--liveness <path>',
+      'restart it when this path stops answering 2xx; roll back a new release that keeps failing',
+    )
+    .option('--no-liveness', 'remove the liveness check')
     .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
     .option('--no-domain', 'remove the domain')
+    .option('--cross-site', 'let the pages of other sites send requests to its domain')
+    .option('--no-cross-site', 'let other sites only link to it again')
+    .option('--sticky', 'send all requests of a visitor to the same instance')
+    .option('--no-sticky', 'balance each request again')
     .option('--no-wait', 'end when the change is written, not when it has taken effect')
 }
 
@@ -82,8 +97,11 @@ function pairs(value: string, before: Pairs = {}): Pairs {
 
 /** Merges the flags over the file's settings. The result has only the settings that one of them specifies. */
 export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
-  const { name, instances, single, kind, memory: memoryMb, unset = [] } = flags
-  const env = { ...file.env, ...Object.fromEntries(unset.map((one) => [one, null])), ...flags.env }
+  const { name, instances, single, kind, sticky, crossSite, memory: memoryMb, unset = [] } = flags
+  const variables = (which: 'env' | 'installEnv'): Change['env'] => {
+    const merged = { ...file[which], ...Object.fromEntries(unset.map((one) => [one, null])), ...flags[which] }
+    return Object.keys(merged).length === 0 ? undefined : merged
+  }
   const orNone = (value: string | false | undefined): string | undefined => (value === false ? '' : value)
   const given = {
     name,
@@ -92,9 +110,13 @@ export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
     kind,
     memoryMb,
     health: orNone(flags.health),
+    liveness: orNone(flags.liveness),
     domain: orNone(flags.domain),
+    sticky,
+    crossSite: crossSite ?? (flags.domain === false ? false : undefined),
     on: flags.anywhere === true ? {} : flags.on,
-    env: Object.keys(env).length === 0 ? undefined : env,
+    env: variables('env'),
+    installEnv: variables('installEnv'),
   }
   return { ...file, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
 }
@@ -107,6 +129,7 @@ const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value)
 const text = (value: unknown): string => (isPlain(value) ? String(value) : expected('a text'))
+const truth = (value: unknown): boolean => (typeof value === 'boolean' ? value : expected('true or false'))
 
 function texts(value: unknown): Pairs {
   if (!isObject(value) || !Object.values(value).every(isPlain))
@@ -126,11 +149,15 @@ const members: Readonly<Record<string, (value: unknown) => Settings>> = {
   command: (value) => ({ command: words(value) }),
   instances: (value) => ({ instances: instances(text(value)) }),
   env: (value) => ({ env: texts(value) }),
-  single: (value) => ({ single: typeof value === 'boolean' ? value : expected('true or false') }),
+  installEnv: (value) => ({ installEnv: texts(value) }),
+  single: (value) => ({ single: truth(value) }),
   on: (value) => ({ on: texts(value) }),
   memory: (value) => ({ memoryMb: memory(text(value)) }),
   health: (value) => ({ health: value === false ? '' : text(value) }),
+  liveness: (value) => ({ liveness: value === false ? '' : text(value) }),
   domain: (value) => ({ domain: value === false ? '' : text(value) }),
+  crossSite: (value) => ({ crossSite: truth(value) }),
+  sticky: (value) => ({ sticky: truth(value) }),
 }
 
 /**

@@ -16,7 +16,7 @@ export interface Project {
 
 /** One kind of project. Its entry point is `src/main`. */
 export interface Template {
-  /** The content of `nitrostate.json`. */
+  /** Its own part of `nitrostate.json`. */
   readonly settings: Readonly<Record<string, string>>
   readonly dependencies?: Readonly<Record<string, string>>
   readonly sources: (project: Project) => Files
@@ -56,7 +56,7 @@ export function filesOf({ settings, dependencies, sources }: Template, project: 
       dependencies,
       devDependencies: { '@types/node': project.language === 'ts' ? '^22.18.0' : '^20.19.0' },
     }),
-    'nitrostate.json': json(settings),
+    'nitrostate.json': json({ ...settings, env: { NODE_ENV: 'production' } }),
     ...(project.language === 'ts'
       ? { 'tsconfig.json': json({ compilerOptions }) }
       : { 'jsconfig.json': json({ compilerOptions: { ...compilerOptions, ...javaScriptOptions } }) }),

@@ -16,6 +16,8 @@ export interface Change {
   readonly memoryMb?: number | undefined
   /** An empty string removes the domain. */
   readonly domain?: string | undefined
+  readonly sticky?: boolean | undefined
+  readonly crossSite?: boolean | undefined
   /** A retained release to roll back to. Any other changes to the release are applied on top of it. */
   readonly to?: number | undefined
   /** Creates a new release even if nothing differs, so that all instances are replaced. */
@@ -28,6 +30,10 @@ export interface Change {
   readonly env?: Readonly<Record<string, string | null>> | undefined
   /** An empty string removes the health path. */
   readonly health?: string | undefined
+  /** An empty string removes the liveness path. */
+  readonly liveness?: string | undefined
+  /** Merged into the variables of the installation, like `env`. */
+  readonly installEnv?: Change['env']
 }
 
 /** A release without its author and time. */
@@ -55,23 +61,51 @@ export function checkServiceId({ namespace, name }: ServiceId): void {
 export function releaseSpecAfter(before: ReleaseSpec | undefined, change: Change): ReleaseSpec {
   const { source = before?.source, kind = before?.kind ?? 'app', command = before?.command } = change
   if (source === undefined) refuse('the release that this builds on is not kept: "nitrostate run" makes a new one')
-  const variables = Object.entries({ ...before?.env, ...change.env }).sort(([a], [b]) => (a < b ? -1 : 1))
-  for (const [name, value] of Object.entries(change.env ?? {})) if (value !== null) checkVariable(name, value)
-  const env = Object.fromEntries(variables.filter((one): one is [string, string] => one[1] !== null))
-  const health = (change.health ?? (kind === 'port' ? before?.health : '')) || undefined
-  if (health !== undefined && !/^\/[!-~]*$/.test(health)) refuse(`health is a path such as /healthz, not "${health}"`)
-  if (health !== undefined && kind === 'worker') refuse('a worker has no port, so its health can not be asked for')
-  if (health !== undefined && kind === 'app')
-    refuse('an app is ready when it has registered; a health path needs --kind port')
+  const env = variablesAfter(before?.env, change.env) ?? {}
+  const installEnv = variablesAfter(before?.installEnv, change.installEnv)
+  const health = probePathAfter('health', kind, before, change)
+  const liveness = probePathAfter('liveness', kind, before, change)
   if (kind === 'port' && typeof change.env?.['PORT'] === 'string')
     refuse('PORT is set by the runner, since instances run side by side; a --kind worker may have a port of its own')
   if (command?.[0] === '') refuse('the command begins with an empty word')
-  const recipe = { kind, source, command: command?.length === 0 ? undefined : command, env, health }
+  const recipe = {
+    kind,
+    source,
+    command: command?.length === 0 ? undefined : command,
+    env,
+    health,
+    liveness,
+    installEnv,
+  }
   const bytes = bytesOf({ ...recipe, by: '', at: 0 })
   readRelease(bytes)
   if (bytes.length <= runLimits.releaseBytesMax) return recipe
   const message = `variables and command have more than ${runLimits.releaseBytesMax >> 10} KiB: keep long values in the settings`
   throw new NitroError('RequestTooLarge', message)
+}
+
+function probePathAfter(
+  probe: 'health' | 'liveness',
+  kind: Release['kind'],
+  before: ReleaseSpec | undefined,
+  change: Change,
+): string | undefined {
+  const path = change[probe] ?? (kind === 'port' ? before?.[probe] : undefined)
+  if (path === undefined || path === '') return undefined
+  if (!/^\/[!-~]*$/.test(path)) refuse(`${probe} is a path such as /healthz, not "${path}"`)
+  if (kind === 'worker') refuse(`a worker has no port, so its ${probe} can not be asked for`)
+  if (kind === 'app') refuse(`an app is ready when it has registered; a ${probe} path needs --kind port`)
+  return path
+}
+
+const sortedEntries = (variables: Change['env'] = {}): [string, string | null][] =>
+  Object.entries(variables).sort(([a], [b]) => (a < b ? -1 : 1))
+
+/** Returns undefined if no variable is left. */
+function variablesAfter(before: Release['env'] | undefined, change: Change['env'] = {}): Release['env'] | undefined {
+  for (const [name, value] of Object.entries(change)) if (value !== null) checkVariable(name, value)
+  const left = sortedEntries({ ...before, ...change }).filter((one): one is [string, string] => one[1] !== null)
+  return left.length === 0 ? undefined : Object.fromEntries(left)
 }
 
 function checkVariable(name: string, value: string): void {
@@ -82,8 +116,8 @@ function checkVariable(name: string, value: string): void {
 }
 
 export function isSameReleaseSpec(one: ReleaseSpec, other: ReleaseSpec): boolean {
-  const textOf = ({ kind, source, command, env, health }: ReleaseSpec): string =>
-    JSON.stringify([kind, source, command, health, Object.entries(env).sort(([a], [b]) => (a < b ? -1 : 1))])
+  const textOf = ({ kind, source, command, env, health, liveness, installEnv }: ReleaseSpec): string =>
+    JSON.stringify([kind, source, command, health, liveness, sortedEntries(env), sortedEntries(installEnv)])
   return textOf(one) === textOf(other)
 }
 
@@ -98,12 +132,26 @@ export function wantedAfter(
   const { on = before?.on ?? {}, memoryMb = before?.memoryMb ?? 0 } = change
   const { instances = single ? 1 : (before?.instances ?? 1) } = change
   if (single && instances !== 1) refuse('a single service has one instance; --no-single allows more')
+  const wanted = { ...before, release, instances, running, single, on, memoryMb, ...routingAfter(before, change, kind) }
+  readWanted(bytesOf(wanted))
+  return wanted
+}
+
+/** The settings for the gateway. An earlier one is dropped with the kind or the domain that it needs. */
+function routingAfter(
+  before: DesiredState | undefined,
+  change: Change,
+  kind: Release['kind'],
+): Pick<DesiredState, 'domain' | 'sticky' | 'crossSite'> {
   const name = (change.domain ?? (kind === 'port' ? before?.domain : ''))?.toLowerCase() || undefined
   if (name !== undefined && !domain.test(name)) refuse(`the domain is a name such as shop.example, not "${name}"`)
   if (change.domain !== undefined && /^(?:localhost|[\d.]+)$/.test(name ?? ''))
     refuse(`${name} is an address of the gateway itself: the domain is a name such as shop.example or shop.localhost`)
   if (name !== undefined && kind !== 'port') refuse('only a program that listens on PORT has a domain: see --kind')
-  const wanted = { ...before, release, instances, running, single, on, memoryMb, domain: name }
-  readWanted(bytesOf(wanted))
-  return wanted
+  const sticky = (change.sticky ?? (kind === 'port' && before?.sticky)) || undefined
+  if (sticky && kind !== 'port') refuse('only a program that listens on PORT can be --sticky: see --kind')
+  const crossSite = (change.crossSite ?? (name !== undefined && before?.crossSite)) || undefined
+  if (crossSite && name === undefined)
+    refuse('--cross-site needs --domain: without one, a website shares its origin with all other services')
+  return { domain: name, sticky, crossSite }
 }

@@ -35,6 +35,7 @@ export interface DeployOptions extends UploadOptions {
 export interface DeployResult extends ServiceId {
   readonly revision: number
   readonly wanted: DesiredState
+  readonly spec: ReleaseSpec
   readonly isNewRelease: boolean
   /** The other releases that had instances at the time. */
   readonly earlier: readonly number[]
@@ -139,7 +140,7 @@ async function draftChange(
   const made = [put(releaseKey(service, number), bytesOf(release)), ...old.map((one) => del(releaseKey(service, one)))]
   const earlier = [...new Set(state.instances.map((one) => one.release))].filter((one) => one !== number)
   return {
-    deployed: { namespace, name, wanted, isNewRelease, earlier },
+    deployed: { namespace, name, wanted, spec, isNewRelease, earlier },
     conditions: [
       key(wantedKey(service)).mod.eq(state.revision),
       key(removedKey(service)).mod.eq(removed?.modRevision ?? 0),
@@ -160,7 +161,12 @@ function needsNewRelease(before: ReleaseSpec, after: ReleaseSpec, change: Change
 
 /** A release in use is retained even beyond the last five, so that its instances can be restarted. */
 function isInUse({ wanted, progress, instances }: ServiceState, release: number): boolean {
-  return [wanted?.release, progress?.good, ...instances.map((one) => one.release)].includes(release)
+  return [
+    wanted?.release,
+    progress?.good,
+    progress?.previous?.release,
+    ...instances.map((one) => one.release),
+  ].includes(release)
 }
 
 async function namespaceHolds(store: Store, namespace: string): Promise<readonly Condition[]> {

@@ -14,6 +14,7 @@ import { tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
 import { ProcessGroup, endText, isRunning } from './process-group.ts'
 import { fetchRelease, launch } from './launch.ts'
+import { probeLiveness, startupMsMax } from './liveness.ts'
 import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
 import type { PreparedRelease } from './preparing.ts'
 import { Readiness } from './readiness.ts'
@@ -43,8 +44,8 @@ export interface StopTimeouts {
 
 /** The grace period exceeds the 10 s for which an app drains its calls. */
 export const gracefulStop: StopTimeouts = { noticeMs: 1_000, graceMs: 15_000 }
-/** Short, because a process that has exceeded its memory limit may keep growing. */
-const memoryLimitStop: StopTimeouts = { noticeMs: 0, graceMs: 2_000 }
+/** Short, because a process that has exceeded its memory limit may keep growing, and a hung one ignores SIGTERM. */
+const forcedStop: StopTimeouts = { noticeMs: 0, graceMs: 2_000 }
 
 /** The dependencies that the host provides to an instance. */
 export interface InstanceContext {
@@ -81,11 +82,12 @@ export class Instance {
   private placedAt: number
   private ending: StopTimeouts | undefined
   private isLeft = false
-  private isOverMemory = false
+  private mustRestart = false
   private restarts: number
   private last: ExitStatus | undefined
   /** The log lines of the last failure. They are reported until a process is ready. */
   private lines: readonly string[] | undefined
+  private warning: string | undefined
   private pauseMs = pauseMsMin
 
   /** With a record it adopts the process, if that still runs. */
@@ -146,12 +148,17 @@ export class Instance {
 
   /** Restarts a process that has exceeded its memory limit. */
   restartForMemory(memoryMb: number): void {
-    if (this.isOverMemory || this.isEnding) return
-    this.isOverMemory = true
-    this.log.say(
-      `the process takes ${Math.ceil(memoryMb)} MiB and may take ${this.placed.memoryMb}, so it is restarted`,
+    const reason = `the process takes ${Math.ceil(memoryMb)} MiB and may take ${this.placed.memoryMb}`
+    this.restart('memory', reason)
+  }
+
+  private restart(cause: 'memory' | 'liveness', reason: string): void {
+    if (this.mustRestart || this.isEnding) return
+    this.mustRestart = true
+    this.log.say(`${reason}, so it is restarted`)
+    this.context.ports.metrics.add(
+      cause === 'memory' ? 'nitrostate_runner_memory_restarts_total' : 'nitrostate_runner_liveness_restarts_total',
     )
-    this.context.ports.metrics.add('nitrostate_runner_memory_restarts_total')
     this.bell.notify()
   }
 
@@ -183,6 +190,7 @@ export class Instance {
     this.startId = startId
     const [release, prepared] = (await this.prepare(startId)) ?? []
     if (release === undefined || prepared === undefined) return
+    this.warning = prepared.warning
     try {
       const port = release.kind === 'port' ? await this.context.freePort() : 0
       this.port = port
@@ -236,19 +244,25 @@ export class Instance {
   private async supervise(group: ProcessGroup, record: InstanceRecord): Promise<void> {
     const { clock, metrics } = this.context.ports
     const sinceMs = clock.monotonicMs()
-    const isOn = (): boolean => !this.stop.signal.aborted && !this.isOverMemory && group.end() === undefined
+    const isOn = (): boolean => !this.stop.signal.aborted && !this.mustRestart && group.end() === undefined
     const ready = record.ready ?? (await this.untilReady(group, record, isOn))
+    const probing = new AbortController()
     if (ready !== undefined && isOn()) {
       this.lines = undefined
       this.reportState('ready', ready.address, ready.at)
+      void probeLiveness(this.context.ports, record, probing.signal, (reason) => this.restart('liveness', reason))
     }
-    while (isOn()) await this.bell.sleep(group.isAdopted ? slowPollMs : undefined)
+    try {
+      while (isOn()) await this.bell.sleep(group.isAdopted ? slowPollMs : undefined)
+    } finally {
+      probing.abort()
+    }
     await this.finish(group, ready?.address ?? '')
     const end = group.end()
     if (this.isLeft || end === undefined) return
     this.group = undefined
     this.startId = undefined
-    this.isOverMemory = false
+    this.mustRestart = false
     this.last = end
     this.log.flush()
     this.log.say(`process ${group.pid} ${endText(end)}`)
@@ -275,9 +289,10 @@ export class Instance {
           this.saveRecord({ ...record, ready })
           return ready
         }
+        if (readiness.isOverdue) this.restart('liveness', `the process is not ready after ${startupMsMax / 1_000} s`)
         const isSlow = status.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
-        if (isSlow) this.log.say(readiness.awaited())
         if (isSlow) {
+          this.log.say(readiness.awaited())
           this.lines = this.log.lastLines()
           slowAtMs = Infinity
         }
@@ -293,7 +308,7 @@ export class Instance {
   /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
   private async finish(group: ProcessGroup, address: string): Promise<void> {
     const { clock } = this.context.ports
-    const how = (): StopTimeouts => (this.isOverMemory ? memoryLimitStop : (this.ending ?? gracefulStop))
+    const how = (): StopTimeouts => (this.mustRestart ? forcedStop : (this.ending ?? gracefulStop))
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
       const sinceMs = clock.monotonicMs()
       while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(pollMs)
@@ -349,6 +364,8 @@ export class Instance {
       adopted: group?.isAdopted ?? false,
       last,
       lines,
+      hasLiveness: this.release?.liveness === undefined ? undefined : true,
+      warning: this.warning,
     }
     this.context.report(this.place, this.report)
   }

@@ -20,6 +20,8 @@ export interface PreparedRelease {
   readonly command: readonly string[]
   /** The release's variables with settings resolved, plus the variables for the app's name, cluster and identity. */
   readonly environment: Readonly<Record<string, string>>
+  /** For the instance's report. */
+  readonly warning?: string | undefined
 }
 
 export interface Preparer {

@@ -1,8 +1,9 @@
 /**
  * The runner's readiness checks. An app is ready when it has registered; a `port` service when its port accepts
- * connections or its health path responds with 2xx; a worker when it has run for 3 s.
+ * connections or its health and liveness paths respond with 2xx; a worker when it has run for 3 s.
  */
 import { isRunning } from './process-group.ts'
+import { startupMsMax } from './liveness.ts'
 import type { ProcessGroup } from './process-group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
 import type { Registry } from './registry.ts'
@@ -20,6 +21,8 @@ export class Readiness {
   private readonly group: ProcessGroup
   private readonly stopLooking: (() => void) | undefined
   private registered: string | undefined
+  /** The path that was asked last, if any. */
+  private path: string | undefined
   /** Since when the command runs; undefined while it waits for its lock. */
   private runsSinceMs: number | undefined
 
@@ -44,11 +47,29 @@ export class Readiness {
   }
 
   private async address(livedMs: number): Promise<string | undefined> {
-    const { release, port } = this.record
-    if (release.kind === 'port') return this.ports.machine.probes.answering(port, release.health)
+    const { release } = this.record
+    if (release.kind === 'port') return this.answering()
     if (release.kind === 'app') return this.registered
     // Check the process itself: a runner that was suspended gets here before it receives the exit event.
     return livedMs >= workerMs && isRunning(this.ports.machine.processes, this.record.mark) ? '' : undefined
+  }
+
+  /** Asks the liveness path too, so that a misspelt one fails the release before it replaces anything. */
+  private async answering(): Promise<string | undefined> {
+    const { release, port } = this.record
+    let address: string | undefined
+    for (const path of new Set([release.health, release.liveness ?? release.health])) {
+      this.path = path
+      address = await this.ports.machine.probes.answering(port, path)
+      if (address === undefined) break
+    }
+    return address
+  }
+
+  /** Whether a process with a liveness path has been starting for so long that it counts as hung. */
+  get isOverdue(): boolean {
+    if (this.record.release.liveness === undefined || this.runsSinceMs === undefined) return false
+    return this.ports.clock.monotonicMs() - this.runsSinceMs >= startupMsMax
   }
 
   /** Explains what a slow start is still waiting for, for the instance's log. */
@@ -57,8 +78,7 @@ export class Readiness {
     const otherwise = 'a program that nobody calls needs --kind worker'
     if (release.kind !== 'port')
       return `not ready: no app has registered; one that listens on PORT needs --kind port, ${otherwise}`
-    if (release.health !== undefined)
-      return `not ready: ${release.health} does not answer 2xx on PORT, which is ${port}`
+    if (this.path !== undefined) return `not ready: ${this.path} does not answer 2xx on PORT, which is ${port}`
     return `not ready: nothing listens on the port of the variable PORT, which is ${port}; ${otherwise}`
   }
 

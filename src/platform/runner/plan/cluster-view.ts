@@ -46,7 +46,11 @@ export class ClusterView {
     if (name === undefined || !isServiceName(`${namespace}/${name}`)) return
     const service = this.service({ namespace, name })
     if (isWanted) service.wanted = entry && wantedOf(entry)
-    else service.progress = readable(readProgress, entry)
+    else {
+      const progress = readable(readProgress, entry)
+      if (progress?.good !== service.progress?.good) service.goodSinceMs = nowMs
+      service.progress = progress
+    }
   }
 
   /** Builds the input of a plan. Also drops services and hosts that have no keys left. */
@@ -135,7 +139,14 @@ export class ClusterView {
   private service({ namespace, name }: ServiceId): Service {
     const id = `${namespace}/${name}`
     const known = this.services.get(id)
-    const service = known ?? { namespace, name, wanted: undefined, progress: undefined, instances: new Map() }
+    const service = known ?? {
+      namespace,
+      name,
+      wanted: undefined,
+      progress: undefined,
+      goodSinceMs: 0,
+      instances: new Map(),
+    }
     if (known === undefined) this.services.set(id, service)
     return service
   }

@@ -1,5 +1,5 @@
 /** The planner's rules for deciding that an instance has failed, and the failure messages that users see. */
-import type { ExitStatus, Failure } from '../state/model.ts'
+import type { ExitStatus, Failure, Report } from '../state/model.ts'
 import type { PlacedInstance } from './roster.ts'
 import { plannerLimits } from './model.ts'
 import type { Waits } from './model.ts'
@@ -36,6 +36,13 @@ export function failureOf(member: PlacedInstance, isNew: boolean, waits: Waits):
   const within = `within ${plannerLimits.startMs / 60_000} minutes ${where}`
   if (state === 'installing') return failed('BuildFailed', `was not installed ${within}`)
   return failed('ReleaseFailed', `${state === 'waiting' ? 'did not get its lock' : 'was not started'} ${within}`)
+}
+
+/** The failure of a release on probation, if this report of one of its instances shows too many restarts. */
+export function probationFailureOf(host: string, { release, restarts, last, lines = [] }: Report): Failure | undefined {
+  if (restarts < plannerLimits.restarts) return undefined
+  const message = `release ${release} became ready, but has hung or ended ${restarts} times on ${host}${exitText(last)}`
+  return { code: 'ReleaseFailed', message, lines: lastOf(lines) }
 }
 
 function exitText(end: ExitStatus | undefined): string {

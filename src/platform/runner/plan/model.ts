@@ -19,6 +19,8 @@ export const plannerLimits = {
   endMs: 60_000,
   /** A new instance has failed if it crashes again after this many restarts. */
   restarts: 3,
+  /** How long after it became good a release with a liveness path can still be rolled back. */
+  probationMs: 600_000,
 } as const
 
 export interface KnownHost {
@@ -64,6 +66,8 @@ export interface KnownDesiredState {
 export interface KnownService extends ServiceId {
   readonly wanted: KnownDesiredState | undefined
   readonly progress: Progress | undefined
+  /** When the good release of the progress last changed. */
+  readonly goodSinceMs: number
   readonly instances: readonly KnownInstance[]
 }
 

@@ -6,7 +6,7 @@
  * A new spec (release, `single` and memory limit) is provisional until it is ready. If one of its instances fails, the
  * progress records the failure, and the last good spec becomes the target until a user writes the desired state again.
  * Without a good spec there is nothing to roll back to: the instances stay, their runners keep restarting them, and the
- * failure clears when they are ready.
+ * failure clears when they are ready. `probation.ts` says when a good release is still rolled back.
  *
  * Example: a service has two instances of release 1, #1 on host a and #2 on host b. A new instance takes the lowest
  * free number, and `placement.ts` chooses its host.
@@ -34,6 +34,7 @@ import type { InstanceSpec, Roster, Target } from './roster.ts'
 import { Waits } from './model.ts'
 import type { KnownInstance, KnownService, KnownDesiredState, Now, Plan, PlanInput, Step } from './model.ts'
 import { failureOf } from './failure.ts'
+import { failedProbation, previousAfter, previousOf } from './probation.ts'
 
 interface Round {
   readonly hosts: Hosts
@@ -78,12 +79,20 @@ function stepOf(service: KnownService, round: Round): Step {
   }
   const { revision } = wanted
   const before = (service.progress?.revision ?? 0) >= wanted.createRevision ? service.progress : undefined
-  const { remove = [], add = [], state, failure, good } = decide({ ...service, progress: before }, wanted, round)
+  const own = { ...service, progress: before }
+  const { remove = [], add = [], state, failure, good } = decide(own, wanted, round)
+  const previous = previousAfter(own, goodOf(before), good, round.waits)
   const goodAs = good && { single: good.single, memoryMb: good.memoryMb }
   const isAsBefore = before?.revision === revision && before.state === state
   const since = isAsBefore ? before.since : round.wallMs
-  const isUnchanged = isAsBefore && before.failure?.message === failure?.message && isKept(good, goodOf(before))
-  const progress = isUnchanged ? undefined : { revision, state, good: good?.release ?? 0, goodAs, since, failure }
+  const isUnchanged =
+    isAsBefore &&
+    before.failure?.message === failure?.message &&
+    isKept(good, goodOf(before)) &&
+    previous === before.previous
+  const progress = isUnchanged
+    ? undefined
+    : { revision, state, good: good?.release ?? 0, goodAs, previous, since, failure }
   return { namespace, name, revision, progress, remove: places(remove), add }
 }
 
@@ -105,6 +114,10 @@ function decide(service: KnownService, wanted: KnownDesiredState, round: Round):
   const findFailure = (roster: Roster, isNew: boolean): Failure | undefined =>
     roster.current.map((one) => failureOf(one, isNew || one.revision > wanted.revision, round.waits)).find(Boolean)
   const roster = rosterOf(service.instances, { ...facts, target: desired })
+  const previous = isProvisional ? undefined : previousOf(service, round.waits)
+  const lateFailure = previous && failedProbation(roster)
+  // The next plan finds a provisional spec that has failed, and rolls it back.
+  if (lateFailure !== undefined) return { state: 'failed', failure: lateFailure, good: previous }
   const earlier = answer?.failure?.code === 'NoRoom' ? undefined : answer?.failure
   const fresh = findFailure(roster, isProvisional)
   const failure = earlier ?? fresh

@@ -12,8 +12,9 @@ import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
 import type { ServiceId } from '../state/model.ts'
 import { KeyedSemaphore } from './keyed-semaphore.ts'
+import { settingOf } from './variables.ts'
+import type { Variables } from './variables.ts'
 
-const reference = 'config:'
 /** How long a start waits for the cluster to confirm an existing identity. */
 const askMs = 2_000
 
@@ -34,18 +35,26 @@ export class Credentials {
   }
 
   /** The variables of a release, and those by which apps, `connect` and the command line find the cluster. */
-  async variablesOf(preparation: Preparation): Promise<Readonly<Record<string, string>>> {
+  async variablesOf(preparation: Preparation): Promise<Variables> {
     const { namespace, name } = preparation.place
     const [identity] = await Promise.all([this.identityOf(preparation), this.learnMembers(preparation)])
     const endpoints = this.endpoints.join(',')
     return {
-      ...(await this.filledIn(preparation, identity)),
+      ...(await this.filledIn(preparation.release.env, preparation, identity)),
       NITROSTATE_APP_NAME: name,
       NITROSTATE_APP_NAMESPACE: namespace,
       NITROSTATE_APP_ENDPOINTS: endpoints,
       NITROSTATE_ENDPOINTS: endpoints,
       ...(identity === undefined ? {} : { NITROSTATE_APP_IDENTITY: identity, NITROSTATE_IDENTITY: identity }),
     }
+  }
+
+  /** The variables with which a release's packages are installed. */
+  async installVariablesOf(preparation: Preparation): Promise<Variables> {
+    const { installEnv } = preparation.release
+    if (installEnv === undefined) return {}
+    const [identity] = await Promise.all([this.identityOf(preparation), this.learnMembers(preparation)])
+    return this.filledIn(installEnv, preparation, identity)
   }
 
   /**
@@ -114,17 +123,18 @@ export class Credentials {
    * service may not read.
    */
   private async filledIn(
-    { place, release, signal }: Preparation,
+    variables: Variables,
+    { place, signal }: Preparation,
     identity: string | undefined,
-  ): Promise<Readonly<Record<string, string>>> {
-    const references = Object.entries(release.env).filter(([, value]) => value.startsWith(reference))
-    if (references.length === 0) return release.env
+  ): Promise<Variables> {
+    if (Object.values(variables).every((value) => settingOf(value) === undefined)) return variables
     const own = identity === undefined ? undefined : await connect({ identity, endpoints: this.endpoints, signal })
     const app = createApp({ cluster: own ?? this.client, namespace: place.namespace, name: place.name })
     try {
-      const filled = { ...release.env }
-      for (const [variable, value] of references) {
-        const path = value.slice(reference.length)
+      const filled = { ...variables }
+      for (const [variable, value] of Object.entries(variables)) {
+        const path = settingOf(value)
+        if (path === undefined) continue
         filled[variable] = textOf(await app.settings().get(path, { signal }), variable, `${place.name} ${path}`)
       }
       return filled

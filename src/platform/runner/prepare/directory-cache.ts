@@ -6,7 +6,7 @@
  * Syncing thousands of new files at once would stall a node on the same disk. They are synced later, after the
  * operating system has written them anyway. Until then, a reboot invalidates the entry.
  */
-import { randomUUID } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import {
   existsSync,
   fsync,
@@ -37,6 +37,14 @@ export interface DirectoryCacheOptions {
 }
 
 const ending = '.json'
+
+/** The platform and ABI for which native addons are built. */
+export const platform: string = [process.platform, process.arch, process.versions.modules].join(' ')
+
+/** Derives a cache key from these inputs. */
+export function cacheKey(...parts: readonly unknown[]): string {
+  return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 24)
+}
 
 export class DirectoryCache {
   private readonly root: string

@@ -1,25 +1,27 @@
 /**
  * The runner's on-disk {@link Preparer}: fetches, builds and caches releases. Its directory contains:
  *
- *   code/        a built copy for each service and source, so releases that differ only in variables share one
+ *   code/        a built copy for each service and set of build inputs, which several releases can share
  *   packages/    the packages that npm has installed, for each lockfile
  *   releases/    an empty file RELEASE.CODE for each; two if instances from before an upgrade of Node may still run
  *   identities/  a file for each service
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { join, resolve } from 'node:path'
 import { NitroError, isError, isNitroError, isServiceName } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import type { Preparation, PreparedRelease, Preparer } from '../host/preparing.ts'
 import { searchPath } from '../sources/tools.ts'
+import { build, buildInputs } from './build.ts'
 import { commandIn } from './command.ts'
 import { Credentials } from './credentials.ts'
 import { fetchSource } from './fetch.ts'
-import { install, linkOwnPackage, cacheKey, platform } from './packages.ts'
-import { DirectoryCache } from './directory-cache.ts'
+import { DirectoryCache, cacheKey, platform } from './directory-cache.ts'
 import { KeyedSemaphore } from './keyed-semaphore.ts'
+import { linkOwnPackage } from './own-package.ts'
+import { toolVariables } from './variables.ts'
 
 export interface PreparerOptions {
   /** The runner's own client. */
@@ -44,6 +46,8 @@ const writtenAfterMs = 45_000
 const identityCheckMs = 15_000
 /** A file next to the code that holds the cache key of its packages. */
 const packagesFile = '.packages'
+/** A file next to the code that holds the warning of its build, if there was one. */
+const warningFile = '.warning'
 
 /** Errors that persist until an operator fixes them. */
 const diskFaults: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'ENOTDIR', 'EIO'])
@@ -89,11 +93,16 @@ class DiskPreparer implements Preparer {
   async prepare(preparation: Preparation): Promise<PreparedRelease> {
     this.inProgress.add(preparation)
     try {
-      const directory = await this.built(preparation)
+      const { directory, warning } = await this.built(preparation)
       const path = preparation.release.env['PATH'] ?? searchPath(join(directory, 'node_modules', '.bin'))
       const command = await commandIn(directory, preparation.release.command, path)
       const variables = await this.credentials.variablesOf(preparation)
-      return { directory, command, environment: { PATH: path, ...variables } }
+      return {
+        directory,
+        command,
+        warning,
+        environment: { PATH: path, ...toolVariables(preparation.release), ...variables },
+      }
     } catch (error) {
       if (isError(error) && diskFaults.has((error as NodeJS.ErrnoException).code))
         throw new NitroError('BuildFailed', `the runner can't use its directory: ${error.message}`, { cause: error })
@@ -106,29 +115,26 @@ class DiskPreparer implements Preparer {
     }
   }
 
-  private built(preparation: Preparation): Promise<string> {
-    const { place, release, signal, say, marks } = preparation
+  private built(preparation: Preparation): Promise<Pick<PreparedRelease, 'directory' | 'warning'>> {
+    const { place, release, signal } = preparation
     const service = `${place.namespace}/${place.name}`
     if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
-    const name = cacheKey(platform, service, release.source)
+    const name = cacheKey(platform, service, ...buildInputs(release))
     this.makeDirectory()
     writeFileSync(join(this.releases, `${fileOf(preparation)}.${name}`), '')
     const make = (made: string): Promise<void> =>
       this.builds.run('', signal, async () => {
         const directory = join(made, place.name)
         await fetchSource(this.client.store, preparation, directory, join(made, '.fetching'))
-        const packages = await install(this.packages, {
-          directory,
-          isPublished: 'npm' in release.source,
-          signal,
-          say,
-          marks,
-        })
+        const installEnv = await this.credentials.installVariablesOf(preparation)
+        const { packages, warning } = await build(this.packages, { ...preparation, directory, installEnv })
+        if (warning !== undefined) await writeFile(join(made, warningFile), warning)
         await writeFile(join(made, packagesFile), packages)
       })
     return this.code.with(name, signal, make, async (made) => {
       await linkOwnPackage(join(made, place.name))
-      return join(made, place.name)
+      const warning = await readFile(join(made, warningFile), 'utf8').catch(() => undefined)
+      return { directory: join(made, place.name), warning }
     })
   }
 

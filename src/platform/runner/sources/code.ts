@@ -2,18 +2,21 @@
  * Resolves the argument of `nitrostate run` (a folder, git URL or npm package) to a source that is pinned by hash or
  * commit.
  */
-import { mkdir, mkdtemp, readFile, rm, stat } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { sizeText } from '../deploy/sizes.ts'
 import type { SourceArchive } from '../deploy/upload.ts'
 import type { Source } from '../state/model.ts'
+import { buildRulesOf } from './build-rules.ts'
 import { listFolder, pack } from './folder.ts'
 import { fetchGit } from './git.ts'
 import { readObject } from './manifest.ts'
+import type { JsonObject } from './manifest.ts'
 import { fetchPackage, packageOf } from './npm.ts'
 import type { ToolOptions } from './tools.ts'
+import { folderWarnings, workspaceWarnings } from './warnings.ts'
 
 export interface Code {
   readonly source: Source
@@ -23,6 +26,8 @@ export interface Code {
   readonly summary: string
   /** The name of the package, or else of the folder or repository. */
   readonly name: string
+  /** What the user should know before deploying this code. */
+  readonly warnings: readonly string[]
   /** The directory with the files; valid until `close`. */
   readonly directory: string
   close(): Promise<void>
@@ -64,13 +69,19 @@ async function folderCode(directory: string): Promise<Code> {
   const files = listing.entries.filter(({ type }) => type !== 'directory').length
   if (files === 0) throw new NitroError('InvalidArgument', `the folder ${directory} has no files to run`)
   const packed = await pack(listing)
+  const manifest = (await readObject(directory, 'package.json')) ?? {}
+  const rules = buildRulesOf(
+    manifest,
+    listing.entries.map(({ path }) => path),
+  )
   return {
-    source: { folder: packed.hash },
+    source: { folder: packed.hash, ...rules },
+    warnings: [...(await folderWarnings(listing)), ...workspaceWarnings(manifest, rules)],
     packed,
     directory,
     close: () => Promise.resolve(),
     summary: `${files} ${files === 1 ? 'file' : 'files'}, ${sizeText(packed.bytes.length)}`,
-    name: await nameIn(directory, basename(resolve(directory))),
+    name: nameIn(manifest, basename(resolve(directory))),
   }
 }
 
@@ -89,18 +100,24 @@ async function pinCommit(typed: string, into: string, options: ToolOptions): Pro
   const path = folder.replace(/\/+$/, '')
   const commit = await fetchGit({ git, ref: ref || 'HEAD', path }, into, options)
   const last = (path || git.replace(/\/?(?:\.git)?\/*$/, '')).split(/[/:]/).at(-1) ?? ''
-  return { source: { git, commit, path }, summary: `commit ${commit.slice(0, 12)}`, name: await nameIn(into, last) }
+  const manifest = (await readObject(into, 'package.json')) ?? {}
+  const rules = buildRulesOf(manifest, await readdir(into))
+  return {
+    source: { git, commit, path, ...rules },
+    warnings: workspaceWarnings(manifest, rules),
+    summary: `commit ${commit.slice(0, 12)}`,
+    name: nameIn(manifest, last),
+  }
 }
 
 async function pinPackage(spec: string, into: string, options: ToolOptions): Promise<PinnedCode> {
   const integrity = await fetchPackage({ spec }, into, options)
   const { name } = packageOf(spec)
   const npm = `${name}@${String((await readObject(into, 'package.json'))?.['version'])}`
-  return { source: { npm, integrity }, summary: npm, name: basename(name) }
+  return { source: { npm, integrity }, warnings: [], summary: npm, name: basename(name) }
 }
 
-async function nameIn(directory: string, otherwise: string): Promise<string> {
-  const name = (await readObject(directory, 'package.json'))?.['name']
+function nameIn({ name }: JsonObject, otherwise: string): string {
   return typeof name === 'string' && name !== '' ? basename(name) : otherwise
 }
 

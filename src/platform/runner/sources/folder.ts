@@ -25,14 +25,18 @@ type Limits = Readonly<Record<'folderBytesMax' | 'unpackedBytesMax' | 'filesMax'
 export interface Listing {
   readonly root: string
   readonly entries: readonly TarEntry[]
+  /** The paths of the `.env` files, which are not among the entries. */
+  readonly envFiles: readonly string[]
 }
 
 /** Never packed: packages are installed on the host, and `.env` files often hold secrets. */
-const leftOut = /^(?:node_modules|\.git|\.env(?:\..*)?|\.DS_Store)$/
+const leftOut = /^(?:node_modules|\.git|\.DS_Store)$/
+const envFile = /^\.env(?:\..*)?$/
 
 /** Throws `InvalidArgument` for unreadable files and for links that leave the folder, and `RequestTooLarge`. */
 export async function listFolder(folder: string, limits: Limits = runLimits): Promise<Listing> {
   const entries: TarEntry[] = []
+  const envFiles: string[] = []
   let bytes = 0
   const walk = async (root: string, base: string, above: readonly IgnoreFile[]): Promise<void> => {
     const found = await readdir(join(root, base), { withFileTypes: true })
@@ -41,7 +45,8 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
     const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
     const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
     const rules = rulesWithin(above, base, text)
-    for (const name of names.filter((one) => !leftOut.test(one))) {
+    for (const one of found) if (envFile.test(one.name) && !one.isDirectory()) envFiles.push(base + one.name)
+    for (const name of names.filter((one) => !leftOut.test(one) && !envFile.test(one))) {
       const entry = await entryOf(root, base + name, rules)
       if (entry === undefined) continue
       bytes += entry.bytes
@@ -53,7 +58,7 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
   try {
     const root = await realpath(folder)
     await walk(root, '', [])
-    return { root, entries }
+    return { root, entries, envFiles: envFiles.sort() }
   } catch (error) {
     throw unreadable(folder, error)
   }

@@ -5,6 +5,14 @@ import { NitroError, messageOf } from '../../../../base/index.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
+/** The members of `package.json` that list packages. Those for development are last. */
+export const dependencySections = [
+  'dependencies',
+  'optionalDependencies',
+  'peerDependencies',
+  'devDependencies',
+] as const
+
 /** Windows' shells write UTF-16, with a byte-order mark. */
 function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le'
@@ -39,4 +47,8 @@ export function objectOf(value: unknown): JsonObject {
 export function scriptOf(manifest: JsonObject, name: string): string | undefined {
   const script = objectOf(manifest['scripts'])[name]
   return typeof script === 'string' && script.trim() !== '' ? script.trim() : undefined
+}
+
+export function without(object: JsonObject, isLeftOut: (name: string) => boolean): JsonObject {
+  return Object.fromEntries(Object.entries(object).filter(([name]) => !isLeftOut(name)))
 }

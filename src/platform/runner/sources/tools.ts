@@ -1,6 +1,6 @@
 /**
- * Runs git and npm for deployments: without a shell, with a minimal environment, and in a process group that is killed
- * as a whole.
+ * Runs git and package managers for deployments: without a shell, with a minimal environment, and in a process group that
+ * is killed as a whole.
  */
 import { spawn } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'
@@ -11,7 +11,9 @@ export interface ToolOptions {
   readonly directory: string
   readonly signal?: AbortSignal | undefined
   /** Additional environment variables. */
-  readonly marks?: Readonly<Record<string, string>> | undefined
+  readonly variables?: Readonly<Record<string, string>> | undefined
+  /** Texts that are masked in the output. */
+  readonly secrets?: readonly string[] | undefined
   /** Gets each line of output. */
   readonly say?: ((line: string) => void) | undefined
 }
@@ -31,6 +33,7 @@ const passed = new RegExp(
     'HOME|USER|LOGNAME|TMPDIR|LANG|XDG_\\w+_HOME|(?:HTTPS?|ALL|NO)_PROXY|SSL_CERT_(?:FILE|DIR)|NODE_EXTRA_CA_CERTS',
     'SSH_AUTH_SOCK|GIT_(?:SSH|SSH_COMMAND|ASKPASS|SSL_CAINFO|CONFIG_GLOBAL)',
     'NPM_TOKEN|NPM_CONFIG_(?:REGISTRY|CACHE|USERCONFIG|CAFILE|PROXY|HTTPS_PROXY|NOPROXY|OFFLINE|IGNORE_SCRIPTS)',
+    'PNPM_HOME|(?:PNPM_CONFIG|YARN|COREPACK)_\\w+',
   ].join('|')})$`,
   'i',
 )
@@ -59,12 +62,16 @@ function environment(): NodeJS.ProcessEnv {
 }
 
 /** Resolves with the last line of standard output. Throws `BuildFailed` with the last lines in `details.lines`, or the signal's reason. */
-export async function runTool(tool: 'git' | 'npm', args: readonly string[], options: ToolOptions): Promise<string> {
-  const { directory, signal, say } = options
+export async function runTool(
+  tool: 'git' | 'npm' | 'pnpm' | 'yarn',
+  args: readonly string[],
+  options: ToolOptions,
+): Promise<string> {
+  const { directory, signal, say, secrets = [] } = options
   signal?.throwIfAborted()
   const child = spawn(tool, args, {
     cwd: directory,
-    env: { ...environment(), ...options.marks },
+    env: { ...environment(), ...options.variables },
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   })
@@ -72,7 +79,7 @@ export async function runTool(tool: 'git' | 'npm', args: readonly string[], opti
   let answer = ''
   let why = ''
   for (const stream of [child.stdout, child.stderr]) {
-    eachLine(stream, (line) => {
+    eachLine(stream, secrets, (line) => {
       if (stream === child.stdout) answer = line
       if (lines.push(line) > linesKept) lines.shift()
       say?.(line)
@@ -109,16 +116,20 @@ export async function runTool(tool: 'git' | 'npm', args: readonly string[], opti
 }
 
 /** Lines are cut, so that output without line ends takes no memory. */
-function eachLine(stream: NodeJS.ReadableStream, take: (line: string) => void): void {
+function eachLine(stream: NodeJS.ReadableStream, secrets: readonly string[], take: (line: string) => void): void {
+  const masked = secrets.flatMap((secret) => secret.split(/[\n\r]/)).filter(Boolean)
+  // A secret that begins before the cut must be whole to be found.
+  const keptLength = lineLengthMax + Math.max(0, ...masked.map(({ length }) => length))
   let begun = ''
   const tell = (line: string): void => {
-    const plain = stripVTControlCharacters(line.slice(0, lineLengthMax)).trimEnd()
+    const safe = masked.reduce((text, secret) => text.replaceAll(secret, '*'.repeat(secret.length)), line)
+    const plain = stripVTControlCharacters(safe.slice(0, lineLengthMax)).trimEnd()
     if (plain !== '') take(plain)
   }
   stream.setEncoding('utf8')
   stream.on('data', (text: string) => {
     const lines = (begun + text).split(/[\n\r]/)
-    begun = (lines.pop() ?? '').slice(0, lineLengthMax)
+    begun = (lines.pop() ?? '').slice(0, keptLength)
     lines.forEach(tell)
   })
   stream.on('end', () => tell(begun))

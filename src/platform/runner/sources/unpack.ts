@@ -1,9 +1,9 @@
 /**
  * Safely extracts an untrusted, compressed tar archive of a service's source. Nothing is written outside the directory:
- * paths with `..` are refused, no file is written twice, and links are created last, so that no path leads through one.
+ * paths with `..` are refused, and links are created last, so that no path leads through one.
  */
 import { createReadStream } from 'node:fs'
-import { mkdir, realpath, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
@@ -47,6 +47,7 @@ async function writeFiles(
   { strip = 0, signal, limits = runLimits }: UnpackOptions,
 ): Promise<readonly TarEntry[]> {
   const links: TarEntry[] = []
+  const written = new Set<string>()
   let count = 0
   let bytes = 0
   for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
@@ -61,6 +62,9 @@ async function writeFiles(
     await mkdir(entry.type === 'directory' ? path : dirname(path), { recursive: true })
     if (entry.type === 'link') links.push({ ...entry, path })
     if (entry.type !== 'file') continue
+    // Some published packages have a file twice. The last one counts, as with npm and tar.
+    if (written.has(path)) await rm(path)
+    written.add(path)
     await writeFile(path, reader.content(entry.bytes), { flag: 'wx', mode: entry.isExecutable ? 0o755 : 0o644 })
   }
   return links

@@ -31,13 +31,30 @@ export interface DesiredState {
   readonly memoryMb: number
   /** A name under which the gateway serves a `port` service. */
   readonly domain?: string | undefined
+  /** Whether the gateway sends all requests of a visitor to one instance. */
+  readonly sticky?: boolean | undefined
+  /** Whether the gateway passes on the requests that other sites' pages send to the domain. */
+  readonly crossSite?: boolean | undefined
+}
+
+/**
+ * How a source is built, as decided when it was packed or pinned. Sources of version 0.2.0 have no rules. The rules are
+ * part of the source because that version's `service update` copies the source whole, and drops other unknown members.
+ */
+export interface BuildRules {
+  /** Default: npm. */
+  readonly packageManager?: 'pnpm' | 'yarn' | undefined
+  /** Whether there is a build script that gets the release's variables. */
+  readonly buildGetsEnv?: boolean | undefined
 }
 
 /** Where code comes from, pinned: a packed folder by its SHA-256 in hex, a commit, or a package with its integrity. */
-export type Source =
-  | { readonly folder: string }
-  | { readonly git: string; readonly commit: string; readonly path: string }
-  | { readonly npm: string; readonly integrity: string }
+export type Source = BuildRules &
+  (
+    | { readonly folder: string }
+    | { readonly git: string; readonly commit: string; readonly path: string }
+    | { readonly npm: string; readonly integrity: string }
+  )
 
 /** Code and how it is started. A release never changes. */
 export interface Release {
@@ -50,6 +67,10 @@ export interface Release {
   readonly env: Readonly<Record<string, string>>
   /** A path that answers 2xx when the program is ready. */
   readonly health?: string | undefined
+  /** A path that answers 2xx unless the program needs a restart. */
+  readonly liveness?: string | undefined
+  /** Variables for the package manager. A value `config:PATH` is read when the packages are installed. */
+  readonly installEnv?: Readonly<Record<string, string>> | undefined
   readonly by: string
   readonly at: number
 }
@@ -104,6 +125,10 @@ export interface Report {
   readonly last?: ExitStatus | undefined
   /** While something keeps the instance from being ready: the last lines of output, 2 KiB at most. */
   readonly lines?: readonly string[] | undefined
+  /** Whether the release has a liveness path. The planner does not read releases. */
+  readonly hasLiveness?: boolean | undefined
+  /** Says that the host has installed the release differently than its source asks. */
+  readonly warning?: string | undefined
 }
 
 /** The progress of a service towards its desired state. Only the planner writes it. */
@@ -117,6 +142,8 @@ export interface Progress {
    * The settings with which the good release ran. Changing them can fail like a release, and is then rolled back too.
    */
   readonly goodAs?: Pick<Placement, 'single' | 'memoryMb'> | undefined
+  /** While the good release is on probation: the release that was good before it, with its settings. */
+  readonly previous?: Omit<Placement, 'at'> | undefined
   readonly since: number
   /** In the state `failed`, the error that waiting clients receive. */
   readonly failure?: Failure | undefined

@@ -77,20 +77,26 @@ export const readWanted = reader<DesiredState>('what is wanted', {
   on: byName,
   memoryMb: count,
   domain: optional(text),
+  sticky: optional(truth),
+  crossSite: optional(truth),
   instances: either(oneOf('each host'), (value) => count(value) && (value as number) <= runLimits.instancesMax),
 })
+
+const buildRules: Shape = { packageManager: optional(oneOf('pnpm', 'yarn')), buildGetsEnv: optional(truth) }
 
 export const readRelease = reader<Release>('the release', {
   kind: oneOf('app', 'port', 'worker'),
   env: byName,
   health: optional(like(/^\/\S*$/)),
+  liveness: optional(like(/^\/\S*$/)),
+  installEnv: optional(byName),
   by: text,
   at: time,
   command: optional((value) => Array.isArray(value) && value.length > 0 && value.every(text)),
   source: either(
-    shaped({ folder: like(/^[\da-f]{64}$/) }),
-    shaped({ git: text, commit: like(/^[\da-f]{40}([\da-f]{24})?$/), path: text }),
-    shaped({ npm: text, integrity: text }),
+    shaped({ ...buildRules, folder: like(/^[\da-f]{64}$/) }),
+    shaped({ ...buildRules, git: text, commit: like(/^[\da-f]{40}([\da-f]{24})?$/), path: text }),
+    shaped({ ...buildRules, npm: text, integrity: text }),
   ),
 })
 
@@ -120,6 +126,8 @@ export const readReport = reader<Report>('the report', {
   last: optional(shaped({ code: either(oneOf(null), Number.isInteger), signal: either(oneOf(null), text), at: time })),
   lines: optional(texts),
   placedAt: optional(time),
+  hasLiveness: optional(truth),
+  warning: optional(text),
 })
 
 export const readProgress = reader<Progress>('the progress', {
@@ -128,6 +136,7 @@ export const readProgress = reader<Progress>('the progress', {
   good: count,
   since: time,
   goodAs: optional(shaped({ single: truth, memoryMb: count })),
+  previous: optional(shaped({ release: count, single: truth, memoryMb: count })),
   failure: optional(shaped({ code: oneOf('BuildFailed', 'ReleaseFailed', 'NoRoom'), message: text, lines: texts })),
 })
 

@@ -1,4 +1,4 @@
-/** Finds free loopback ports for services, and runs the runner's TCP and HTTP readiness probes. */
+/** Finds free loopback ports for services, and runs the runner's TCP and HTTP probes. */
 import { randomInt } from 'node:crypto'
 import { get as httpGet } from 'node:http'
 import { connect, createServer } from 'node:net'
@@ -56,7 +56,10 @@ function accepts(host: string, port: number): Promise<boolean> {
 
 function isHealthy(host: string, port: number, health: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const path = health.replaceAll(/[^!-~]+/g, encodeURIComponent)
+    // Going through UTF-8 replaces lone surrogates, which cannot be percent-encoded.
+    const path = Buffer.from(health)
+      .toString()
+      .replaceAll(/[^!-~]+/g, encodeURIComponent)
     const request = httpGet({ host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) }, (response) => {
       resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
       response.destroy()

@@ -6,6 +6,7 @@ import { request as httpRequest } from 'node:http'
 import type { Agent, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import { keepingOwnOrigin } from './cross-site.ts'
 import { endToEnd, hasBody } from './headers.ts'
 import type { SiteRequest } from './request.ts'
 
@@ -32,9 +33,11 @@ export interface ProxyOptions {
 /** The TCP keep-alive delay. Without it, the WebSocket of a caller that disappears would stay open forever. */
 const probeMs = 60_000
 
+/** `added` are headers for the answer. */
 export function send(
   agent: Agent,
   { siteRequest, path, headers, scheduler, patienceMs, isDraining }: ProxyOptions,
+  added: readonly string[],
 ): Promise<Outcome> {
   const { request, response, head } = siteRequest
   return new Promise((resolve) => {
@@ -76,9 +79,11 @@ export function send(
       if (head === undefined && hasBody(request)) request.pipe(outgoing)
       else outgoing.end()
     })
-    outgoing.once('response', (answer) => (passBack(siteRequest, answer, isDraining()) ? settle('over') : fail()))
+    outgoing.once('response', (answer) =>
+      passBack(siteRequest, answer, added, isDraining()) ? settle('over') : fail(),
+    )
     outgoing.once('upgrade', (answer, socket, first) => {
-      if (head !== undefined) join(siteRequest, answer, socket, first)
+      if (head !== undefined) join(siteRequest, [...endToEnd(answer), ...added], socket, first)
       else socket.destroy()
       settle(head === undefined ? 'broken' : 'over')
     })
@@ -86,11 +91,17 @@ export function send(
 }
 
 /** Streams the response to the caller. Returns false if it is not valid HTTP. */
-function passBack({ response }: SiteRequest, answer: IncomingMessage, isLast: boolean): boolean {
+function passBack(
+  { request, response }: SiteRequest,
+  answer: IncomingMessage,
+  added: readonly string[],
+  isLast: boolean,
+): boolean {
   const { statusCode = 0 } = answer
   if (statusCode < 200) return false
+  const headers = keepingOwnOrigin(request, endToEnd(answer))
   try {
-    response.writeHead(statusCode, [...endToEnd(answer), ...(isLast ? ['Connection', 'close'] : [])])
+    response.writeHead(statusCode, [...headers, ...added, ...(isLast ? ['Connection', 'close'] : [])])
   } catch {
     return false
   }
@@ -101,9 +112,14 @@ function passBack({ response }: SiteRequest, answer: IncomingMessage, isLast: bo
   return true
 }
 
-function join({ request, response, head }: SiteRequest, answer: IncomingMessage, program: Duplex, first: Buffer): void {
+function join(
+  { request, response, head }: SiteRequest,
+  headers: readonly string[],
+  program: Duplex,
+  first: Buffer,
+): void {
   const { socket } = request
-  const lines = [...endToEnd(answer), 'Connection', 'Upgrade', 'Upgrade', 'websocket']
+  const lines = [...headers, 'Connection', 'Upgrade', 'Upgrade', 'websocket']
   const text = lines.map((one, at) => (at % 2 === 0 ? `${one}: ` : `${one}\r\n`)).join('')
   response.statusCode = 101
   socket.setKeepAlive(true, probeMs)

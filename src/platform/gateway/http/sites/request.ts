@@ -27,10 +27,13 @@ export function refuse({ request, response }: Pick<SiteRequest, 'request' | 'res
   sendError(exchange, { 'x-content-type-options': 'nosniff' }, error)
 }
 
-/** Whether the request is a top-level browser navigation, such as following a link. */
+/**
+ * Whether the request is a top-level browser navigation, such as following a link. One that the website's service worker
+ * passes on has the destination `empty`.
+ */
 export function isNavigation(request: IncomingMessage): boolean {
   const { 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = request.headers
-  return request.method === 'GET' && mode === 'navigate' && destination === 'document'
+  return request.method === 'GET' && mode === 'navigate' && (destination === 'document' || destination === 'empty')
 }
 
 /**

@@ -5,9 +5,8 @@
 import { setMaxListeners } from 'node:events'
 import { maxHeaderSize } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
-import { judgePage } from '../../../../../net/index.ts'
 import type { PageRules } from '../../../../../net/index.ts'
-import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
+import { HttpError, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { isGranted, withLoginHint } from '../catalog/callers.ts'
 import { lapsedMs } from '../catalog/namespace.ts'
@@ -16,6 +15,8 @@ import type { Namespaces } from '../catalog/namespaces.ts'
 import type { GatewayPorts } from '../catalog/ports.ts'
 import { outageOf } from '../catalog/service.ts'
 import type { KnownService, InstanceReport } from '../catalog/service.ts'
+import { Affinity } from './affinity.ts'
+import { checkOrigin } from './cross-site.ts'
 import { hasBody, requestHeaders } from './headers.ts'
 import { Relays } from './relays.ts'
 import { send } from './proxy.ts'
@@ -69,7 +70,7 @@ export class Sites {
   private async answer(siteRequest: SiteRequest, service: KnownService): Promise<void> {
     const { namespaces, pages, scheduler, patienceMs, isDraining } = this.options
     const { request, response, prefix, head } = siteRequest
-    checkOrigin(pages, siteRequest)
+    checkOrigin(pages, siteRequest, service)
     const namespace = await namespaces.of(service.namespace)
     const user = await admitted(namespace, service.name, siteRequest)
     const { path, query } = pathAndQuery(request.url ?? '/')
@@ -91,8 +92,11 @@ export class Sites {
   }
 
   private async pass(namespace: Namespace, first: KnownService, proxyOptions: ProxyOptions): Promise<void> {
-    const { clock, scheduler, reachMs } = this.options
+    const { clock, scheduler, reachMs, pages } = this.options
     const { request } = proxyOptions.siteRequest
+    const affinity =
+      first.wanted?.sticky === true ? new Affinity(request, first, pages.isBehindProxy === true) : undefined
+    const choose = (from: readonly Upstream[]): Upstream | undefined => affinity?.choose(from) ?? this.leastBusy(from)
     /** The instance that received the request and then disconnected. */
     let broken: Upstream | undefined
     let untilMs: number | undefined
@@ -103,9 +107,12 @@ export class Sites {
         throw broken === undefined ? outageOf(service ?? first, clock.wallMs()) : failureOf('broken', first.name)
       }
       const upstream =
-        this.choose(upstreams.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
-        this.choose(upstreams.filter((one) => one.mayBeTried(roundMs)))
-      const outcome = upstream === undefined ? 'unsent' : await this.sendBy(upstream, proxyOptions)
+        choose(upstreams.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
+        choose(upstreams.filter((one) => one.mayBeTried(roundMs)))
+      const outcome =
+        upstream === undefined
+          ? 'unsent'
+          : await this.sendBy(upstream, proxyOptions, affinity?.answerHeaders(upstream, upstreams))
       if (outcome === 'over') return
       const mayRepeat = outcome === 'broken' && safeMethods.has(request.method) && !hasBody(request)
       if (mayRepeat && broken === undefined) broken = upstream
@@ -115,10 +122,14 @@ export class Sites {
     }
   }
 
-  private async sendBy(upstream: Upstream, proxyOptions: ProxyOptions): Promise<Outcome> {
+  private async sendBy(
+    upstream: Upstream,
+    proxyOptions: ProxyOptions,
+    added: readonly string[] = [],
+  ): Promise<Outcome> {
     upstream.inFlight++
     try {
-      return await send(upstream, proxyOptions)
+      return await send(upstream, proxyOptions, added)
     } finally {
       upstream.inFlight--
     }
@@ -139,7 +150,7 @@ export class Sites {
   }
 
   /** Picks the instance with the fewest requests in flight; round-robin among equals. */
-  private choose(from: readonly Upstream[]): Upstream | undefined {
+  private leastBusy(from: readonly Upstream[]): Upstream | undefined {
     let best: Upstream | undefined
     this.rotation = (this.rotation + 1) % 2 ** 30
     for (let at = 0; at < from.length; at++) {
@@ -153,13 +164,6 @@ export class Sites {
     this.stop.abort()
     return this.upstreamOptions.relays.close()
   }
-}
-
-function checkOrigin(pages: PageRules, siteRequest: SiteRequest): void {
-  const { request } = siteRequest
-  const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
-  if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(request))) return
-  throw new NitroError('PermissionDenied', verdict.message)
 }
 
 /**

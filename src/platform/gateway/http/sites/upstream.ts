@@ -12,6 +12,7 @@ import type { Timer } from '../../../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../../../net/index.ts'
 import type { GatewayPorts } from '../catalog/ports.ts'
 import type { InstanceReport } from '../catalog/service.ts'
+import { affinityIdOf } from './affinity.ts'
 import type { Relays } from './relays.ts'
 
 const connectMs = 3_000
@@ -32,6 +33,7 @@ export interface UpstreamOptions extends GatewayPorts {
 export class Upstream extends Agent {
   /** The number of requests that are waiting for this instance's response. */
   inFlight = 0
+  readonly affinityId: string
   /** When the last attempt to connect failed; undefined if it did not. */
   private failedMs: number | undefined
   private connecting = 0
@@ -44,6 +46,7 @@ export class Upstream extends Agent {
     super({ keepAlive: true })
     this.ports = ports
     this.report = report
+    this.affinityId = affinityIdOf(report)
   }
 
   /**
