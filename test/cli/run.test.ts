@@ -144,3 +144,38 @@ test('the name that run is given may have its namespace', async () => {
   await cli('run', folderWith({ 'app.js': '' }), '--name', 'firm/till', '--no-wait')
   expect(await node.store.get(wantedKey({ namespace: 'firm', name: 'till' }))).toBeDefined()
 })
+
+test('run warns of files that it leaves out, and hints at NODE_ENV until some release has set it', async () => {
+  const line = ['run', folderWith({ 'app.js': '', '.env.local': '' }), '--name', 'notes', '--no-wait']
+  expect((await cli(...line)).err).toMatch(/warning: the release leaves out .env.local[^]*hint: NODE_ENV is not set/)
+  await cli(...line, '--env', 'NODE_ENV=production')
+  expect((await cli(...line)).err).not.toContain('NODE_ENV')
+})
+
+test('the settings of a website stay until they are removed, and those of the gateway make no release', async () => {
+  const routing = { domain: 'web.example', crossSite: true, sticky: true }
+  const starting = { liveness: '/alive', installEnv: { TOKEN: 'config:token' } }
+  const folder = folderWith({ 'nitrostate.json': JSON.stringify({ name: 'web', ...routing, ...starting }) })
+  await cli('run', folder, '--no-wait')
+  const after = async (...flags: string[]) => {
+    await cli('service', 'update', 'web', '--no-wait', ...flags)
+    const { release, domain, crossSite, sticky } = readWanted(await valueAt(wantedKey(placeOf('web'))))
+    const { liveness, installEnv } = readRelease(await valueAt(releaseKey(placeOf('web'), release)))
+    return { release, domain, crossSite, sticky, liveness, installEnv }
+  }
+  expect(await after('--instances', '2')).toEqual({ release: 1, ...routing, ...starting })
+  expect(await after('--no-domain', '--no-sticky')).toEqual({ release: 1, ...starting })
+  expect(await after('--unset', 'TOKEN')).toEqual({ release: 2, liveness: '/alive' })
+  expect(await after('--no-liveness')).toEqual({ release: 3 })
+})
+
+test.each([
+  ['--cross-site', /needs --domain/],
+  ['--sticky --kind worker', /listens on PORT/],
+  ['--liveness alive', /liveness is a path/],
+  ['--liveness /alive --kind app', /needs --kind port/],
+  ['--install-env A-B=1', /no name of a variable/],
+])('run %s is refused', async (flags, why) => {
+  const { code, err } = await cli('run', folderWith({ 'app.js': '' }), '--name', 'refused', ...flags.split(' '))
+  expect([code, err]).toEqual([2, expect.stringMatching(why)])
+})

@@ -245,3 +245,11 @@ test('a web page can hold all of this', async () => {
   })
   await expect(built).resolves.toMatchObject({ errors: [] })
 })
+
+test('the release that a probation may bring back is kept beyond the last five', async () => {
+  const service = await fresh()
+  await run(service, 1)
+  await answer(await run(service, 2), { good: 2, previous: { release: 1, single: false, memoryMb: 0 } })
+  for (let digit = 3; digit <= 8; digit++) await run(service, digit)
+  expect(await numbers(service)).toEqual([1, 2, 4, 5, 6, 7, 8])
+})

@@ -410,3 +410,64 @@ describe('the name of a host', () => {
     expect([machine.running.size, other.running.size, (await report())?.state]).toEqual([0, 1, 'ready'])
   })
 })
+
+describe('liveness', () => {
+  async function listening(release: Partial<Release> = { liveness: '/alive' }) {
+    const staged = await stage({ kind: 'port', ...release })
+    const { leave } = await staged.runner()
+    await staged.assign()
+    const process = Object.assign(staged.newest(), { listens: true, isDeaf: true })
+    await staged.one.run(200)
+    return { ...staged, process, leave }
+  }
+
+  test('a process is restarted after three failed probes in a row, not after three in all', async () => {
+    const { one, process, report, machine } = await listening()
+    for (const listens of [false, false, true, false, false]) {
+      process.listens = listens
+      await one.run(5_000)
+    }
+    expect(process.got).toEqual([])
+    await one.run(8_000)
+    expect(process.got).toEqual(['SIGTERM', 'SIGKILL'])
+    expect(await report()).toMatchObject({ state: 'starting', restarts: 1, hasLiveness: true })
+    expect(machine.said).toContain('/alive has not answered 2xx 3 times in a row, so it is restarted')
+  })
+
+  test('an adopted process is probed, too', async () => {
+    const { one, process, leave, runner } = await listening()
+    await leave()
+    await runner()
+    process.listens = false
+    await one.run(18_000)
+    expect(process.got).toContain('SIGKILL')
+  })
+
+  test('a slow start gets two minutes, whatever the probes of the previous process have found', async () => {
+    const { one, process, machine } = await listening()
+    process.end(1)
+    await one.run(119_000)
+    expect(machine.started).toHaveLength(2)
+    await one.run(5_000)
+    expect(machine.started).toHaveLength(3)
+  })
+
+  test('a process whose liveness path is misspelt does not become ready', async () => {
+    const { one, runner, assign, machine, report } = await stage({ kind: 'port', health: '/ok', liveness: '/alve' })
+    machine.probes.answering = async (_port, path) => (path === '/ok' ? '127.0.0.1:1' : undefined)
+    await runner()
+    await assign()
+    await one.run(31_000)
+    expect(await report()).toMatchObject({
+      state: 'starting',
+      lines: [expect.stringContaining('/alve does not answer')],
+    })
+  })
+
+  test('a health path alone restarts nothing', async () => {
+    const { one, process, report } = await listening({ health: '/ok' })
+    process.listens = false
+    await one.run(30_000)
+    expect([process.got, (await report())?.hasLiveness]).toEqual([[], undefined])
+  })
+})

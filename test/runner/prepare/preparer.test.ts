@@ -1,6 +1,6 @@
 /**
- * How a runner prepares a release, on a real disk with an encrypted node. The cases that need npm are in `npm run e2e
- * -- run`.
+ * How a runner prepares a release, on a real disk with an encrypted node. The cases that need a registry are in
+ * `npm run e2e -- run,apps`.
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
@@ -62,6 +62,52 @@ describe('a release', () => {
     await expect(missing).rejects.toMatchObject({
       code: 'BuildFailed',
       message: expect.stringMatching(/DB .* missing/),
+    })
+  })
+
+  describe('with a build', { timeout: 60_000 }, () => {
+    const scripts = { build: 'node -p "JSON.stringify(process.env)" > built.json' }
+    const seenBy = ({ directory }: { directory: string }) =>
+      JSON.parse(readFileSync(join(directory, 'built.json'), 'utf8'))
+
+    test('gives it the plain variables, and builds again only when these change', async () => {
+      await using app = createApp({ cluster: node, namespace: 'shop' })
+      await app.settings('billing').set('key', 'hunter2', { secret: true })
+      const preparer = preparerIn(folderWith())
+      const files = { 'app.js': '', 'package.json': JSON.stringify({ scripts }) }
+      const env = { API: '/a', KEY: 'config:key', NODE_OPTIONS: '--import ./dist/tracing.js' }
+      const first = await preparer.prepare(await released(1, files, env))
+      expect([seenBy(first).API, seenBy(first).KEY, seenBy(first).NITROSTATE_IDENTITY]).toEqual([
+        '/a',
+        undefined,
+        undefined,
+      ])
+      expect((await preparer.prepare(await released(2, files, { API: '/a' }))).directory).toBe(first.directory)
+      expect(seenBy(await preparer.prepare(await released(3, files, { API: '/b' }))).API).toBe('/b')
+    })
+
+    test('that version 0.2.0 has stored is built as it was: by npm, and without variables', async () => {
+      const files = { 'app.js': '', 'package.json': JSON.stringify({ scripts }), 'pnpm-lock.yaml': '' }
+      const { release, ...rest } = await released(1, files, { API: '/a' })
+      const source = { folder: (release.source as { folder: string }).folder }
+      const prepared = await preparerIn(folderWith()).prepare({ ...rest, release: { ...release, source } })
+      const { API, npm_config_user_agent: tool } = seenBy(prepared)
+      expect([API, tool, prepared.warning]).toEqual([undefined, expect.stringMatching(/^npm/), undefined])
+    })
+
+    test('shows the secret of its installation neither to the build, the service nor the log', async () => {
+      await using app = createApp({ cluster: node, namespace: 'shop' })
+      await app.settings('billing').set('token', 'hunter2', { secret: true })
+      const manifest = { scripts: { ...scripts, postinstall: 'echo "got $TOKEN"' } }
+      const { release, ...rest } = await released(1, { 'app.js': '', 'package.json': JSON.stringify(manifest) })
+      const log: string[] = []
+      const prepared = await preparerIn(folderWith()).prepare({
+        ...rest,
+        release: { ...release, installEnv: { TOKEN: 'config:token' } },
+        say: (line) => log.push(line),
+      })
+      expect(log).toContain('got *******')
+      expect(JSON.stringify([log, prepared, seenBy(prepared)])).not.toContain('hunter2')
     })
   })
 

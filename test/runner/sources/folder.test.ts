@@ -167,13 +167,21 @@ describe('unpacking', () => {
   const header = (entry: Partial<TarEntry>): Buffer =>
     headerOf({ type: 'file', path: '', bytes: 0, isExecutable: false, target: '', ...entry })
 
+  test('keeps the last of two entries for one file, as npm does', async () => {
+    const folder = folderWith({
+      'code.tgz': gzipSync(Buffer.concat([file('package/./a', 5), file('package/a', 2), tarEnd])),
+    })
+    await unpack(join(folder, 'code.tgz'), join(folder, 'into'), { strip: 1 })
+    expect(statSync(join(folder, 'into/a')).size).toBe(2)
+  })
+
   test.each<[string, RegExp, readonly Buffer[]]>([
     ['a path that goes up', /outside/, [file('a/../../beside')]],
     ['a path from the root', /outside/, [file('/')]],
     ['a link that goes up', /leads out/, [link('up', '..')]],
     ['links that go up together', /leads out/, [link('here', '.'), link('up', 'here/..')]],
     ['a file below a link', /EEXIST/, [link('here', '.'), file('here/a')]],
-    ['a file twice', /EEXIST/, [file('a'), file('a')]],
+    ['a file and a link of one name', /EEXIST/, [link('a', 'b'), file('a')]],
     ['too many files', /more than 3 files/, ['a', 'b', 'c', 'd'].map((name) => file(name))],
     ['too many bytes', /more than 10 bytes/, [file('a', 6), file('b', 6)]],
     ['what is no archive', /damaged/, [Buffer.alloc(512, 'x')]],

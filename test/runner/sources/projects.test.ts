@@ -1,0 +1,62 @@
+/** What `run` finds out about a project: how it is built, and what its user must be warned of. */
+import { expect, test } from 'vitest'
+import { openCode } from '../../../src/platform/runner/sources/index.ts'
+import { folderWith } from '../folders.ts'
+import type { Files } from '../folders.ts'
+
+const open = (files: Files) => openCode(folderWith({ 'index.js': '', ...files }))
+const naming = (packageManager: string) => ({ 'package.json': JSON.stringify({ packageManager }) })
+
+test.each<[Files, object]>([
+  [{}, {}],
+  [{ 'package.json': '{ "scripts": { "build": "tsc" } }' }, { buildGetsEnv: true }],
+  [{ 'pnpm-lock.yaml': '' }, { packageManager: 'pnpm' }],
+  [{ 'pnpm-workspace.yaml': '' }, { packageManager: 'pnpm' }],
+  [{ 'yarn.lock': '' }, { packageManager: 'yarn' }],
+  [{ 'yarn.lock': '', 'package-lock.json': '' }, {}],
+  [{ 'yarn.lock': '', 'package-lock.json': '', ...naming('yarn@4.1.0') }, { packageManager: 'yarn' }],
+  [{ 'yarn.lock': '', ...naming('npm@11.0.0') }, {}],
+  [naming('yarn@1.22.22'), {}],
+  [{ 'yarn.lock': '', '.gitignore': 'yarn.lock', 'docs/pnpm-lock.yaml': '' }, {}],
+])('the files %j are built by the rules %j', async (files, rules) => {
+  expect((await open(files)).source).toEqual({ folder: expect.any(String), ...rules })
+})
+
+test('the .env files that stay behind are named, also ignored ones, but not examples or folders', async () => {
+  const files = {
+    '.env.production': '',
+    'api/.env': '',
+    '.env.example': '',
+    '.env/pyvenv.cfg': '',
+    '.gitignore': '.env*',
+  }
+  expect((await open(files)).warnings).toEqual([expect.stringContaining('leaves out .env.production, api/.env; ')])
+})
+
+test.each<[string, string | Buffer]>([
+  ['.npmrc', '//npm.example/:_authToken=hunter2'],
+  ['.npmrc', '; //npm.example/:_password = "hunter2"\r\n'],
+  ['api/.npmrc', Buffer.from('\uFEFF_auth=hunter2', 'utf16le')],
+  ['.npmrc', 'registry=https://ada:hunter2@npm.example/'],
+  ['.yarnrc', '"//npm.example/:_authToken" hunter2'],
+  ['.yarnrc.yml', 'npmAuthToken: "hunter2"'],
+])('a token in %s is warned of, and not shown: %#', async (path, content) => {
+  const { warnings } = await open({ [path]: content })
+  expect(warnings).toEqual([expect.stringContaining(`${path} has a token`)])
+  expect(warnings.join()).not.toContain('hunter2')
+})
+
+test.each<Files>([
+  { '.npmrc': '//npm.example/:_authToken=${NPM_TOKEN}\nregistry=https://npm.example:8443/@acme' },
+  { '.npmrc': '_auth=\r\nfund=false' },
+  { '.yarnrc.yml': 'npmAuthToken: "${NPM_TOKEN}"' },
+  { '.npmrc': '_auth=hunter2', '.gitignore': '.npmrc' },
+])('%j packs no token', async (files) => {
+  expect((await open(files)).warnings).toEqual([])
+})
+
+test('a package without its workspace is told to run the root', async () => {
+  const files = { 'package.json': '{ "dependencies": { "shared": "workspace:*" } }' }
+  expect((await open(files)).warnings).toEqual([expect.stringMatching(/shared .* run the root/)])
+  expect((await open({ ...files, 'pnpm-lock.yaml': '' })).warnings).toEqual([])
+})
