@@ -13,6 +13,7 @@ import { crashes } from './run/crashes.ts'
 import { gateway } from './run/gateway.ts'
 import { hello } from './run/hello.ts'
 import { keeping } from './run/keeping.ts'
+import { liveness } from './run/liveness.ts'
 import { lostHost } from './run/lost-host.ts'
 import { output } from './run/output.ts'
 import { releases } from './run/releases.ts'
@@ -37,6 +38,7 @@ await runParts('run', {
   'lost-host': lostHost,
   crashes,
   keeping,
+  liveness,
   output,
   'closed-runner': closedRunner,
   gateway,

@@ -143,4 +143,18 @@ fs.writeFileSync('built.js', fs.readFileSync('code.txt', 'utf8').replace('WORD',
     await fixture.ok('run built')
     await expectSaid(fixture, 'built', 'BUILT')
   })
+  await report.check('a change of allowScripts installs again, and one of the version does not', async () => {
+    const installsAfter = async (change: object): Promise<number> => {
+      fixture.folder('built', {
+        'package.json': JSON.stringify({ ...manifest, devDependencies: { compiler: '1' }, ...change }),
+      })
+      await fixture.ok('run built')
+      return (await fixture.ok('logs built')).match(/added \d+ packages/g)?.length ?? 0
+    }
+    const counts = [
+      await installsAfter({ version: '2.0.0' }),
+      await installsAfter({ allowScripts: { compiler: true } }),
+    ]
+    expect(counts.join() === '1,2', `npm has installed ${counts.join(' and ')} times`)
+  })
 }
