@@ -57,6 +57,8 @@ export async function build(cache: DirectoryCache, request: BuildRequest): Promi
     await linkOwnPackage(directory)
     if (installation.isBuilt) {
       const variables = { ...toolVariables(release), ...buildVariables(release), ...marks }
+      const withheld = Object.keys(release.env).filter((name) => !Object.hasOwn(variables, name))
+      if (withheld.length > 0) say(`the build does not get ${withheld.join(', ')}`)
       say(`${tool} run build`)
       await runTool(tool, ['run', 'build'], { directory, signal, say, variables })
     }
