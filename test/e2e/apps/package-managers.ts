@@ -59,7 +59,8 @@ async function checkWorkspace(report: Report, hosting: Hosting, registry: Regist
   for (const cache of ['pnpm-store', 'pnpm-cache', 'yarn-cache'])
     rmSync(join(fixture.directory, cache), { recursive: true, force: true })
   registry.publish({ name: 'word', version: '1.1.0' }, { 'index.js': `module.exports = 'newest'` })
-  registry.asked.length = 0
+  const { asked } = registry
+  asked.length = 0
   registry.token = token
   await report.check('a wrong token fails the installation', () =>
     refused(fixture, 'run shop --install-env TOKEN=wrong', /BuildFailed[^]*(?:401|authentication)/),
@@ -75,7 +76,7 @@ async function checkWorkspace(report: Report, hosting: Hosting, registry: Regist
   await report.check(
     "the registry was not asked for nitrostate, and the token is not on the runner's disk",
     async () => {
-      expect(!registry.asked.join().includes('nitrostate'), registry.asked.join())
+      expect(!asked.join().includes('nitrostate'), asked.join())
       await project.run(`grep -rl ${token} ../m1; test $? = 1`)
     },
   )

@@ -136,7 +136,12 @@ fs.writeFileSync('built.js', fs.readFileSync('code.txt', 'utf8').replace('WORD',
       'package.json': JSON.stringify({ ...manifest, devDependencies }),
       'code.txt': saying('WORD'),
     })
-    return refused(fixture, 'run built --kind app', /BuildFailed[^]*No matching version found for compiler@2/)
+    // The service stays on one host, since each host has its own cache of packages.
+    return refused(
+      fixture,
+      'run built --kind app --on zone=b',
+      /BuildFailed[^]*No matching version found for compiler@2/,
+    )
   })
   await report.check('a build script has the packages for development', async () => {
     fixture.folder('built', { 'package.json': JSON.stringify({ ...manifest, devDependencies: { compiler: '1' } }) })

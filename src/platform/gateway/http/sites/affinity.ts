@@ -3,8 +3,8 @@
  * valid one, such as Socket.IO's client for Node, are assigned by rendezvous hashing of their address. Neither needs
  * state, so all gateways choose alike.
  */
-import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { hash128, hashText, utf8 } from '../../../../../base/index.ts'
 import { headerOf, isEncrypted, remoteOf } from '../../../service/gateway.ts'
 import type { InstanceReport, KnownService } from '../catalog/service.ts'
 import { forwardedFor } from './headers.ts'
@@ -14,7 +14,7 @@ interface Candidate {
   readonly affinityId: string
 }
 
-const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
+const digest = (text: string): string => hashText(hash128(utf8(text))).slice(0, 16)
 
 /** The cookie's value for an instance. It survives a restart of the runner, and does not show the host's name. */
 export function affinityIdOf({ host, instance, release }: InstanceReport): string {
