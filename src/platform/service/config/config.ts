@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
+import { misreadTexts } from './misread-texts.ts'
 import { validateConfig } from './validate.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 
@@ -79,6 +80,8 @@ class LiveConfig<T> implements Config<T> {
   private accepted: AcceptedValue<T> | undefined
   /** The merged values that the schema rejected last, kept so that the rejection is logged only once. */
   private refused: unknown
+  /** The warnings about the current value, which are not logged again. */
+  private warnings: ReadonlySet<string> = new Set()
   /** Whether the values were never merged, or a source has changed since. */
   private isStale = true
   private isReloading = false
@@ -124,12 +127,14 @@ class LiveConfig<T> implements Config<T> {
     try {
       while (this.isStale && !this.stop.signal.aborted) {
         this.isStale = false
-        const merged = this.layers.reduce<unknown>((below, layer) => layer?.(below) ?? below, {})
+        const trees = this.mergeLayers()
+        const merged = trees.at(-1)
         const { accepted, refused } = this
         this.refused = undefined
         if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
         try {
           this.accept({ merged, value: await validateConfig(this.options.schema, merged, this.secrets.flat()) })
+          this.warnOfTexts(trees)
         } catch (error) {
           this.refused = merged
           if (this.isStale || isDeepStrictEqual(merged, refused)) continue
@@ -140,6 +145,21 @@ class LiveConfig<T> implements Config<T> {
       }
     } finally {
       this.isReloading = false
+    }
+  }
+
+  /** Returns the merged values after each source. */
+  private mergeLayers(): readonly unknown[] {
+    const trees: unknown[] = [{}]
+    for (const layer of this.layers) trees.push(layer?.(trees.at(-1)) ?? trees.at(-1))
+    return trees
+  }
+
+  private warnOfTexts(trees: readonly unknown[]): void {
+    const logged = this.warnings
+    this.warnings = new Set(misreadTexts(trees, this.value))
+    for (const reason of this.warnings) {
+      if (!logged.has(reason)) this.ports.logger.warn({ reason }, 'a value of the configuration may be misread')
     }
   }
 

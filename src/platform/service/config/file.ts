@@ -1,10 +1,10 @@
-/** The `file` configuration source, which polls a JSON file for changes while the app runs. */
-import { NitroError, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
+/** The `file` configuration source, which polls a file for changes while the app runs. */
+import { NitroError, OptionRules, checkObject, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import { parseJson } from '../codecs/json.ts'
-import { isBranch, deepMerge } from './merge.ts'
-import type { Branch } from './merge.ts'
-import type { ConfigSource, SourcePorts } from './source.ts'
+import { wrongOption } from '../wrong-option.ts'
+import { formatOf, formats, layerOf } from './formats/formats.ts'
+import type { ConfigFile } from './formats/formats.ts'
+import type { ConfigSource, Layer, SourcePorts } from './source.ts'
 
 /**
  * The polling interval. File system watchers miss changes in containers, on network disks and behind symbolic links.
@@ -14,34 +14,58 @@ const pollMs = 400
 const firstAttempts = 3
 const fileBytesMax = 1024 * 1024
 
+/** Options of {@link file}. */
+interface FileOptions {
+  /** Default: by the name of the file (`.yaml`, `.yml`, `.toml`, `.env`, `.env.local`), and otherwise `json`. */
+  readonly format?: 'json' | 'yaml' | 'toml' | 'env' | undefined
+  /** For the format `env`: the prefix of the variables to use, as in `env('SHOP_')`. */
+  readonly prefix?: string | undefined
+}
+
+const fileRules = new OptionRules<FileOptions>({ format: 'string', prefix: 'string' }, { strict: true })
+
 /**
- * A source that reads a JSON file and reloads it when it changes. A file that does not exist yet has no values. If the
- * file is invalid at startup, `config` rejects. Later failures are logged, and the last values are kept.
+ * A source that reads a file in JSON (also with comments), YAML, TOML or the format of `.env`, and reloads it when it
+ * changes. A file that does not exist yet has no values. If the file is invalid at startup, `config` rejects. Later
+ * failures are logged, and the last values are kept. A number in place of the options is ignored, as in
+ * `paths.map(file)`.
  */
-export function file(path: string): ConfigSource {
-  if (typeof path !== 'string' || path === '') {
-    throw new NitroError('InvalidArgument', "file takes a path, such as 'config.json'")
-  }
+export function file(path: string, options: FileOptions | number = {}): ConfigSource {
+  const configFile = checkFile(path, typeof options === 'number' ? {} : options)
   return {
     async follow(take, ports) {
-      const poller = new FilePoller(path, ports, (values) => take((below) => deepMerge(below, values)))
+      const poller = new FilePoller(configFile, ports, take)
       await poller.first()
       void poller.run()
     },
   }
 }
 
+function checkFile(path: string, options: FileOptions): ConfigFile {
+  if (typeof path !== 'string' || path === '') {
+    throw new NitroError('InvalidArgument', "file takes a path, such as 'config.json'")
+  }
+  checkObject(options, 'the options of file', "{ format: 'yaml' }")
+  fileRules.check(options, 'file()')
+  const { format = formatOf(path), prefix = '' } = options
+  if (!formats.includes(format)) throw wrongOption('format', format, `one of ${formats.join(', ')}`)
+  if (prefix !== '' && format !== 'env') throw wrongOption('prefix', prefix, 'omitted unless the format is env')
+  return { path, format, prefix }
+}
+
 class FilePoller {
-  private readonly path: string
+  private readonly file: ConfigFile
   private readonly ports: SourcePorts
-  private readonly take: (values: Branch) => void
-  /** The content that was read last, even if invalid. Undefined until the file exists. */
+  private readonly take: (layer: Layer) => void
+  /** The content that was parsed last, even if invalid. Undefined until the file exists. */
   private bytes: Uint8Array | undefined
+  /** The content at the last poll. */
+  private polled: Uint8Array | undefined
   /** The last reason that was logged, to avoid repeating it. */
   private loggedReason: string | undefined
 
-  constructor(path: string, ports: SourcePorts, take: (values: Branch) => void) {
-    this.path = path
+  constructor(configFile: ConfigFile, ports: SourcePorts, take: (layer: Layer) => void) {
+    this.file = configFile
     this.ports = ports
     this.take = take
   }
@@ -53,10 +77,10 @@ class FilePoller {
         const bytes = await this.read()
         if (bytes === undefined) this.warnOnce('there is no such file yet', 'has no values')
         this.bytes = bytes
-        return this.take(bytes === undefined ? {} : valuesIn(bytes))
+        return this.take(bytes === undefined ? (below) => below : await this.parse(bytes, { isFirst: true }))
       } catch (error) {
         if (attempt === firstAttempts) {
-          const message = `${this.path} is no configuration: ${messageOf(error)}`
+          const message = `${this.file.path} is no configuration: ${messageOf(error)}`
           throw new NitroError('InvalidArgument', message, { cause: error })
         }
       }
@@ -75,39 +99,42 @@ class FilePoller {
   private async poll(): Promise<void> {
     try {
       const bytes = await this.read()
+      const { polled } = this
+      this.polled = bytes
       if (bytes === undefined) {
         if (this.bytes !== undefined) this.warnOnce('the file is gone')
         return
       }
       if (this.bytes !== undefined && equalBytes(bytes, this.bytes)) return
+      // Except in JSON, the first half of a file is valid too. So a change counts only when two polls agree.
+      if (this.file.format !== 'json' && (polled === undefined || !equalBytes(bytes, polled))) return
       this.bytes = bytes
-      this.take(valuesIn(bytes))
+      this.take(await this.parse(bytes, { isFirst: false }))
       this.loggedReason = undefined
     } catch (error) {
       this.warnOnce(messageOf(error))
     }
   }
 
+  /** A file that becomes empty is probably about to be written. Throws `InvalidArgument`. */
+  private parse(bytes: Uint8Array, { isFirst }: { readonly isFirst: boolean }): Promise<Layer> {
+    const text = decodeInput(bytes, 'the file')
+    const isJson = this.file.format === 'json'
+    if (text.trim() !== '' || (isFirst && !isJson)) return layerOf(text, this.file, this.ports)
+    throw new NitroError('InvalidArgument', `the file is empty; write ${isJson ? '{}' : 'a comment'} for no values`)
+  }
+
   private read(): Promise<Uint8Array | undefined> {
-    return this.ports.host.readFile(this.path, fileBytesMax)
+    return this.ports.host.readFile(this.file.path, fileBytesMax)
   }
 
   private warnOnce(reason: string, outcome = 'is not read; its last values stay'): void {
     if (this.loggedReason === reason) return
     this.loggedReason = reason
-    this.ports.logger.warn({ file: this.path, reason }, `a file of the configuration ${outcome}`)
+    this.ports.logger.warn({ file: this.file.path, reason }, `a file of the configuration ${outcome}`)
   }
 
   private pause(): Promise<void> {
     return pause(this.ports.scheduler, pollMs, this.ports.signal)
   }
-}
-
-/** Throws `InvalidArgument`. */
-function valuesIn(bytes: Uint8Array): Branch {
-  const text = decodeInput(bytes, 'the file')
-  if (text.trim() === '') throw new NitroError('InvalidArgument', 'the file is empty; write {} for no values')
-  const values = parseJson(text)
-  if (isBranch(values)) return values
-  throw new NitroError('InvalidArgument', 'it must be an object such as { "port": 8080 }')
 }

@@ -2,6 +2,7 @@
 import { isPlainObject } from '../../../../base/index.ts'
 import { depthMax } from '../codecs/errors.ts'
 import { LooseText } from './source.ts'
+import type { ServiceLink } from './source.ts'
 
 export type Branch = Readonly<Record<string, unknown>>
 
@@ -15,6 +16,10 @@ export function childOf(tree: unknown, name: PropertyKey): unknown {
   return typeof tree === 'object' && tree !== null && Object.hasOwn(tree, name)
     ? (tree as Record<PropertyKey, unknown>)[name]
     : undefined
+}
+
+export function valueAt(tree: unknown, path: readonly string[]): unknown {
+  return path.reduce(childOf, tree)
 }
 
 /** Merges objects field by field. For other values `above` wins, unless it is undefined. */
@@ -54,6 +59,16 @@ export function withTexts(tree: unknown, read: (text: LooseText) => unknown): un
   if (tree instanceof LooseText) return read(tree)
   if (!isBranch(tree)) return tree
   return Object.fromEntries(Object.entries(tree).map(([name, value]) => [name, withTexts(value, read)]))
+}
+
+/** Returns the tree as it would be without a link. That is undefined if the tree has nothing else. */
+export function withoutLink(tree: unknown, link: ServiceLink): unknown {
+  if (tree === link) return link.replaced
+  if (!isBranch(tree) || !textsIn(tree).includes(link)) return tree
+  const fields = Object.entries(tree)
+    .map(([name, value]) => [name, withoutLink(value, link)] as const)
+    .filter(([, value]) => value !== undefined)
+  return fields.length === 0 ? undefined : Object.fromEntries(fields)
 }
 
 /** The texts in a tree, at a path and below it. */

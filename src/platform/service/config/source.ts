@@ -5,7 +5,7 @@ import type { JsonSchema } from '../definition/describe.ts'
 import type { Host } from '../host.ts'
 
 /**
- * A string from an untyped source, such as an environment variable. It is parsed as JSON if the schema rejects it,
+ * A string from an untyped source, such as an environment variable. It is converted if the schema rejects it,
  * because only the schema knows whether `8080` is a number or a string.
  */
 export class LooseText {
@@ -16,6 +16,24 @@ export class LooseText {
   constructor(text: string, place: string) {
     this.text = text
     this.place = place
+  }
+
+  /** The boolean that people mean by the text, if any. */
+  get boolean(): boolean | undefined {
+    const word = this.text.trim().toLowerCase()
+    if (['true', '1', 'yes', 'on'].includes(word)) return true
+    return ['false', '0', 'no', 'off'].includes(word) ? false : undefined
+  }
+}
+
+/** A variable such as `REDIS_PORT=tcp://10.0.0.7:6379`, which Kubernetes sets unasked. If the schema rejects it, it is ignored. */
+export class ServiceLink extends LooseText {
+  /** The value of the earlier sources. */
+  readonly replaced: unknown
+
+  constructor(text: string, place: string, replaced: unknown) {
+    super(text, place)
+    this.replaced = replaced
   }
 }
 

@@ -1,22 +1,22 @@
 /**
- * Validates merged configuration values with a schema. Untyped strings, such as environment variables, are parsed as
- * JSON if the schema rejects them as strings.
+ * Validates merged configuration values with a schema. Untyped strings, such as environment variables, are tried as
+ * JSON and as booleans if the schema rejects them as strings.
  */
 import { NitroError } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import { parseJson } from '../codecs/json.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
-import { textsAt, withTexts } from './merge.ts'
+import { textsAt, withTexts, withoutLink } from './merge.ts'
+import { ServiceLink } from './source.ts'
 import type { LooseText, Secrets } from './source.ts'
 
-/**
- * The state of a string that the schema rejected. It is tried as JSON and then as a string again, so that both issues
- * can be reported.
- */
+/** A string that the schema rejects is read in these ways in turn. It ends as a string, so that both issues can be reported. */
+type Reading = 'json' | 'boolean' | 'text'
+
 interface Attempt {
-  isJson: boolean
+  readonly reading: Reading
   /** The schema's issue for the JSON interpretation. */
-  asJson?: string
+  readonly asJson?: string | undefined
 }
 
 /**
@@ -29,7 +29,7 @@ export async function validateConfig<T>(
   secrets: Secrets,
 ): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
-  const read = (text: LooseText): unknown => (attempts.get(text)?.isJson === true ? jsonOf(text) : text.text)
+  const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text)
   for (;;) {
     const value = withTexts(tree, read)
     if (schema === undefined) return value as T
@@ -37,21 +37,30 @@ export async function validateConfig<T>(
     if (result.issues === undefined) return result.value
     const refused = new Map<LooseText, SchemaIssue>()
     for (const issue of result.issues) for (const text of textsAt(tree, pathOf(issue))) refused.set(text, issue)
-    let isNew = false
-    for (const [text, { message }] of refused) {
-      const attempt = attempts.get(text)
-      if (attempt?.isJson === false) continue
-      if (attempt === undefined) attempts.set(text, { isJson: jsonOf(text) !== undefined })
-      else Object.assign(attempt, { isJson: false, asJson: formatIssues([{ message }])[0] })
-      isNew = true
-    }
-    if (isNew) continue
+    const untried = [...refused].filter(([text]) => attempts.get(text)?.reading !== 'text')
+    for (const [text, issue] of untried) attempts.set(text, nextAttempt(attempts.get(text), text, issue))
+    if (untried.length > 0) continue
+    const link = [...refused.keys()].find((text) => text instanceof ServiceLink)
+    if (link !== undefined) return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets)
     throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,
       attempts,
     )
   }
+}
+
+function nextAttempt(last: Attempt | undefined, text: LooseText, { message }: SchemaIssue): Attempt {
+  if (last === undefined) return { reading: 'json' }
+  if (last.reading !== 'json') return { ...last, reading: 'text' }
+  return { reading: 'boolean', asJson: jsonOf(text) === undefined ? undefined : formatIssues([{ message }])[0] }
+}
+
+/** A text that cannot be read in this way keeps its previous reading, since the issue may be that of a neighbour. */
+function readAs(reading: Reading, text: LooseText): unknown {
+  if (reading === 'text') return text.text
+  const value = (reading === 'boolean' ? text.boolean : undefined) ?? jsonOf(text)
+  return value === undefined ? text.text : value
 }
 
 /** Returns undefined if the text is not valid JSON. */

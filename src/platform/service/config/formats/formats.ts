@@ -1,0 +1,63 @@
+/** Chooses the format of a configuration file, and reads it with a parser that is loaded only then. */
+import { NitroError } from '../../../../../base/index.ts'
+import { parseJson } from '../../codecs/json.ts'
+import { deepMerge, isBranch } from '../merge.ts'
+import type { Layer, SourcePorts } from '../source.ts'
+import { hasFields } from '../variable-names.ts'
+import { variablesLayer } from '../variables.ts'
+
+export const formats = ['json', 'yaml', 'toml', 'env'] as const
+export type Format = (typeof formats)[number]
+
+export interface ConfigFile {
+  readonly path: string
+  readonly format: Format
+  /** The prefix of the variables in an `env` file. */
+  readonly prefix: string
+}
+
+export function formatOf(path: string): Format {
+  if (/\.ya?ml$/i.test(path)) return 'yaml'
+  if (/\.toml$/i.test(path)) return 'toml'
+  return /\.env(?:\.[\w.-]+)?$/i.test(path) && !/\.jsonc?$/i.test(path) ? 'env' : 'json'
+}
+
+/** Throws `InvalidArgument`. Its message names the line but does not quote it, because it may hold a secret. */
+export async function layerOf(
+  content: string,
+  { path, format, prefix }: ConfigFile,
+  ports: SourcePorts,
+): Promise<Layer> {
+  const text = content.replaceAll(/\r\n?/g, '\n')
+  // JSON is read as such, whatever the name of its file.
+  if (isJson(text)) return valuesLayer(parseJson(text))
+  switch (format) {
+    case 'json': {
+      const { default: stripComments } = await import('strip-json-comments')
+      // Comments become spaces, so errors keep their positions.
+      return valuesLayer(parseJson(stripComments(text, { trailingCommas: true })))
+    }
+    case 'yaml':
+      return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
+    case 'toml':
+      return valuesLayer((await import('./toml.ts')).readToml(text))
+    case 'env': {
+      const variables = (await import('./dotenv.ts')).readDotenv(text, path)
+      return variablesLayer(variables, { prefix, isOpen: prefix !== '' || !hasFields(ports.schema) }, ports)
+    }
+  }
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+function valuesLayer(values: unknown): Layer {
+  if (isBranch(values)) return (below) => deepMerge(below, values)
+  throw new NitroError('InvalidArgument', 'it must be an object such as { "port": 8080 }')
+}
