@@ -1,8 +1,10 @@
 import { createSocket } from 'node:dgram'
 import type { Socket } from 'node:dgram'
 import { promises } from 'node:dns'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/index.ts'
+import { createApp, fixed } from '../../../src/platform/service/index.ts'
 import { Lookup } from '../../../src/platform/service/discovery/dns-lookup.ts'
 import { decodeDns, encodeDns, isSameName } from '../../../src/platform/service/discovery/dns-message.ts'
 import type { DnsData, DnsRecord } from '../../../src/platform/service/discovery/dns-message.ts'
@@ -12,6 +14,7 @@ import { ManualTimers, seededRandom } from '../../net/schedulers.ts'
 
 const noSuchName = 3
 const serverFailed = 2
+const queryRefused = 5
 
 /** A DNS server on this machine. */
 class Server {
@@ -105,7 +108,7 @@ describe('services that DNS lists', () => {
     expect(addresses()).toEqual(['10.0.0.3:8080'])
   })
 
-  test('are where the SRV records of the first priority say', async () => {
+  test('are where the SRV records say, with their priorities', async () => {
     const target = (name: string, port: number, priority: number): DnsData => ({
       type: 'SRV',
       priority,
@@ -119,7 +122,61 @@ describe('services that DNS lists', () => {
     }
     const following = follow(open({ greeter: '_greeter._tcp.example' }))
     await following.first
-    expect(following.now!.instances.map(({ address }) => address)).toEqual(['10.0.0.0:7000', '10.0.0.1:7001'])
+    expect(following.now!.instances).toMatchObject([
+      { address: '10.0.0.0:7000', priority: 1 },
+      { address: '10.0.0.1:7001', priority: 1 },
+      { address: '10.0.0.2:7002', priority: 2 },
+    ])
+    server.set('_greeter._tcp.example', 60, { type: 'SRV', priority: 0, weight: 0, port: 0, target: [] })
+    await change(5_000)
+    expect(following.now).toMatchObject({ instances: [], state: 'live' })
+  })
+
+  test('get calls by their weights, and backups only when no other instance is left', async () => {
+    const apps = [0, 1, 2].map((n) =>
+      createApp({ name: 'greeter', discovery: fixed({}), logger: silentLogger, drainMs: 0 }).handle({ who: () => n }),
+    )
+    const caller = createApp({
+      discovery: dns({ greeter: '_greeter._tcp.example' }, { resolver }),
+      logger: silentLogger,
+    })
+    onTestFinished(async () => void (await Promise.all([caller, ...apps].map((app) => app.close()))))
+    await Promise.all(apps.map((app) => app.start()))
+    const record = (n: number, priority: number, weight: number): DnsData => {
+      return { type: 'SRV', priority, weight, port: parseAddress(apps[n]!.address!).port, target: ['box', 'example'] }
+    }
+    server.set('box.example', 60, { type: 'A', address: '127.0.0.1' })
+    server.set('_greeter._tcp.example', 60, record(0, 1, 90), record(1, 1, 10), record(2, 2, 100))
+    const counts = [0, 0, 0]
+    for (let i = 0; i < 1_000; i++) counts[await caller.call('greeter', 'who', {})]++
+    // These bounds are more than eight standard deviations away.
+    expect(counts[1]).toBeGreaterThan(15)
+    expect(counts[1]).toBeLessThan(300)
+    expect(counts[2]).toBe(0)
+    await Promise.all(apps.slice(0, 2).map((app) => app.close()))
+    expect(await caller.call('greeter', 'who', {})).toBe(2)
+  })
+
+  test.each([noSuchName, 0])(
+    'are gone when DNS answers with the code %i and no records, and may come back',
+    async (code) => {
+      server.set('greeter.example', 1, { type: 'A', address: '10.0.0.1' })
+      const following = follow(open({ greeter: 'greeter.example:8080' }))
+      await following.first
+      Object.assign(server, { refusal: code, records: [] })
+      await change(1_000)
+      expect(following.now).toMatchObject({ instances: [], state: 'live' })
+      server.refusal = 0
+      server.set('greeter.example', 1, { type: 'A', address: '10.0.0.2' })
+      await change(1_000)
+      expect(following.now!.instances).toMatchObject([{ address: '10.0.0.2:8080' }])
+    },
+  )
+
+  test('are not absent if one kind of address is missing and the lookup of the other fails', async () => {
+    const failing = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
+    const lookup = new Lookup({ resolve4: failing('ENODATA'), resolve6: failing('ETIMEOUT') })
+    await expect(lookup.find('greeter.example:80')).rejects.toMatchObject({ code: 'ETIMEOUT' })
   })
 
   const inPod = () =>
@@ -153,7 +210,7 @@ describe('services that DNS lists', () => {
     server.set('greeter.example', 1, { type: 'A', address: '10.0.0.1' })
     const following = follow(open({ greeter: 'greeter.example:8080' }))
     await following.first
-    for (const refusal of [serverFailed, noSuchName]) {
+    for (const refusal of [serverFailed, queryRefused]) {
       server.refusal = refusal
       nowMs += 1_000
       const { asked } = server

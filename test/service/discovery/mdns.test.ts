@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { silentLogger, utf8 } from '../../../base/index.ts'
 import type { Instance, Source } from '../../../src/platform/service/discovery/discovery.ts'
-import { encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
+import { decodeDns, encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
 import { mdns } from '../../../src/platform/service/discovery/mdns.ts'
 import type {
   MulticastSocket,
@@ -14,6 +14,8 @@ import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 class Subnet {
   readonly time = new VirtualTime()
   readonly packets: Uint8Array[] = []
+  /** The packets that were meant only for their own machine. */
+  readonly confined: Uint8Array[] = []
   readonly lines: string[] = []
   private readonly members = new Map<PacketHandler, string>()
 
@@ -21,7 +23,10 @@ class Subnet {
     return (take) => {
       this.members.set(take, machine)
       const socket: MulticastSocket = {
-        send: (packet) => this.send(packet, machine),
+        send: (packet, isLocal) => {
+          if (isLocal) this.confined.push(packet)
+          this.send(packet, machine)
+        },
         close: () => void this.members.delete(take),
       }
       return Promise.resolve(socket)
@@ -73,11 +78,68 @@ describe('services in one subnet', () => {
     expect(changes).toBeGreaterThan(0)
   })
 
+  test.each([0, 300, 900])('are found by a caller that starts %i ms after another was answered', async (delayMs) => {
+    const subnet = new Subnet()
+    await subnet.source('a').register!([greeter])
+    await subnet.time.pass(5_000)
+    const first = subnet.source('b')
+    await subnet.time.until(first.follow('greeter', () => undefined).first)
+    await first.close()
+    await subnet.time.pass(delayMs)
+    const second = subnet.source('c').follow('greeter', () => undefined)
+    await subnet.time.until(second.first)
+    expect(addresses(second)).toEqual(['10.0.0.1:7000'])
+  })
+
+  test('are found again by a caller that was idle, and did not ask meanwhile', async () => {
+    const subnet = new Subnet()
+    await subnet.source('a').register!([greeter])
+    const caller = subnet.source('b')
+    await subnet.time.until(caller.services())
+    await subnet.time.pass(600_000)
+    expect(subnet.time.pending).toBe(0)
+    const following = caller.follow('greeter', () => undefined)
+    await subnet.time.until(following.first)
+    expect(addresses(following)).toEqual(['10.0.0.1:7000'])
+  })
+
+  test('answer each step of a browser unless it knows the answer, and do not withdraw their shared type', async () => {
+    const subnet = new Subnet()
+    const registration = await subnet.source('a').register!([greeter])
+    await subnet.time.pass(5_000)
+    const ask = async (name, type, records = []) => {
+      subnet.send(encodeDns({ id: 0, isResponse: false, questions: [{ name, type }], records }), 'b')
+      subnet.packets.length = 0
+      await subnet.time.pass(1_100)
+      const all = subnet.packets.flatMap((packet) => decodeDns(packet).records)
+      return all.find((one) => one.type === type && one.name.join() === name.join())
+    }
+    const type = await ask(['_services', '_dns-sd', '_udp', 'local'], 'PTR')
+    const pointer = await ask(type.target, 'PTR')
+    expect((await ask(pointer.target, 'TXT')).texts).toContain('service=greeter')
+    expect(await ask((await ask(pointer.target, 'SRV')).target, 'A')).toMatchObject({ address: '10.0.0.1' })
+    expect(await ask(type.target, 'PTR', [{ ...pointer, ttlSeconds: 29 }])).toEqual(pointer)
+    expect(await ask(type.target, 'PTR', [pointer])).toBeUndefined()
+    await registration.close()
+    expect(decodeDns(subnet.packets[0]!).records.map(({ name }) => name[0])).not.toContain('_services')
+  })
+
+  test('at a loopback address keep their packets on their machine, and answer no other', async () => {
+    const subnet = new Subnet()
+    const app = subnet.source('a')
+    await app.register!([{ ...greeter, address: '127.0.0.1:7000' }])
+    subnet.source('b').follow('greeter', () => undefined)
+    await subnet.time.pass(60_000)
+    await app.close()
+    expect(subnet.packets.filter((packet) => decodeDns(packet).isResponse)).toEqual(subnet.confined)
+    expect(subnet.confined.length).toBe(3)
+  })
+
   test('are heard of as soon as they start', async () => {
     const subnet = new Subnet()
     const following = subnet.source('b').follow('greeter', () => undefined)
     await subnet.time.until(following.first)
-    expect([subnet.time.monotonicMs(), addresses(following)]).toEqual([500, []])
+    expect([subnet.time.monotonicMs(), addresses(following)]).toEqual([1_300, []])
     await subnet.source('a').register!([greeter, { ...greeter, service: 'billing' }])
     await subnet.time.pass(10)
     expect(addresses(following)).toEqual(['10.0.0.1:7000'])
@@ -101,7 +163,7 @@ describe('services in one subnet', () => {
     await subnet.source('a').register!([{ ...greeter, address: '127.0.0.1:7000' }])
     await subnet.source('a', 'shop').register!([greeter])
     const [here, there] = ['a', 'b'].map((machine) => subnet.source(machine).follow('greeter', () => undefined))
-    await subnet.time.pass(1_000)
+    await subnet.time.pass(2_000)
     expect([addresses(here!), addresses(there!)]).toEqual([['127.0.0.1:7000'], []])
   })
 

@@ -12,7 +12,14 @@ const domain = 'local'
 /** The type of all instances. */
 export const serviceType: DnsName = ['_nitrostate', '_tcp', domain]
 /** How long an announcement stays valid unless it is repeated. */
-export const ttlSeconds = 60
+const ttlSeconds = 60
+/** Tells browsers that list all types of services about ours (RFC 6763, section 9). */
+export const typeRecord: DnsRecord = {
+  name: ['_services', '_dns-sd', '_udp', domain],
+  ttlSeconds,
+  type: 'PTR',
+  target: serviceType,
+}
 
 /** A received announcement or goodbye. */
 export interface Announcement {
@@ -23,16 +30,8 @@ export interface Announcement {
   readonly ttlMs: number
 }
 
-/**
- * Returns the records of an instance. A `ttl` of 0 makes them a goodbye. Throws `InvalidArgument` for strings that are
- * too long.
- */
-export function announcementOf(
-  instance: Instance,
-  namespace: string,
-  label: string,
-  ttl = ttlSeconds,
-): readonly DnsRecord[] {
+/** Returns the records of an instance. */
+export function announcementOf(instance: Instance, namespace: string, label: string): readonly DnsRecord[] {
   const { id, service, user, version, metadata } = instance
   const { host, port } = parseAddress(instance.address)
   const name = [label, ...serviceType]
@@ -41,12 +40,13 @@ export function announcementOf(
   const texts = [`ns=${namespace}`, `service=${service}`, `id=${id}`, `version=${version}`]
   if (user !== undefined) texts.push(`user=${user}`)
   for (const [key, value] of Object.entries(metadata)) texts.push(`m.${key}=${value}`)
+  const unique = { ttlSeconds, isUnique: true }
   const records: DnsRecord[] = [
-    { name: serviceType, ttlSeconds: ttl, type: 'PTR', target: name },
-    { name, ttlSeconds: ttl, type: 'SRV', priority: 0, weight: 0, port, target },
-    { name, ttlSeconds: ttl, type: 'TXT', texts },
+    { name: serviceType, ttlSeconds, type: 'PTR', target: name },
+    { name, ...unique, type: 'SRV', priority: 0, weight: 0, port, target },
+    { name, ...unique, type: 'TXT', texts },
   ]
-  if (family !== 0) records.push({ name: target, ttlSeconds: ttl, type: family === 4 ? 'A' : 'AAAA', address: host })
+  if (family !== 0) records.push({ name: target, ...unique, type: family === 4 ? 'A' : 'AAAA', address: host })
   return records
 }
 

@@ -11,6 +11,10 @@ export interface Instance {
   readonly user: string | undefined
   readonly version: string
   readonly metadata: Readonly<Record<string, string>>
+  /** From an SRV record. The instance is called only while none with a lower number can be reached. */
+  readonly priority?: number
+  /** From an SRV record. Instances of one priority get calls in proportion to their weights. */
+  readonly weight?: number
 }
 
 /** The instances of a service, and how old the list is. */

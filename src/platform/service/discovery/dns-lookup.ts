@@ -16,7 +16,11 @@ const systemTtlMs = 2_000
 export interface LookupResult {
   readonly addresses: readonly string[]
   readonly ttlMs: number
+  /** For an SRV name: the priority and weight of each address. */
+  readonly ranks?: ReadonlyMap<string, Rank>
 }
+
+type Rank = Pick<SrvRecord, 'priority' | 'weight'>
 
 /** How the operating system resolves names. */
 export interface SystemResolver {
@@ -61,10 +65,10 @@ export class Lookup {
       const { host, port } = parseAddress(name)
       return this.system === undefined ? this.addresses(host, port) : lookUpWithSystem(this.system, host, port)
     }
-    const records = await this.serviceRecords(name)
-    const first = Math.min(...records.map(({ priority }) => priority))
-    const targets = records.filter(({ priority }) => priority === first)
-    return mergeResults(await Promise.allSettled(targets.map((target) => this.addresses(target.name, target.port))))
+    // The target "." says that the service is not offered (RFC 2782).
+    const records = (await this.serviceRecords(name)).filter((record) => record.name !== '' && record.name !== '.')
+    const answers = await Promise.allSettled(records.map((target) => this.addresses(target.name, target.port)))
+    return { ...mergeResults(answers), ranks: ranksOf(records, answers) }
   }
 
   /** As in glibc, the search goes on after a missing name or a server failure, and ends at any other error, such as a timeout. */
@@ -79,7 +83,7 @@ export class Lookup {
         errors.push(error)
       }
     }
-    throw errors.find((error) => !isAbsent(error)) ?? errors.at(-1)
+    throw mostTelling(errors)
   }
 
   /** The addresses of a full name, such as the target of an SRV record. If DNS has none, the hosts file may. */
@@ -98,7 +102,9 @@ export class Lookup {
       return mergeResults(found)
     } catch (error) {
       if (this.system === undefined) throw error
-      return lookUpWithSystem(this.system, host, port)
+      return lookUpWithSystem(this.system, host, port).catch((second: unknown) => {
+        throw mostTelling([error, second])
+      })
     }
   }
 }
@@ -108,11 +114,31 @@ async function lookUpWithSystem(system: SystemResolver, host: string, port: numb
   return { addresses: [...new Set(addresses)].sort(), ttlMs: systemTtlMs }
 }
 
-/** Merges the successful results. Throws the first error if there is no address. */
+/** Merges the successful results. Throws if there is no address. */
 function mergeResults(answers: readonly PromiseSettledResult<LookupResult>[]): LookupResult {
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
   const addresses = [...new Set(found.flatMap((one) => one.addresses))].sort()
   if (addresses.length > 0) return { addresses, ttlMs: Math.min(...found.map(({ ttlMs }) => ttlMs)) }
-  const failed = answers.find((answer) => answer.status === 'rejected')
-  throw failed?.reason ?? new NitroError('NotFound', 'DNS has no address')
+  throw mostTelling(answers.flatMap((answer): unknown[] => (answer.status === 'rejected' ? [answer.reason] : [])))
+}
+
+/** A name is absent only if every lookup says so. A failed lookup says nothing about it (RFC 2308, section 7). */
+function mostTelling(errors: readonly unknown[]): unknown {
+  return errors.find((error) => !isAbsent(error)) ?? errors.at(-1) ?? new NitroError('NotFound', 'DNS has no address')
+}
+
+/** The addresses of a target share its weight. An address of several targets has the first of their priorities. */
+function ranksOf(records: readonly Rank[], answers: readonly PromiseSettledResult<LookupResult>[]): Map<string, Rank> {
+  const ranks = new Map<string, Rank>()
+  for (const [at, { priority, weight }] of records.entries()) {
+    const answer = answers[at]
+    const addresses = answer?.status === 'fulfilled' ? answer.value.addresses : []
+    for (const address of addresses) {
+      const known = ranks.get(address)
+      if (known !== undefined && known.priority < priority) continue
+      const before = known?.priority === priority ? known.weight : 0
+      ranks.set(address, { priority, weight: before + weight / addresses.length })
+    }
+  }
+  return ranks
 }

@@ -56,6 +56,8 @@ export type DnsData =
 export type DnsRecord = DnsData & {
   readonly name: DnsName
   readonly ttlSeconds: number
+  /** Sets the cache-flush bit, which says that no other responder has this name (RFC 6762, section 10.2). It is not read. */
+  readonly isUnique?: boolean
 }
 
 export interface DnsMessage {
@@ -78,7 +80,7 @@ export function encodeDns({ id, isResponse, questions, records }: DnsMessage): U
 }
 
 function answerOf(record: DnsRecord): Answer {
-  const common = { name: joinName(record.name), ttl: record.ttlSeconds }
+  const common = { name: joinName(record.name), ttl: record.ttlSeconds, flush: record.isUnique === true }
   switch (record.type) {
     case 'A':
     case 'AAAA':

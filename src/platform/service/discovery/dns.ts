@@ -3,6 +3,7 @@
  * called.
  */
 import type { promises } from 'node:dns'
+import { isDeepStrictEqual } from 'node:util'
 import { OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import { parseAddress } from '../../../../net/index.ts'
@@ -29,7 +30,7 @@ const refreshMsMax = 5_000
 
 /**
  * Discovers services through DNS. `{ greeter: 'greeter.example:8080' }` uses all addresses of the name, and `{ greeter:
- * '_greeter._tcp.example' }` uses its SRV records. Throws `InvalidArgument`.
+ * '_greeter._tcp.example' }` uses its SRV records, with their priorities and weights. Throws `InvalidArgument`.
  */
 export function dns(services: Readonly<Record<string, string>>, options: DnsOptions = {}): Discovery {
   dnsRules.check(options, 'dns()')
@@ -83,7 +84,10 @@ interface WatchCallbacks {
   readonly ended: () => void
 }
 
-/** Polls the addresses of one name. If a lookup fails, the last list is kept, and calls detect dead instances. */
+/**
+ * Polls the addresses of one name. If a lookup fails, the last list is kept, and calls detect dead instances. An answer
+ * that the name has no records is no failure, and empties the list (RFC 2308).
+ */
 class DnsWatch implements InstanceWatch {
   readonly first: Promise<void>
   private readonly service: string
@@ -117,11 +121,9 @@ class DnsWatch implements InstanceWatch {
   private async refresh(): Promise<void> {
     let pauseMs = refreshMsMin
     try {
-      const { addresses, ttlMs } = await this.find()
+      const { addresses, ranks, ttlMs } = await this.find()
       pauseMs = Math.min(Math.max(ttlMs, refreshMsMin), refreshMsMax)
-      this.foundMs = this.ports.clock.monotonicMs()
-      this.isStale = false
-      this.take(addresses)
+      this.take(addresses.map((address) => ({ ...instanceAt(this.service, address), ...ranks?.get(address) })))
     } catch (error) {
       this.failed(error)
     }
@@ -130,15 +132,21 @@ class DnsWatch implements InstanceWatch {
 
   private failed(error: unknown): void {
     const { service, ports } = this
-    if (!this.isStale) ports.logger.warn({ service, reason: messageOf(error) }, 'the DNS lookup of a service failed')
+    const fields = { service, reason: messageOf(error) }
+    if (isAbsent(error)) {
+      if (this.instances?.length !== 0) ports.logger.warn(fields, 'DNS has no address for a service')
+      return this.take([])
+    }
+    if (!this.isStale) ports.logger.warn(fields, 'the DNS lookup of a service failed')
     this.isStale = true
-    if (this.instances === undefined && isAbsent(error)) this.take([])
   }
 
-  private take(addresses: readonly string[]): void {
+  private take(found: readonly Instance[]): void {
     const { instances } = this
-    if (instances !== undefined && instances.map(({ address }) => address).join() === addresses.join()) return
-    this.instances = addresses.map((address) => instanceAt(this.service, address))
+    this.foundMs = this.ports.clock.monotonicMs()
+    this.isStale = false
+    if (isDeepStrictEqual(instances, found)) return
+    this.instances = found
     this.known()
     if (instances !== undefined && !this.isClosed) this.events.changed()
   }

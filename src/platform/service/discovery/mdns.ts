@@ -5,9 +5,9 @@
  * Callers query periodically. Servers respond, and announce themselves when they start and stop. Packets are not
  * authenticated, so packet size, number of entries and response rate are all limited.
  */
-import { below, messageOf } from '../../../../base/index.ts'
-import type { Timer } from '../../../../base/index.ts'
-import { announcementOf, announcementsIn, serviceType } from './announcement.ts'
+import { messageOf } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import { announcementsIn, serviceType } from './announcement.ts'
 import type { Announcement } from './announcement.ts'
 import type {
   Discovery,
@@ -19,25 +19,21 @@ import type {
   Source,
   SourcePorts,
 } from './discovery.ts'
-import { decodeDns, encodeDns, isSameName } from './dns-message.ts'
+import { decodeDns, encodeDns } from './dns-message.ts'
 import type { DnsMessage } from './dns-message.ts'
 import { checkMdnsOptions } from './mdns-options.ts'
 import type { MdnsOptions } from './mdns-options.ts'
-import { systemMulticast } from './multicast.ts'
+import { MdnsResponder } from './mdns-responder.ts'
+import { packetBytesMax, systemMulticast } from './multicast.ts'
 import type { MulticastSocket, OpenMulticast } from './multicast.ts'
 import { summaryOf } from './summary.ts'
 
-/** The largest packet that is sent in a subnet (RFC 6762, section 17). */
-const packetBytesMax = 9_000
 const entriesMax = 1_000
-const queryIntervalMs = 20_000
-/** Answers to a question come within this time. */
-const answersMs = 500
-/** Answers are spread, so that many apps do not all answer at once. */
-const answerMsMin = 20
-const answerMsMax = 120
-/** The minimum interval between responses. */
-const answerPauseMs = 1_000
+/** The interval between queries doubles from the first of these to the second (RFC 6762, section 5.2). */
+const queryIntervalMsMin = 1_000
+const queryIntervalMsMax = 20_000
+/** A responder that has just answered is silent for a second, so a service is missing only if the second query finds none. */
+const answersMs = queryIntervalMsMin + 300
 
 /**
  * Discovers and announces services in the local subnet. Any host that can send packets in the subnet can impersonate a
@@ -54,23 +50,16 @@ interface Entry {
   readonly endMs: number
 }
 
-interface Offer {
-  readonly label: string
-  readonly instance: Instance
-}
-
 class MdnsSource implements Source {
   private readonly openSocket: OpenMulticast
   private readonly ports: SourcePorts
   private opened: Promise<MulticastSocket> | undefined
   private readonly entries = new Map<string, Entry>()
   private readonly followed = new Set<MdnsWatch>()
-  private readonly offers = new Set<Offer>()
-  private readonly timers = new Set<Timer>()
-  /** Resolves when instances have had time to respond to the first query. */
+  private readonly closing = new AbortController()
+  private responder: MdnsResponder | undefined
+  /** Resolves when instances have had time to respond to the first queries. Undefined while there are no queries. */
   private heard: Promise<void> | undefined
-  private isAnswering = false
-  private labels = 0
   private hasWarned = false
 
   constructor(openSocket: OpenMulticast, ports: SourcePorts) {
@@ -79,7 +68,10 @@ class MdnsSource implements Source {
   }
 
   private socket(): Promise<MulticastSocket> {
-    this.opened ??= this.openSocket((packet, isOwn) => this.take(packet, isOwn))
+    this.opened ??= this.openSocket((packet, isOwn) => this.take(packet, isOwn)).catch((error: unknown) => {
+      this.opened = undefined
+      throw error
+    })
     return this.opened
   }
 
@@ -101,44 +93,27 @@ class MdnsSource implements Source {
   private listen(): Promise<void> {
     this.heard ??= this.begin().catch((error: unknown) => {
       this.heard = undefined
-      this.opened = undefined
       throw error
     })
     return this.heard
   }
 
   private async begin(): Promise<void> {
-    await this.query()
-    await this.pause(answersMs)
-    // The first question may have been lost.
-    void this.query()
-    this.scheduleQuery()
+    this.expireEntries()
+    void this.queryWhileFollowed(await this.socket())
+    await pause(this.ports.scheduler, answersMs, this.closing.signal)
   }
 
-  private scheduleQuery(): void {
-    this.after(queryIntervalMs, () => {
+  private async queryWhileFollowed(socket: MulticastSocket): Promise<void> {
+    const { signal } = this.closing
+    const query = encodeDns({ id: 0, isResponse: false, questions: [{ name: serviceType, type: 'PTR' }], records: [] })
+    for (let waitMs = queryIntervalMsMin; !signal.aborted; waitMs = Math.min(2 * waitMs, queryIntervalMsMax)) {
+      socket.send(query)
+      await pause(this.ports.scheduler, waitMs, signal)
       this.expireEntries()
-      if (this.followed.size > 0) void this.query()
-      this.scheduleQuery()
-    })
-  }
-
-  private async query(): Promise<void> {
-    const questions = [{ name: serviceType, type: 'PTR' as const }]
-    const socket = await this.socket()
-    socket.send(encodeDns({ id: 0, isResponse: false, questions, records: [] }))
-  }
-
-  private after(delayMs: number, run: () => void): void {
-    const timer = this.ports.scheduler.after(delayMs, () => {
-      this.timers.delete(timer)
-      run()
-    })
-    this.timers.add(timer)
-  }
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.after(ms, resolve))
+      if (waitMs === queryIntervalMsMax && this.followed.size === 0) break
+    }
+    this.heard = undefined
   }
 
   private take(packet: Uint8Array, isOwn: () => boolean): void {
@@ -152,7 +127,7 @@ class MdnsSource implements Source {
       return
     }
     if (message.isResponse) this.applyAnnouncements(announcementsIn(message, this.ports.namespace, isOwn))
-    else if (message.questions.some(isForUs)) this.answer()
+    else this.responder?.answer(message, isOwn)
   }
 
   private applyAnnouncements(all: readonly Announcement[]): void {
@@ -185,60 +160,22 @@ class MdnsSource implements Source {
     if (services.size > 0) for (const one of this.followed) if (services.has(one.service)) one.update()
   }
 
-  /** Schedules one response that covers all queries until it is sent, and then ignores queries for a while. */
-  private answer(): void {
-    if (this.isAnswering || this.offers.size === 0) return
-    this.isAnswering = true
-    this.after(answerMsMin + below(this.ports.random, answerMsMax - answerMsMin), () => {
-      void this.announce(this.offers)
-      this.after(answerPauseMs, () => (this.isAnswering = false))
-    })
-  }
-
-  private async announce(offers: Iterable<Offer>, ttlSeconds?: number): Promise<void> {
-    const packets = [...offers].map((offer) => this.packetOf(offer, ttlSeconds))
-    const socket = await this.socket()
-    for (const packet of packets) socket.send(packet)
-  }
-
-  private packetOf({ instance, label }: Offer, ttlSeconds?: number): Uint8Array {
-    const records = announcementOf(instance, this.ports.namespace, label, ttlSeconds)
-    return encodeDns({ id: 0, isResponse: true, questions: [], records })
-  }
-
   async register(instances: readonly Instance[]): Promise<Registration> {
-    // Other machines can't connect to a Unix socket.
-    const reachable = instances.filter(({ address }) => !address.startsWith('unix:'))
-    const offers = reachable.map((instance) => ({
-      instance,
-      label: `${instance.id.replaceAll('.', '_')}-${this.labels++}`,
-    }))
-    await this.announce(offers)
-    for (const offer of offers) this.offers.add(offer)
-    this.after(answerPauseMs, () => void this.announce(offers.filter((offer) => this.offers.has(offer))))
-    return { close: () => this.leave(offers) }
-  }
-
-  /** Sends goodbye packets. */
-  private async leave(offers: readonly Offer[]): Promise<void> {
-    const present = offers.filter((offer) => this.offers.delete(offer))
-    await this.announce(present, 0)
+    const socket = await this.socket()
+    this.responder ??= new MdnsResponder(socket, this.ports)
+    const withdraw = this.responder.add(this.closing.signal.aborted ? [] : instances)
+    return { close: async () => withdraw() }
   }
 
   async close(): Promise<void> {
     for (const one of this.followed) one.close()
-    if (this.opened === undefined) return
-    await this.leave([...this.offers]).catch(() => undefined)
-    for (const timer of this.timers) timer.cancel()
-    await this.opened.then(
+    this.closing.abort()
+    this.responder?.withdraw()
+    await this.opened?.then(
       (socket) => socket.close(),
       () => undefined,
     )
   }
-}
-
-function isForUs({ name, type }: DnsMessage['questions'][number]): boolean {
-  return (type === 'PTR' || type === 'ANY') && isSameName(name, serviceType)
 }
 
 function isEqual(one: Instance | undefined, other: Instance | undefined): one is Instance {

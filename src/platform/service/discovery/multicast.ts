@@ -9,13 +9,15 @@ const group = '224.0.0.251'
 const defaultPort = 5353
 /** The IP TTL that RFC 6762 asks for. Routed packets arrive with less, but Node does not expose the received value. */
 const hops = 255
+/** The largest packet that is sent in a subnet (RFC 6762, section 17). */
+export const packetBytesMax = 9_000
 
 /** A socket that reaches all hosts in the subnet. */
 export interface MulticastSocket {
-  /** Sends a packet, best effort. */
-  send(packet: Uint8Array): void
-  /** Packets that were sent before still go out. */
-  close(): void
+  /** Sends a packet, best effort. With `isLocal`, multicast reaches only this machine; a broadcast cannot be confined. */
+  send(packet: Uint8Array, isLocal?: boolean): void
+  /** Packets that were sent before still go out. It may return a promise for that. */
+  close(): unknown
 }
 
 /** Receives a packet. `isOwn` returns whether it came from this machine. */
@@ -67,8 +69,11 @@ class SystemSocket implements MulticastSocket {
   private readonly socket: Socket
   private readonly port: number
   private readonly destination: string
-  private inFlight = 0
-  private isClosing = false
+  /**
+   * Node hands a packet to the system a moment after `send`. Until then the socket must keep its TTL and stay open, so
+   * each operation waits for the one before it.
+   */
+  private last: Promise<unknown> = Promise.resolve()
 
   constructor(socket: Socket, port: number, destination: string) {
     this.socket = socket
@@ -76,22 +81,21 @@ class SystemSocket implements MulticastSocket {
     this.destination = destination
   }
 
-  send(packet: Uint8Array): void {
-    this.socket.send(packet, this.port, this.destination, () => {
-      this.inFlight--
-      this.closeIfIdle()
+  send(packet: Uint8Array, isLocal = false): void {
+    const { socket, port, destination } = this
+    this.enqueue(() => {
+      if (destination === group) socket.setMulticastTTL(isLocal ? 0 : hops)
+      return new Promise((resolve) => socket.send(packet, port, destination, resolve))
     })
-    this.inFlight++
   }
 
-  close(): void {
-    this.isClosing = true
-    this.closeIfIdle()
+  close(): Promise<unknown> {
+    this.enqueue(() => this.socket.close())
+    return this.last
   }
 
-  /** Node hands a packet to the system a moment after `send`, and drops it if the socket is closed by then: goodbyes would be lost. */
-  private closeIfIdle(): void {
-    if (this.isClosing && this.inFlight === 0) this.socket.close()
+  private enqueue(operation: () => unknown): void {
+    this.last = this.last.then(operation).catch(() => undefined)
   }
 }
 
@@ -106,7 +110,6 @@ function bindAddress(broadcast: string | undefined): string | undefined {
 function join(socket: Socket, ownAddress: string | undefined): void {
   socket.addMembership(group, ownAddress)
   if (ownAddress !== undefined) socket.setMulticastInterface(ownAddress)
-  socket.setMulticastTTL(hops)
 }
 
 /** Whether this machine has the address. */
