@@ -182,6 +182,10 @@ export const metricTable = {
     'counter',
     'Calls of any protocol that were passed on to apps, by `namespace`, `service` and `outcome`.',
   ],
+  nitrostate_gateway_limited_total: [
+    'counter',
+    'Requests and connections that were refused because their caller was over a limit, by `limit`.',
+  ],
   nitrostate_gateway_connections: ['gauge', 'Open connections of callers.'],
   nitrostate_gateway_links: ['gauge', "Open connections from the dashboard's pages to members."],
   nitrostate_gateway_links_total: ['counter', 'Connection attempts from the dashboard to members, by `outcome`.'],

@@ -22,6 +22,8 @@ export class Http2Stream implements PendingStream {
   unsentBytes = 0
   /** Whether the stream is closed, so that nothing can be sent or received. */
   isGone = false
+  /** Called once when the stream closes, for whatever reason. */
+  onClose: (() => void) | undefined = undefined
   /** The send window in bytes. It can be negative after the client has reduced its initial window size. */
   window: number
   /** The request half of the stream. Only for the connection. */
@@ -247,5 +249,6 @@ export class Http2Stream implements PendingStream {
     this.tail = undefined
     this.request.close()
     owner.leave(this, isReset)
+    this.onClose?.()
   }
 }

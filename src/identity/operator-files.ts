@@ -13,6 +13,8 @@ export interface OperatorPair {
   readonly certificates: string
   /** The expiry, as wall-clock time in ms since 1970. */
   readonly endMs: number
+  /** The host names and wildcards that the certificate is for, in lower case. */
+  readonly names: readonly string[]
   /** Whether the certificate is for a host name. */
   covers(host: string): boolean
   coversAddress(address: string): boolean
@@ -57,11 +59,23 @@ export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: n
   return {
     ...pair,
     endMs,
+    names: namesOf(own),
     covers: (host) => own.checkHost(host) !== undefined,
     coversAddress: (address) => isIP(address) !== 0 && !address.includes('%') && own.checkIP(address) !== undefined,
     isIssuedBy: (authorities) =>
       authorities.some((text) => chain.some((one) => isIssuer(new X509Certificate(text), one))),
   }
+}
+
+/** As in `checkHost`, the common name counts only if there is no alternative name. */
+function namesOf({ subjectAltName = '', subject = '' }: Partial<X509Certificate>): readonly string[] {
+  const names = subjectAltName.match(/(?<=(?:^|, )DNS:)[^,]+/g) ?? subject.match(/(?<=^CN=).+/gm) ?? []
+  return names.map((name) => name.toLowerCase())
+}
+
+/** Whether a file ends within a PEM block, as it does while it is being written. */
+export function isCutOff(content: Uint8Array): boolean {
+  return textOf(content).replaceAll(blocks, '').includes('-----BEGIN')
 }
 
 /** The certificates of authorities in files, PEM. Throws `CertificateInvalid`. */
@@ -90,10 +104,15 @@ export function ticketKeysFor(keys: Uint8Array, authorities: readonly string[]):
   return createHash('sha512').update(keys).update(authorities.join('')).digest().subarray(0, keys.length)
 }
 
-function blocksOf(content: Uint8Array): readonly Block[] {
+function textOf(content: Uint8Array): string {
   const isWide = utf16.every((byte, at) => content[at] === byte)
-  const text = new TextDecoder(isWide ? 'utf-16le' : 'utf-8').decode(content)
-  const lines = text.split(/\r\n|\r|\n/).map((line) => line.trim())
+  return new TextDecoder(isWide ? 'utf-16le' : 'utf-8').decode(content)
+}
+
+function blocksOf(content: Uint8Array): readonly Block[] {
+  const lines = textOf(content)
+    .split(/\r\n|\r|\n/)
+    .map((line) => line.trim())
   return [...lines.join('\n').matchAll(blocks)].map(([whole, label = '']) => ({ label, text: `${whole}\n` }))
 }
 

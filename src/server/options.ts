@@ -4,6 +4,7 @@ import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
 import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
 import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
+import { readGatewayOptions, type ServerGatewayOptions } from './gateway-options.ts'
 import { joinSecretVariable } from './join-secret.ts'
 import {
   invalid,
@@ -28,7 +29,7 @@ const certByAddressModes = ['auto', 'always', 'never'] as const
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 /** Validated options of {@link runServer}. */
-export interface ServerOptions extends ServerDiscoveryOptions {
+export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions {
   readonly name: string
   readonly dataDir: string
   readonly listen: string
@@ -158,6 +159,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     operator: readText(given.operator),
     watchMemory: readChoice(given.watchMemory, memoryModes),
     ...readServices(given),
+    ...readGatewayOptions(given),
     quotaBytes: readSize(given.quotaBytes),
     quotaKeys: readCount(given.quotaKeys, Number.MAX_SAFE_INTEGER),
     historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
@@ -208,12 +210,12 @@ function readServices(given: GivenSettings): ServicesOptions {
     const why = 'calls and the dashboard need a port each: give --dashboard-listen another one, or off'
     throw invalid(given.dashboardListen ?? given.servicesListen, why)
   }
-  if (given.certFile !== undefined || readBoolean(given.insecure) === true) return read
+  if ((given.certFile ?? given.servicesCertDir) !== undefined || readBoolean(given.insecure) === true) return read
   for (const name of ['servicesListen', 'dashboardListen'] as const) {
     if (read[name] === 'off' || isLoopback(splitAddress(read[name]).host)) continue
     throw invalid(
       given[name],
-      'beyond loopback the gateway needs --cert-file, or --insecure behind a proxy that encrypts',
+      'beyond loopback the gateway needs --cert-file or --services-cert-dir, or --insecure behind a proxy that encrypts',
     )
   }
   return read

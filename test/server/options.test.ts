@@ -104,6 +104,14 @@ test('every setting can be given in each of its three ways', () => {
     operator: '0'.repeat(64),
     services: 'true',
     servicesListen: '127.0.0.1:3',
+    servicesCertDir: 'live',
+    servicesCallerRate: '5/s',
+    servicesCallerBurst: '9',
+    servicesCallerConnections: '7',
+    servicesCallerProxies: '10.0.0.0/8,::1',
+    servicesCallerExempt: '::1',
+    servicesCallerIpv6Prefix: '56',
+    servicesMetricsListen: '127.0.0.1:5',
     dashboardListen: '127.0.0.1:4',
     dashboardReadOnly: 'true',
     quotaBytes: '2G',
@@ -131,7 +139,7 @@ test('every setting can be given in each of its three ways', () => {
     const value = samples[key]
     const oidc = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
     const isCompany = key.startsWith('oidc')
-    const needed = key === 'learner' ? { join: 'h:1' } : /^(?:servicesL|dashboard)/.test(key) ? { services: true } : {}
+    const needed = key === 'learner' ? { join: 'h:1' } : /^(?:services.|dashboard)/.test(key) ? { services: true } : {}
     const replica = { discover: 'dns:h:1', joinSecret: 's', listen: 'h:1' }
     const isReplica = /^(?:discover|joinSecret|voters|bootstrapExpect|onQuorumLoss|zone|removeAfterMs)$/.test(key)
     const all = { dataDir, ...needed, ...(isReplica ? replica : {}), ...(isCompany ? oidc : {}) }
@@ -149,6 +157,7 @@ test.each([
   [{ servicesListen: '127.0.0.1:1' }, '--services-listen: only a server with --services'],
   [{ services: true, servicesListen: '0.0.0.0:1' }, 'the gateway needs --cert-file'],
   [{ services: true, servicesListen: '127.0.0.1:8082' }, 'calls and the dashboard need a port each'],
+  [{ servicesCallerRate: '5/s' }, '--services-caller-rate: only a server with --services'],
   [{ dashboardReadOnly: true }, '--dashboard-read-only: only a server with --services'],
   [{ services: true, dashboardListen: '0.0.0.0:1' }, '--dashboard-listen: beyond loopback'],
 ])('services that could not work are refused before anything starts: %j', (flags, message) => {

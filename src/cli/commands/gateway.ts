@@ -2,7 +2,7 @@
  * `nitrostate gateway http|yjs`: runs the HTTP gateway for services, or the gateway for editors that use y-websocket.
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
+import { defaultEndpoints, duration, endpointList, integer, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/http.ts'
 import { processOptions } from '../process-options.ts'
@@ -53,11 +53,16 @@ function httpCommand(context: CliContext): Command {
     option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(wordList),
     option('--cert-file <file>', 'certificate that browsers know, PEM; read again every 10 s'),
     option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)'),
+    option(
+      '--cert-dir <dir>',
+      'directory with a certificate for each domain, such as /etc/letsencrypt/live; read again every 10 s',
+    ),
     option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and trust X-Forwarded-*'),
     option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(
       listenAddress,
     ),
     option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
+    ...callerOptions(),
     ...processOptions(),
   ]
   const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')
@@ -66,6 +71,31 @@ function httpCommand(context: CliContext): Command {
     const { runGateway } = await import('../gateway/http.ts')
     await runGateway(context, command.optsWithGlobals<GatewayFlags>())
   })
+}
+
+function callerOptions(): readonly Option[] {
+  return [
+    new Option('--caller-rate <rate>', 'requests that one caller may send, such as 20/s or 600/m (default: no limit)'),
+    new Option(
+      '--caller-burst <n>',
+      'requests that one caller may send at once (default: the number in the rate)',
+    ).argParser(integer(1)),
+    new Option(
+      '--caller-connections <n>',
+      'connections, and open requests, that one caller may have (default: no limit)',
+    ).argParser(integer(1)),
+    new Option(
+      '--caller-proxies <range,...>',
+      'proxies whose X-Forwarded-For names the caller, such as 10.0.0.0/8 (default: every peer with --insecure, else none)',
+    ).argParser(wordList),
+    new Option('--caller-exempt <range,...>', 'addresses of callers without limits (default: none)').argParser(
+      wordList,
+    ),
+    new Option(
+      '--caller-ipv6-prefix <bits>',
+      'IPv6 addresses with this prefix in common are one caller (default: 64)',
+    ).argParser(integer(1)),
+  ]
 }
 
 const yjsExamples = `
@@ -80,7 +110,7 @@ function yjsCommand(context: CliContext): Command {
   const command = new Command('yjs')
     .description('keep the documents of editors that use y-websocket, until SIGTERM or Ctrl-C')
     .option('--listen <host:port>', 'address to listen on', listenAddress, '127.0.0.1:1234')
-  const httpOnly = /^(?:listen|dashboard-.*|namespace|host|metrics-listen)$/
+  const httpOnly = /^(?:listen|dashboard-.*|caller-.*|namespace|host|metrics-listen)$/
   for (const one of httpCommand(context).options) if (!httpOnly.test(one.name())) command.addOption(one)
   return command.addHelpText('after', yjsExamples).action(async () => {
     const { runYjsGateway } = await import('../gateway/yjs.ts')

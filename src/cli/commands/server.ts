@@ -8,6 +8,7 @@ import {
   settingNames,
   settings,
 } from '../../server/index.ts'
+import { checkGatewaySettings } from '../sidecars/gateway-flags.ts'
 import { startServerSidecars } from '../sidecars/server.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith } from '../exit-codes.ts'
@@ -53,6 +54,7 @@ export function serverCommand(context: CliContext): Command {
     const path = (flags['config'] as string | undefined) ?? environment['NITROSTATE_CONFIG']
     const file = path === undefined || path === '' ? {} : { file: await readConfigFile(homePath(path)) }
     const options = resolveServerOptions({ flags, environment, ...file, invocation: context.invocation })
+    if (options.services) await checkGatewaySettings(options)
     const { runServer, inferOptions } = await import('../../server/daemon.ts')
     const settled = await inferOptions(options)
     const code = await runServer(settled, processHost(context.colors), {

@@ -2,6 +2,8 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
+import { readCallerLimits } from '../../platform/gateway/http/codec.ts'
+import type { CallerFlags } from '../../platform/gateway/http/codec.ts'
 import { startGateway } from '../../platform/gateway/http/index.ts'
 import type { GatewayOptions } from '../../platform/gateway/http/index.ts'
 import type { CliContext } from '../context.ts'
@@ -9,7 +11,8 @@ import type { ClusterConnection } from '../runner/connect.ts'
 import { runProcess } from './process.ts'
 import type { ProcessFlags } from './process.ts'
 
-export interface GatewayFlags extends ProcessFlags, Pick<GatewayOptions, 'namespace' | 'host' | 'metricsListen'> {
+export interface GatewayFlags
+  extends ProcessFlags, CallerFlags, Pick<GatewayOptions, 'namespace' | 'host' | 'metricsListen'> {
   /** An address, or `off`. */
   readonly dashboardListen?: string
   readonly dashboardReadOnly?: true
@@ -23,8 +26,9 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
       '--dashboard-read-only is for the dashboard, which is off; it does not limit --listen',
     )
   }
+  const callerLimits = readCallerLimits(flags)
   await runProcess(context, flags, (options, connection) =>
-    startGateway({ ...flags, ...options, dashboard: dashboardOf(flags, connection) }),
+    startGateway({ ...flags, ...options, callerLimits, dashboard: dashboardOf(flags, connection) }),
   )
 }
 

@@ -11,13 +11,12 @@ import type { ConnectFlags, ClusterConnection } from '../runner/connect.ts'
 import { processLogger } from '../../server/logger.ts'
 import type { LogFlags } from '../../server/logger.ts'
 import { takeSystemd } from '../systemd.ts'
-import { watchCertificate } from './certificate.ts'
+import { watchCertificates } from './certificate.ts'
+import type { CertificateFlags } from './certificate.ts'
 
 export interface ProcessFlags
-  extends Pick<GatewayOptions, 'listen' | 'ifInUse' | 'allowOrigin'>, ConnectFlags, LogFlags {
+  extends Pick<GatewayOptions, 'listen' | 'ifInUse' | 'allowOrigin'>, CertificateFlags, ConnectFlags, LogFlags {
   readonly serverName?: readonly string[]
-  readonly certFile?: string
-  readonly keyFile?: string
   readonly insecure?: true
   readonly grace?: number
   readonly exitWithParent?: true
@@ -46,7 +45,7 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
   void stop.reason.then(() => supervisor.reportStopping())
   let client: Client | undefined
   try {
-    const certificate = await watchCertificate(context, logger, flags, stop.reason)
+    const certificate = await watchCertificates(context, logger, flags, stop.reason)
     const connection = await connectToCluster(context, flags, { who: 'gateway', logger, signal })
     client = connection.client
     const options = {

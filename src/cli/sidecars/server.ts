@@ -7,6 +7,7 @@ import type { Logger } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import type { ServerOptions } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
+import { gatewayFlagsOf } from './gateway-flags.ts'
 import { startSidecars, within } from './start.ts'
 
 const bftWarning =
@@ -23,9 +24,8 @@ export function startServerSidecars(
   address: string,
   logger: Logger,
 ): () => Promise<void> {
-  const { dataDir, advertise = address, certFile, keyFile, allowOrigin } = options
+  const { dataDir, advertise = address } = options
   const graceMs = options.shutdownGraceMs / 2
-  const optionalFlag = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
   // Readiness is detected from their `info` lines, so they log those regardless of the server's level.
   const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
   const { host } = parseAddress(advertise)
@@ -44,9 +44,7 @@ export function startServerSidecars(
     runner: level,
     gateway: [
       ...['--if-in-use', 'wait', '--grace', `${Math.ceil(graceMs / 2)}ms`, ...level],
-      ...[...optionalFlag('--cert-file', certFile), ...optionalFlag('--key-file', certFile && keyFile)],
-      ...[...optionalFlag('--allow-origin', allowOrigin.join(',')), ...(options.insecure ? ['--insecure'] : [])],
-      ...optionalFlag('--server-name', /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined),
+      ...gatewayFlagsOf(options, host),
     ],
     loggerOf: (process) => logger.child({ process }),
   })

@@ -4,7 +4,7 @@
  */
 import { NitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Files, Logger, Scheduler, Timer } from '../../../base/index.ts'
-import { readOperatorAuthorities, readOperatorPair } from '../../identity/index.ts'
+import { isCutOff, readOperatorAuthorities, readOperatorPair } from '../../identity/index.ts'
 import type { OperatorPair } from '../../identity/index.ts'
 
 /** Paths of PEM files. Without `keyFile`, the key is read from `certFile`. */
@@ -48,15 +48,7 @@ export class OperatorCertificates {
 
   /** Reads the files again every 10 s until `end` resolves. */
   reloadUntil(end: Promise<unknown>): void {
-    let timer: Timer | undefined
-    const next = (): void => {
-      timer = this.options.scheduler.after(readAgainMs, () => void this.read().then(() => timer && next()))
-    }
-    next()
-    void end.then(() => {
-      timer?.cancel()
-      timer = undefined
-    })
+    reloadUntil(this.options.scheduler, end, () => this.read())
   }
 
   /** Reads the files once. Never rejects: failures are logged, once per cause. */
@@ -65,7 +57,12 @@ export class OperatorCertificates {
     if (certFile !== undefined && keyFile !== undefined) {
       const hasEnded = this.pair !== undefined && this.pair.endMs < wallMs()
       await this.load(this.own, [...new Set([certFile, keyFile])], hasEnded, async (contents) => {
-        this.pair = await readOperatorPair(contents, wallMs())
+        const pair = await readOperatorPair(contents, wallMs())
+        // The certificate may be whole while its intermediates are missing, without which clients reject it.
+        if (this.pair !== undefined && contents.some(isCutOff)) {
+          throw new NitroError('CertificateInvalid', 'a file is only half written')
+        }
+        this.pair = pair
       })
     }
     if (trustedCaFile === undefined) return
@@ -106,6 +103,19 @@ export class OperatorCertificates {
       logger.warn({ files: names, reason }, 'could not load the certificate files; any previous ones stay in use')
     }
   }
+}
+
+/** Calls `read`, which must not reject, every 10 s until `end` resolves. */
+export function reloadUntil(scheduler: Scheduler, end: Promise<unknown>, read: () => Promise<void>): void {
+  let timer: Timer | undefined
+  const next = (): void => {
+    timer = scheduler.after(readAgainMs, () => void read().then(() => timer && next()))
+  }
+  next()
+  void end.then(() => {
+    timer?.cancel()
+    timer = undefined
+  })
 }
 
 async function contentOf(files: OperatorOptions['files'], path: string): Promise<Uint8Array> {

@@ -15,7 +15,7 @@ import { serviceInfoQuery } from './service-info.ts'
 import type { Namespaces } from './catalog/namespaces.ts'
 import type { GatewayPorts } from './catalog/ports.ts'
 import { encryptionOf, listenOn } from './listening.ts'
-import type { Certificate, IfInUse } from './listening.ts'
+import type { Certificates, IfInUse } from './listening.ts'
 import type { GatewayMetrics } from './metrics.ts'
 import type { Traffic } from './traffic.ts'
 
@@ -35,7 +35,7 @@ export interface DashboardOptions {
 /** The state that the gateway's two ports share. */
 export interface SharedGatewayState extends GatewayPorts {
   readonly names: ReadonlySet<string>
-  readonly certificate: (() => Certificate) | undefined
+  readonly certificate: Certificates | undefined
   readonly isBehindProxy: boolean
   readonly linksMax: number
   readonly namespaces: Namespaces

@@ -16,8 +16,11 @@ import type { DashboardOptions, SharedGatewayState } from './dashboard-port.ts'
 import { Router } from './router.ts'
 import { Namespaces, namespaceName } from './catalog/namespaces.ts'
 import type { GatewayPorts } from './catalog/ports.ts'
+import { CallerGuard } from './caller-guard.ts'
+import { CallerLimiter } from './limits/limiter.ts'
+import type { CallerLimits } from './limits/options.ts'
 import { encryptionOf, listenOn, requireSecureAddress } from './listening.ts'
-import type { Certificate, IfInUse } from './listening.ts'
+import type { Certificates, IfInUse } from './listening.ts'
 import { GatewayMetrics } from './metrics.ts'
 import { ownPaths } from './own-paths.ts'
 import { Sites } from './sites/sites.ts'
@@ -60,11 +63,11 @@ export interface GatewayOptions extends GatewayPorts {
   readonly namespace?: string | undefined
   /** The host name of the runner on this machine. The gateway connects to that host's websites directly. */
   readonly host?: string | undefined
-  /** Host names by which callers know this gateway, besides `localhost` and those of the certificate. */
+  /** Host names by which callers know this gateway, besides `localhost` and those of the certificates. */
   readonly names?: readonly string[] | undefined
   readonly allowOrigin?: readonly string[] | undefined
   /** Called for each new connection. */
-  readonly certificate?: (() => Certificate) | undefined
+  readonly certificate?: Certificates | undefined
   /** True if a proxy terminates TLS. Its `X-Forwarded-*` headers are then trusted. */
   readonly isBehindProxy?: boolean | undefined
   /** The address that serves `/metrics`. Default: none. */
@@ -72,6 +75,8 @@ export interface GatewayOptions extends GatewayPorts {
   /** Default: no dashboard. */
   readonly dashboard?: DashboardOptions | undefined
   readonly limits?: Partial<GatewayLimits> | undefined
+  /** Default: callers are not limited. */
+  readonly callerLimits?: CallerLimits | undefined
   /** Ends the wait for the port. */
   readonly signal?: AbortSignal | undefined
 }
@@ -132,6 +137,7 @@ class RunningGateway implements Gateway {
   private readonly sites: Sites
   private readonly callListener: HttpListener
   private readonly router: Router
+  private readonly guard: CallerGuard | undefined
   private readonly listeners: Listener[] = []
   private readonly shared: SharedGatewayState
   private dashboard: DashboardPort | undefined
@@ -149,7 +155,7 @@ class RunningGateway implements Gateway {
     const traffic = new Traffic(scheduler, limits.patienceMs)
     const isDraining = (): boolean => traffic.isDraining
     const isOurs = (name: string): boolean =>
-      names.has(name) || namespaces.domains.at(name) !== undefined || certificate?.().covers(name) === true
+      names.has(name) || namespaces.domains.at(name) !== undefined || certificate?.(name).covers(name) === true
     const pages: PageRules = {
       allowOrigin,
       isBehindProxy,
@@ -165,7 +171,9 @@ class RunningGateway implements Gateway {
     this.namespaces = namespaces
     this.traffic = traffic
     this.sites = new Sites({ ...ports, ...limits, namespaces, pages, host, isDraining })
+    this.guard = options.callerLimits && this.createGuard(options.callerLimits, pages)
     this.callListener = createBareListener({
+      interceptStream: this.guard?.interceptStream,
       clock,
       scheduler,
       pages,
@@ -201,6 +209,17 @@ class RunningGateway implements Gateway {
     }
   }
 
+  private createGuard(limits: CallerLimits, pages: PageRules): CallerGuard {
+    const { options, namespaces, traffic, metrics } = this
+    const { scheduler, isBehindProxy = false } = options
+    const limiter = new CallerLimiter(limits, {
+      ...options,
+      isBehindProxy,
+      refused: (limit) => metrics?.limited(limit),
+    })
+    return new CallerGuard({ limiter, scheduler, pages, traffic, domains: namespaces.domains })
+  }
+
   get dashboardAddress(): string | undefined {
     return this.dashboard?.address
   }
@@ -212,7 +231,8 @@ class RunningGateway implements Gateway {
   }
 
   async open(): Promise<void> {
-    const { options, router, callListener, metrics } = this
+    const { options, guard, callListener, metrics } = this
+    const router = guard?.before(this.router) ?? this.router
     const { scheduler, clock, certificate, metricsListen, listen: address } = options
     const { ifInUse = 'fail', signal = new AbortController().signal } = options
     // `requireSecureAddress` has already checked the address for calls. A metrics address is always an explicit choice.
@@ -230,6 +250,7 @@ class RunningGateway implements Gateway {
     }
     const transport = wsTransport({
       ...common,
+      admitConnection: guard?.admitConnection,
       http: router.http,
       upgrade: router.upgrade,
       http2: callListener.http2,

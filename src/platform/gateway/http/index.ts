@@ -1,3 +1,3 @@
 /** The exports of the HTTP gateway, which makes all services of a cluster reachable at one address. */
 export { type Gateway, type GatewayOptions, startGateway } from './gateway.ts'
-export type { Certificate } from './listening.ts'
+export type { Certificate, Certificates } from './listening.ts'

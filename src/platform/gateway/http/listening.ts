@@ -14,6 +14,9 @@ export interface Certificate extends Credentials {
   covers(host: string): boolean
 }
 
+/** Returns the current certificate for a host name, or the default one if there is no name or no certificate for it. */
+export type Certificates = (host?: string) => Certificate
+
 /** What is done if the port is in use: `wait` until it is free, take an `other` one, or `fail`. */
 export type IfInUse = 'fail' | 'wait' | 'other'
 
@@ -30,22 +33,24 @@ export function requireSecureAddress(
 ): void {
   if (isLoopback(parseAddress(address).host) || (isEncrypted && hasIdentity)) return
   const why = hasIdentity
-    ? 'logins and calls would travel in plain text; give --cert-file and --key-file, or --insecure behind a proxy that encrypts'
+    ? 'logins and calls would travel in plain text; give --cert-file and --key-file, --cert-dir, or --insecure behind a proxy that encrypts'
     : `the gateway has no identity, so everybody could ${danger}; on a member, ` +
       '"nitrostate invite --service nitro/gateway" prints an invite for --invite'
   throw new NitroError('InsecureAddress', `will not listen on ${address}: ${why}`, { details: { address } })
 }
 
-/** Returns TLS settings that always present the current certificate. On loopback, plain text is accepted too. */
-export function encryptionOf(address: string, certificate: () => Certificate): Encryption {
+/** Returns TLS settings that present the current certificate of each host. On loopback, plain text is accepted too. */
+export function encryptionOf(address: string, certificate: Certificates): Encryption {
   const plain = isLoopback(parseAddress(address).host) ? 'also' : 'never'
-  let shown: (ListenerCredentials & { readonly of: Certificate }) | undefined
-  const listener = (): ListenerCredentials => {
-    const of = certificate()
-    if (shown?.of !== of) shown = { of, key: of.key, certificates: of.certificates, authorities: [] }
+  // The listener keeps a TLS context for as long as it is given the same object.
+  const credentials = new WeakMap<Certificate, ListenerCredentials>()
+  const named = (host?: string): ListenerCredentials => {
+    const current = certificate(host)
+    const shown = credentials.get(current) ?? { key: current.key, certificates: current.certificates, authorities: [] }
+    credentials.set(current, shown)
     return shown
   }
-  return { accepts: () => plain, dials: () => 'never', listener, isPublic: true }
+  return { accepts: () => plain, dials: () => 'never', listener: named, named, isPublic: true }
 }
 
 interface ListenOptions {

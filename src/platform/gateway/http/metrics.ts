@@ -35,6 +35,7 @@ export class GatewayMetrics {
   private readonly requests = new Counter(this.define('nitrostate_gateway_requests_total', ...serviceLabels, 'status'))
   private readonly calls = new Counter(this.define('nitrostate_gateway_calls_total', ...serviceLabels, 'outcome'))
   private readonly links = new Counter(this.define('nitrostate_gateway_links_total', 'outcome'))
+  private readonly refusals = new Counter(this.define('nitrostate_gateway_limited_total', 'limit'))
   private readonly durations = new Histogram({
     ...this.define('nitrostate_gateway_request_duration_seconds', ...serviceLabels),
     buckets,
@@ -80,6 +81,11 @@ export class GatewayMetrics {
   /** Counts a page's request for a link. `outcome` is `ok`, or the code of an error. */
   linked(outcome: string): void {
     this.links.inc({ outcome })
+  }
+
+  /** Counts a request or a connection that was refused because its caller is over this limit. */
+  limited(limit: string): void {
+    this.refusals.inc({ limit })
   }
 
   /** Answers the requests of the port for metrics. */

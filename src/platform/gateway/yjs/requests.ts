@@ -11,7 +11,7 @@ type PageOptions = Pick<GatewayOptions, 'names' | 'allowOrigin' | 'certificate' 
 /** Throws `InvalidArgument` for a malformed origin. */
 export function pageRulesOf({ names = [], allowOrigin = [], certificate, isBehindProxy }: PageOptions): PageRules {
   const isOwnHost = (host: string): boolean =>
-    names.some((name) => name.toLowerCase() === host) || certificate?.().covers(host) === true
+    names.some((name) => name.toLowerCase() === host) || certificate?.(host).covers(host) === true
   return {
     allowOrigin: new Set(allowOrigin.map((origin) => readOrigin(origin, '--allow-origin'))),
     isBehindProxy,
