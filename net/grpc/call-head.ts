@@ -16,9 +16,9 @@ export function isRpc(headers: HeaderList): boolean {
 }
 
 /** Reads the head of a call. Throws RpcError. */
-export function rpcHeadOf(headers: HeaderList): RpcHead {
+export function rpcHeadOf(headers: HeaderList, takesCompressed = false): RpcHead {
   const encoding = headers.get('grpc-encoding')
-  if (encoding !== undefined && encoding !== 'identity') {
+  if (encoding !== undefined && encoding !== 'identity' && !takesCompressed) {
     const what = JSON.stringify(encoding)
     throw new RpcError('unimplemented', `grpc: Decompressor is not installed for grpc-encoding ${what}`)
   }

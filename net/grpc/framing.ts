@@ -28,9 +28,11 @@ export class Deframer {
   /** Size of the held message with its head, as far as it is known. */
   private neededBytes = 0
   private readonly bytesMax: number
+  private readonly takesCompressed: boolean
 
   /** Messages may have at most `bytesMax` bytes. */
-  constructor(bytesMax: number = messageBytesMax) {
+  constructor(bytesMax: number = messageBytesMax, takesCompressed = false) {
+    this.takesCompressed = takesCompressed
     this.bytesMax = bytesMax
   }
 
@@ -40,7 +42,7 @@ export class Deframer {
   }
 
   /** Takes bytes and passes on every complete message. Messages are views. Throws RpcError. */
-  push(chunk: Buffer, take: (message: Buffer) => void): void {
+  push(chunk: Buffer, take: (message: Buffer, isCompressed: boolean) => void): void {
     const { held } = this
     let bytes = chunk
     if (held !== undefined) {
@@ -51,9 +53,9 @@ export class Deframer {
     }
     let at = 0
     while (bytes.length - at >= messageHeadBytes) {
-      const end = at + messageHeadBytes + lengthAt(bytes, at, this.bytesMax)
+      const end = at + messageHeadBytes + lengthAt(bytes, at, this.bytesMax, this.takesCompressed)
       if (end > bytes.length) break
-      take(bytes.subarray(at + messageHeadBytes, end))
+      take(bytes.subarray(at + messageHeadBytes, end), bytes[at] === 1)
       at = end
     }
     if (at < bytes.length) this.hold(bytes.subarray(at))
@@ -62,22 +64,24 @@ export class Deframer {
   private hold(rest: Buffer): void {
     this.held = new ByteWriter(rest.length)
     this.held.raw(rest)
-    this.neededBytes = messageHeadBytes + (rest.length < messageHeadBytes ? 0 : lengthAt(rest, 0, this.bytesMax))
+    this.neededBytes =
+      messageHeadBytes + (rest.length < messageHeadBytes ? 0 : lengthAt(rest, 0, this.bytesMax, this.takesCompressed))
   }
 }
 
-/** The message, if the bytes are exactly one complete message; otherwise undefined. Throws RpcError. */
+/** The message, if the bytes are exactly one uncompressed message; otherwise undefined. Throws RpcError. */
 export function messageOf(bytes: Buffer, bytesMax: number): Buffer | undefined {
-  if (bytes.length < messageHeadBytes) return undefined
-  const isWhole = lengthAt(bytes, 0, bytesMax) === bytes.length - messageHeadBytes
+  if (bytes.length < messageHeadBytes || bytes[0] !== 0) return undefined
+  const isWhole = lengthAt(bytes, 0, bytesMax, false) === bytes.length - messageHeadBytes
   return isWhole ? bytes.subarray(messageHeadBytes) : undefined
 }
 
-function lengthAt(bytes: Buffer, at: number, bytesMax: number): number {
-  if (bytes[at] === 1) {
+function lengthAt(bytes: Buffer, at: number, bytesMax: number, takesCompressed: boolean): number {
+  const flag = bytes[at] as number
+  if (flag === 1 && !takesCompressed) {
     throw new RpcError('unimplemented', 'grpc: Decompressor is not installed for grpc-encoding of the message')
   }
-  if (bytes[at] !== 0) throw new RpcError('internal', `grpc: received unexpected payload format ${bytes[at]}`)
+  if (flag > 1) throw new RpcError('internal', `grpc: received unexpected payload format ${flag}`)
   const length = bytes.readUInt32BE(at + 1)
   if (length > bytesMax) {
     throw new RpcError('resourceExhausted', `grpc: received message larger than max (${length} vs. ${bytesMax})`)

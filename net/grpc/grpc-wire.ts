@@ -157,9 +157,11 @@ export class GrpcWire implements CallWire, StreamListener {
   }
 
   private pieces(handlers: WireHandlers, bytes: Buffer): void {
-    this.deframer ??= new Deframer(this.messageBytesMax)
-    this.deframer.push(bytes, (message) => {
-      if (!this.isFinished) handlers.message(message)
+    this.deframer ??= new Deframer(this.messageBytesMax, handlers.compressed !== undefined)
+    this.deframer.push(bytes, (message, isCompressed) => {
+      if (this.isFinished) return
+      if (isCompressed) handlers.compressed?.(message)
+      else handlers.message(message)
     })
   }
 

@@ -81,6 +81,11 @@ export class GrpcServer<Head> {
     this.server.drain()
   }
 
+  /** Resolves when no answer waits to be sent, or after `limitMs`. */
+  whenSent(limitMs: number): Promise<void> {
+    return this.server.whenSent(limitMs)
+  }
+
   /** Resolves when every caller has read what was sent so far, or has gone. */
   roundTrip(): Promise<void> {
     return this.server.roundTrip()

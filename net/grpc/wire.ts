@@ -8,6 +8,8 @@ import type { RpcError } from './rpc-error.ts'
 export interface WireHandlers<In = Buffer> {
   /** Gets one message, which may be a view into a larger buffer. An error that this callback throws goes to `broken`. */
   message(message: In): void
+  /** Gets a message that is flagged as compressed, as it arrived. Without this callback, such a message is an error. */
+  compressed?(message: In): void
   /** The caller sends no more messages. */
   end(): void
   /** The received bytes are not a valid message. */

@@ -142,6 +142,11 @@ export class Http2Connection {
     this.sender.goaway(largestWindowBytes, errorCodes.noError, '')
   }
 
+  /** Bytes of answers that wait in their streams. */
+  get unsentBytes(): number {
+    return this.sender.unsentBytes
+  }
+
   /** The transport is gone. */
   end(): void {
     this.isOver = true

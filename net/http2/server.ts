@@ -20,6 +20,9 @@ export interface Http2ServerOptions {
   readonly pingMs?: number
 }
 
+/** The interval at which a stopping server looks for unsent answers. */
+const pollMs = 20
+
 /** A server that opens no port itself. */
 export class Http2Server {
   private readonly options: Http2ServerOptions
@@ -54,6 +57,18 @@ export class Http2Server {
   /** Tells all clients to send new requests elsewhere (RFC 9113, section 6.8). Each connection ends when its last answer was sent. */
   drain(): void {
     for (const one of this.all) one.drain()
+  }
+
+  /** Resolves when no answer waits to be sent, or after `limitMs`. Unlike a socket, a stream holds data back for its window. */
+  async whenSent(limitMs: number): Promise<void> {
+    const { clock, scheduler } = this.options
+    const endMs = clock.monotonicMs() + limitMs
+    this.flush()
+    const busy = [...this.all].filter((one) => one.hasUnsent)
+    // A drained connection closes after its last answer. Destroying it sooner could discard bytes on their way.
+    while (busy.some((one) => this.all.has(one)) && clock.monotonicMs() < endMs) {
+      await new Promise<void>((resolve) => void scheduler.after(pollMs, resolve))
+    }
   }
 
   /** Resolves when every client has read what was sent so far, or has gone. */

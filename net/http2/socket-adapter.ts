@@ -57,6 +57,10 @@ export class SocketAdapter {
     if (connection.isOver) this.end()
   }
 
+  get hasUnsent(): boolean {
+    return this.connection.unsentBytes > 0 || this.transport.writableNeedDrain
+  }
+
   /** Pings the client, or destroys the connection if the client has been silent since the previous ping. */
   ping(): void {
     const { connection, transport } = this

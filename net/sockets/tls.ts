@@ -81,6 +81,7 @@ export interface TlsListenerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   readonly timeoutMs: number
+  readonly prefersHttp2?: boolean | undefined
   /** Takes a connection whose handshake is done. */
   readonly secured: (socket: TLSSocket) => void
 }
@@ -92,7 +93,7 @@ export interface TlsListenerOptions {
 export class TlsListener {
   private readonly options: TlsListenerOptions
   /**
-   * A server for each of the credentials, with and without a request for a client certificate. Node's `SNICallback` is no
+   * A server for each of the credentials, for browsers and for other clients. Node's `SNICallback` is no
    * alternative: some versions keep the default certificate if the other one has a different kind of key.
    */
   private readonly servers = new WeakMap<object, Map<boolean, Server>>()
@@ -105,18 +106,18 @@ export class TlsListener {
     this.limiter = new HandshakeLimiter(options)
   }
 
-  private makeServer(shown: ListenerCredentials | undefined, requestCert: boolean): Server {
+  private makeServer(shown: ListenerCredentials | undefined, isBrowser: boolean): Server {
     const { options } = this
+    // Browsers can't speak gRPC, and their WebSockets need HTTP/1.1.
+    const preferred = options.prefersHttp2 === true && !isBrowser ? ['h2', 'http/1.1'] : ['http/1.1', 'h2']
     const server = createServer({
       minVersion,
-      requestCert,
+      requestCert: options.encryption.isPublic !== true && !isBrowser,
       rejectUnauthorized: false,
       sessionIdContext,
       ...(shown === undefined ? noAuthorities : contextOptions(shown)),
       handshakeTimeout: options.timeoutMs,
-      // Prefer HTTP/1.1, on which all our routes are served, and which curl and browsers offer. gRPC clients offer `h2`
-      // without it.
-      ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),
+      ALPNCallback: ({ protocols }) => preferred.find((one) => protocols.includes(one)),
     })
     server.on('secureConnection', (socket) => {
       this.done++
@@ -144,7 +145,7 @@ export class TlsListener {
       socket.off('readable', read).off('error', destroy).off('end', destroy)
       socket.unshift(held)
       const shown = (hello && this.chosenFor(hello, socket)) ?? encryption.listener?.()
-      this.serverFor(shown, encryption.isPublic !== true && !isBrowserHello(held)).emit('connection', socket)
+      this.serverFor(shown, isBrowserHello(held)).emit('connection', socket)
       return true
     }
     let isQueued = false
@@ -176,10 +177,10 @@ export class TlsListener {
     return addressed?.(host ?? localAddress.replace(/^::ffff:(?=\d+\.)/, ''), protocols.join() === 'http/1.1')
   }
 
-  private serverFor(shown: ListenerCredentials | undefined, requestCert: boolean): Server {
+  private serverFor(shown: ListenerCredentials | undefined, isBrowser: boolean): Server {
     const servers = this.servers.get(shown ?? this) ?? new Map<boolean, Server>()
-    const server = servers.get(requestCert) ?? this.makeServer(shown, requestCert)
-    this.servers.set(shown ?? this, servers.set(requestCert, server))
+    const server = servers.get(isBrowser) ?? this.makeServer(shown, isBrowser)
+    this.servers.set(shown ?? this, servers.set(isBrowser, server))
     return server
   }
 }

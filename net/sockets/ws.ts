@@ -51,6 +51,7 @@ const transportRules = new OptionRules<WsTransportOptions>({
   allowOrigins: 'any',
   linksPages: 'truthy',
   http2: 'any',
+  prefersHttp2: 'boolean',
   maxFrameBytes: 'numeric',
   maxBufferedBytes: 'numeric',
   maxConnections: 'numeric',
@@ -103,6 +104,8 @@ export interface WsTransportOptions {
   readonly linksPages?: boolean | undefined
   /** Takes connections that begin as HTTP/2. Without it they are closed. */
   readonly http2?: Http2Handler | undefined
+  /** Whether a program that offers both in TLS gets HTTP/2, which gRPC needs, instead of HTTP/1.1. Default false. */
+  readonly prefersHttp2?: boolean | undefined
   /** Default 8 MiB. */
   readonly maxFrameBytes?: number
   /** Default 32 MiB. */
@@ -181,7 +184,7 @@ async function listen(
 ): Promise<Listener> {
   listenRules.check(listenOptions, 'listen')
   const target = socketAddressOf(address)
-  const { scheduler } = options
+  const { scheduler, prefersHttp2 } = options
   // Bytes in a Unix socket never leave the machine.
   const encryption = 'path' in target ? undefined : options.encryption
   mustBeSafe(target, address, options)
@@ -205,7 +208,7 @@ async function listen(
     tls ??= loadTls(by).then((loaded) => {
       const clock = options.clock ?? systemClock
       const secured = (one: Socket): void => take(one, true)
-      const made = new loaded.TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured })
+      const made = new loaded.TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured, prefersHttp2 })
       handshakes = made
       return made
     })

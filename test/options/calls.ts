@@ -225,6 +225,7 @@ export function serviceCalls(app: service.App): Calls {
   const stream = app.stream('s')
   return {
     ...methods('', service, { createApp: [], topic: ['t'], dns: [{}], mdns: [], answerHttp: [app] }),
+    ...methods('', service, { protobuf: ['message M {} service S { rpc R (M) returns (M); }'] }),
     ...methods('App', app, {
       subscribe: ['t', nothing],
       call: ['s', 'e', 1],

@@ -108,7 +108,7 @@ export interface PassingCall {
  */
 export interface Plugin {
   readonly name: string
-  /** Runs before the app starts listening. */
+  /** Runs before the app starts listening. It may call other services, but not the app's own. */
   readonly start?: (app: App) => unknown
   /** Runs once callers can discover the app. */
   readonly ready?: (app: App) => unknown
@@ -132,7 +132,7 @@ export interface Context {
   readonly user: string | undefined
   /** The request headers, with lowercase names. */
   readonly headers: ReadonlyMap<string, string>
-  /** Headers to send with the response. */
+  /** Headers to send with the response or the error. After a stream, gRPC and Connect send them as trailers. */
   readonly replyHeaders: Map<string, string>
   /**
    * Begins a transaction that also records this call as completed, with `result` as its response. If the call has an

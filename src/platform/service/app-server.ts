@@ -16,6 +16,7 @@ import type { Definition } from './definition/contract.ts'
 import type { Instance, Registration } from './discovery/discovery.ts'
 import { createHttpListener } from './http/listener.ts'
 import type { HttpListener } from './http/listener.ts'
+import { appCatalog } from './http/standard/app-catalog.ts'
 import { injectedTransport, isWildcardAddress, absoluteAddress } from './app-context.ts'
 import type { AppContext, AppPorts } from './app-context.ts'
 import { addressesOf, firstFree, hostsIn } from './listen-address.ts'
@@ -102,14 +103,16 @@ export class AppServer {
     if (options.subscriptions.length > 0) this.dispatcher.add(topicsService, this.subscriptions.handlers, true)
     const take = this.dispatcher.take.bind(this.dispatcher)
     this.calls = new AcceptedConnections({ scheduler, random, limits, logger, take })
+    const codecs = codecTable(settings.codecs)
     this.httpListener = createHttpListener({
       take,
       limits,
       clock,
       scheduler,
-      codecs: codecTable(settings.codecs).all,
+      codecs: codecs.all,
       allowOrigin: [...settings.allowOrigins],
       hosts: hostsIn(settings.advertise, settings.listen),
+      grpcCatalog: appCatalog(appContext.name, this.dispatcher, this.authorizer, codecs),
       directory: {
         own: appContext.name,
         services: () => this.dispatcher.services,
@@ -177,6 +180,7 @@ export class AppServer {
           ...linkLimitsOf(settings.limits),
           http,
           http2,
+          prefersHttp2: true,
           webSocket,
           allowOrigins,
           encryption,
@@ -251,6 +255,7 @@ export class AppServer {
     await this.dispatcher.drain(leftMs())
     await this.subscriptions.drain(leftMs())
     await disconnected
+    await this.httpListener.flush(leftMs())
   }
 
   async close(): Promise<void> {

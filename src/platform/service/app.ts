@@ -46,6 +46,7 @@ import { Tables } from './records/records.ts'
 import { EndpointTable } from './serve/endpoints.ts'
 import type { Settings } from './settings/api.ts'
 import { StoredSettings } from './settings/settings.ts'
+import { Startup } from './startup.ts'
 import { openState, untilReached } from './state.ts'
 import type { State } from './state.ts'
 import type { Stream, StreamOptions } from './streams/api.ts'
@@ -81,6 +82,7 @@ class ServiceApp implements App {
   private readonly given: HandlerRegistration[] = []
   private readonly subscriptions: Subscription[] = []
   private readonly closing = new AbortController()
+  private readonly startup = new Startup()
   private ownName: string | undefined
   private appContext: Promise<AppContext> | undefined
   private stopWatchingIdentity: (() => void) | undefined
@@ -109,7 +111,7 @@ class ServiceApp implements App {
       logger,
       metrics,
       interceptors: plugins.flatMap(({ call }) => call ?? []),
-      source: () => this.source(),
+      source: (service) => this.source(service),
       dial: (to, options) => this.dial(to, options),
     })
     this.tables = new Tables({
@@ -273,9 +275,8 @@ class ServiceApp implements App {
     if (this.isStopped) throw closed()
   }
 
-  /** Calls made during startup wait for it to finish, because they may target the app itself. */
-  private async source(): Promise<Source> {
-    await this.starting
+  private async source(service: string | undefined): Promise<Source> {
+    if (this.starting !== undefined) await Promise.race([this.starting, this.startup.before(service)])
     const { source } = await this.getContext()
     return source ?? localSource(() => this.server)
   }
@@ -315,9 +316,10 @@ class ServiceApp implements App {
           state: () => this.state(),
         })
       }
-      for (const { start } of plugins) await start?.(this)
+      await this.startup.runStartHooks(this, plugins, this.server?.dispatcher.services ?? [])
       await this.streams.ready()
       await this.server?.open(this.closing.signal)
+      this.startup.registered()
       for (const { ready } of plugins) await ready?.(this)
     } catch (error) {
       this.starting = undefined

@@ -2,9 +2,10 @@
  * An app's interface to its process: environment variables, files, the default logger and termination signals. It keeps
  * `process` out of the app's own code.
  */
+import { readFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, decodeInput } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'
 
 /** Signals that ask a process to end. */
@@ -57,6 +58,20 @@ function plainLogger(known: LogFields): Logger {
   return { debug() {}, info() {}, warn: write, error: write, child: (fields) => plainLogger({ ...known, ...fields }) }
 }
 
+function isAbsent(error: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR'].includes(String((error as { readonly code?: unknown }).code))
+}
+
+/** Reads a text in UTF-8 or UTF-16 that belongs to the program's code. Returns undefined if it does not exist. */
+export function readTextSync(path: string): string | undefined {
+  try {
+    return decodeInput(readFileSync(path), 'the file')
+  } catch (error) {
+    if (isAbsent(error)) return undefined
+    throw error
+  }
+}
+
 export const systemHost: Host = {
   logger: plainLogger({}),
   get environment() {
@@ -69,7 +84,7 @@ export const systemHost: Host = {
       if (facts.size > bytesMax) throw new NitroError('LimitExceeded', `it has more than ${bytesMax} bytes`)
       return await readFile(path)
     } catch (error) {
-      if (['ENOENT', 'ENOTDIR'].includes(String((error as { readonly code?: unknown }).code))) return undefined
+      if (isAbsent(error)) return undefined
       throw error
     }
   },

@@ -48,6 +48,18 @@ describe('a forwarded call', () => {
     expect(items).toEqual([utf8('1'), utf8('2')])
   })
 
+  test('with unaryTimeoutMs times out unless a stream has begun', async () => {
+    const world = new CallWorld()
+    const [peer] = world.serve('greeter', 'a:1')
+    const forward = () => world.until(world.calling.forward({ ...call, body: utf8('1'), unaryTimeoutMs: 1_000 }))
+    peer!.answer = (one) => one.message(1)
+    await forward()
+    peer!.answer = () => undefined
+    await expect(forward()).rejects.toMatchObject({ code: 'Timeout' })
+    await expect(forward()).rejects.toMatchObject({ code: 'Timeout' })
+    expect(peer!.seen.map(({ cancelled }) => cancelled)).toEqual([false, true, true])
+  })
+
   test('rejects if its first answer is an error, or its media type is unknown', async () => {
     const world = new CallWorld()
     const [peer] = world.serve('greeter', 'a:1')

@@ -120,9 +120,9 @@ describe('a file that can not be used is refused when the codec is made', () => 
       /Missing/,
     ],
     [
-      'an import of another file',
-      'syntax = "proto3"; import "other.proto";',
-      /imports other\.proto; put that text into the same file/,
+      'a type from an import that is missing',
+      'syntax = "proto3"; import "other.proto"; message A { Other b = 1; }',
+      /Other.*there is no other\.proto in /,
     ],
     ['UTF-16 that was read as UTF-8', 's\0y\0n\0t\0a\0x\0', /can't be used: .*utf16le/],
     ['no service', 'syntax = "proto3"; message A {}', /has no service with an rpc/],

@@ -209,3 +209,27 @@ test('a stream has no deadline that nobody asked for', async () => {
   await time.run(100_000)
   expect(arrival.ended).toBeUndefined()
 })
+
+describe('a stream without a contract', () => {
+  async function* silent(): AsyncGenerator {
+    yield await new Promise(() => {})
+  }
+
+  test.each([
+    ['a generator function', silent],
+    ['a function that returns one later', async () => silent()],
+  ])('from %s ends only at a deadline that somebody chose', async (_what, ticks) => {
+    const { serving, begin, time } = newWorld()
+    serving.add('clock', { ticks })
+    serving.add(service('limited', { ticks: { timeoutMs: 20_000 } }), { ticks })
+    const calls = [begin('clock', 'ticks'), begin('clock', 'ticks', { timeoutMs: 20_000 }), begin('limited', 'ticks')]
+    await time.run(3_600_000)
+    expect(calls.map(({ ended }) => ended?.error.code)).toEqual([undefined, 'Timeout', 'Timeout'])
+  })
+
+  test('is described as one if its handler is a generator function', () => {
+    const { serving } = newWorld()
+    serving.add('clock', { silent, now: () => 1 })
+    expect(serving.describe('clock')?.endpoints.map(({ manyOutputs }) => manyOutputs)).toEqual([true, false])
+  })
+})

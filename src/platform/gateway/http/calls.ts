@@ -3,7 +3,7 @@
  * the service is missing or down.
  */
 import { NitroError, asNitroError, isNativePromise, nearestName } from '../../../../base/index.ts'
-import { noHeaders, noService, settle, tokenOf, andThen, firstWordOf } from '../../service/gateway.ts'
+import { noHeaders, noService, replyHeadersOf, settle, tokenOf, andThen, firstWordOf } from '../../service/gateway.ts'
 import type { InboundCall, RequestHeaders, TargetFinder, MaybePromise, Target } from '../../service/gateway.ts'
 import { isGranted, withLoginHint } from './catalog/callers.ts'
 import type { Namespace } from './catalog/namespace.ts'
@@ -114,13 +114,14 @@ export class Calls implements TargetFinder {
       await namespace.forwarder.forward(arrival, {
         onBehalfOf: namespace.callers.anonymousUser,
         idempotent: about?.idempotent === true,
-        timeoutMs: about?.timeoutMs ?? (isLong ? undefined : defaultTimeoutMs),
+        timeoutMs: about?.timeoutMs,
+        unaryTimeoutMs: isLong ? undefined : defaultTimeoutMs,
         from: forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy),
       })
     } catch (thrown) {
       const error = withLoginHint(await this.errorForCaller(namespace, arrival, asNitroError(thrown)))
       outcome = error.code
-      arrival.fail(error, noHeaders)
+      arrival.fail(error, replyHeadersOf(thrown))
     } finally {
       metrics?.called(namespace.name, head.service, outcome)
       traffic.callEnded()

@@ -21,7 +21,7 @@ export interface CallerOptions {
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   /** Returns the discovery source. Not used before the first call. */
-  readonly source: () => Promise<Source>
+  readonly source: (service?: string) => Promise<Source>
   /** Connects to an instance. If `user` is set, the instance must present that user's certificate. */
   readonly dial: (to: Pick<Instance, 'address' | 'user'>, options: DialingOptions) => Promise<RpcConnection>
 }

@@ -205,7 +205,8 @@ class AppCaller implements Caller, EndpointInvoker {
   }
 
   async forward(call: ForwardedCall): Promise<ForwardedAnswer> {
-    const { service, endpoint, body, contentType, timeoutMs = Infinity } = call
+    const { service, endpoint, body, contentType, timeoutMs = call.unaryTimeoutMs ?? Infinity } = call
+    const parent = parentCall()
     const isOne = isBytes(body)
     const encodedRequest: EncodedRequest = {
       codec: this.codecs.toSend(contentType).name,
@@ -214,7 +215,8 @@ class AppCaller implements Caller, EndpointInvoker {
       // If the caller sets no timeout, the service applies the endpoint's own.
       timeoutMs: checkTimeout(timeoutMs),
       isIdempotent: call.idempotencyKey !== undefined || call.idempotent === true,
-      parent: parentCall(),
+      isTimeoutUnary: call.timeoutMs === undefined && (parent?.deadlineMs ?? Infinity) === Infinity,
+      parent,
     }
     const request = new ForwardingCall(
       this.ports,

@@ -37,7 +37,7 @@ interface DirectoryPorts {
   readonly scheduler: Scheduler
   readonly nowMs: () => number
   readonly channels: ChannelPool
-  readonly source: () => Promise<Source>
+  readonly source: (service: string) => Promise<Source>
 }
 
 /** One service. */
@@ -99,7 +99,7 @@ class Service {
   }
 
   private async follow(watchToken: object): Promise<void> {
-    const source = await this.ports.source()
+    const source = await this.ports.source(this.name)
     if (this.watchToken !== watchToken) return
     const following = source.follow(this.name, () => this.changed())
     this.following = following

@@ -16,12 +16,15 @@ export interface ForwardedCall extends RequestOptions {
   readonly onBehalfOf?: string | undefined
   /** Marks the call as safe to run twice, so it is retried even if an earlier attempt may have run. */
   readonly idempotent?: boolean | undefined
+  /** A timeout for a call without `timeoutMs`, in milliseconds. It ends when a stream of answers begins. */
+  readonly unaryTimeoutMs?: number | undefined
   readonly idempotencyKey?: string | undefined
 }
 
 /** The answer to a {@link ForwardedCall}, as the service sent it. */
 export interface ForwardedAnswer {
   readonly contentType: string
+  /** The headers of a stream are filled in when it ends. */
   readonly headers: ReadonlyMap<string, string>
   /** One message, or a stream of messages. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>

@@ -20,6 +20,13 @@ export function headersOfForwarded({ headers, token, onBehalfOf }: ForwardedCall
 export class ForwardingCall extends StreamingCall<Uint8Array> {
   /** The headers of a unary response. Undefined for a streamed one. */
   private replied: Headers | undefined = undefined
+  private trailers: Map<string, string> | undefined = undefined
+
+  override end(headers: Headers = noHeaders): void {
+    this.trailers ??= new Map()
+    for (const [name, value] of headers) this.trailers.set(name, value)
+    super.end()
+  }
 
   protected override answered(message: Uint8Array, headers: Headers = noHeaders): void {
     this.replied = headers
@@ -32,7 +39,8 @@ export class ForwardingCall extends StreamingCall<Uint8Array> {
     if (this.replied !== undefined && first.done !== true) {
       return { contentType, headers: this.replied, body: first.value }
     }
-    return { contentType, headers: noHeaders, body: prepend(first, this) }
+    this.trailers ??= new Map()
+    return { contentType, headers: this.trailers, body: prepend(first, this) }
   }
 }
 

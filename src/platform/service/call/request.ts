@@ -28,6 +28,8 @@ export interface EncodedRequest {
   readonly input: Uint8Array | undefined
   /** Infinity for a call that may go on for ever. */
   readonly timeoutMs: number
+  /** Whether the timeout ends when a stream of answers begins. */
+  readonly isTimeoutUnary?: boolean
   /** The call may run twice. */
   readonly isIdempotent: boolean
   /** The call in whose handler this one is made, unless it is detached. */
@@ -110,6 +112,7 @@ export abstract class Request extends InstanceSearch implements ResponseListener
       codec: request.codec,
       headers: span === undefined ? request.headers : injectContext(span.context, request.headers),
       timeoutMs: deadlineMs === Infinity ? undefined : Math.max(1, Math.ceil(deadlineMs - nowMs)),
+      isTimeoutUnary: request.isTimeoutUnary,
       idempotencyKey: this.options.idempotencyKey,
     }
     try {
@@ -140,7 +143,9 @@ export abstract class Request extends InstanceSearch implements ResponseListener
   }
 
   protected firstMessage(): void {
-    if (!this.isAnswered) this.begun(this.ports.clock.monotonicMs())
+    if (this.isAnswered) return
+    if (this.request.isTimeoutUnary === true) this.deadlineMs = Infinity
+    this.begun(this.ports.clock.monotonicMs())
   }
 
   reply(message: Uint8Array, headers: Headers): void {

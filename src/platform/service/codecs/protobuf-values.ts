@@ -8,6 +8,7 @@ import { RefusedValue } from '../../../../base/index.ts'
 import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
 
 const format = 'Protocol Buffers'
+const floatingPoint = /^(?:float|double|\.google\.protobuf\.(?:Float|Double)Value)$/
 const holdsAnyJson = /^\.google\.protobuf\.(?:Struct|Value|ListValue)$/
 
 /** `type` is null for scalars and for free-form JSON. The library checks the types of scalars later. Throws `NotCanonical`. */
@@ -26,10 +27,15 @@ export function protoJsonOf(value: unknown, type: Type | Enum | null, depth: num
   })
 }
 
-function fieldJsonOf(value: unknown, { map, repeated, resolvedType }: Field, depth: number): unknown {
-  if (!map && !repeated) return protoJsonOf(value, resolvedType, depth)
+function fieldJsonOf(value: unknown, { map, repeated, type, resolvedType }: Field, depth: number): unknown {
+  // ProtoJSON has NaN and the infinities as strings.
+  const itemOf = (item: unknown): unknown =>
+    typeof item === 'number' && !Number.isFinite(item) && floatingPoint.test(resolvedType?.fullName ?? type)
+      ? String(item)
+      : protoJsonOf(item, resolvedType, depth)
+  if (!map && !repeated) return itemOf(value)
   const level = plainLevel(value, format, depth)
-  return hasParts(level) ? mapParts(level, (item) => protoJsonOf(item, resolvedType, depth)) : jsonScalar(level)
+  return hasParts(level) ? mapParts(level, itemOf) : jsonScalar(level)
 }
 
 function checkEnumName(name: string, type: Enum): void {

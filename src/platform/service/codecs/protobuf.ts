@@ -3,165 +3,135 @@
  * so protobuf and JSON callers look the same to them: camelCase names, 64-bit integers as strings, enums by name, bytes
  * in base64, and RFC 3339 timestamps. See https://protobuf.dev/programming-guides/json/.
  */
-import { createRequire } from 'node:module'
-import type { Field, NamespaceBase, ReflectionObject, Root, Type } from 'protobufjs'
-import { messageOf, NitroError } from '../../../../base/index.ts'
+import { resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Type } from 'protobufjs'
+import { messageOf, NitroError, OptionRules } from '../../../../base/index.ts'
+import { readTextSync } from '../host.ts'
 import type { Codec, MessagePlace } from './codec.ts'
+import { json } from './json.ts'
+import { fillDefaults } from './protobuf-defaults.ts'
+import { describeFiles } from './protobuf-descriptors.ts'
+import type { FileDescriptor } from './protobuf-descriptors.ts'
+import { loadProtoFiles } from './protobuf-files.ts'
+import { loadModule } from './protobuf-library.ts'
 import { protoJsonOf } from './protobuf-values.ts'
 
-type Library = typeof import('protobufjs')
-type JsonForm = typeof import('protobufjs/ext/protojson.js')
-
-/** Loads the library synchronously on first use, so that apps without protobuf don't pay for it. */
-function loadLibrary(): readonly [Library, JsonForm] {
-  // A bundler includes what a plain `require` names. In a CommonJS bundle, `import.meta` is empty.
-  if (typeof require === 'function' && !/\/codecs\/protobuf\.[jt]s$/.test(import.meta.url)) {
-    return [require('protobufjs') as Library, require('protobufjs/ext/protojson.js') as JsonForm]
-  }
-  const load = createRequire(import.meta.url)
-  return [load('protobufjs') as Library, load('protobufjs/ext/protojson.js') as JsonForm]
+/** Options of {@link protobuf}. */
+export interface ProtobufOptions {
+  /** The folders in which imported files are searched, like `protoc -I`. Default: the working directory. */
+  readonly importPaths?: readonly (string | URL)[] | undefined
 }
 
-interface Rpc {
+const optionRules = new OptionRules<ProtobufOptions>({ importPaths: 'any' }, { strict: true })
+
+/** One `rpc` of a `.proto` file. */
+export interface Rpc {
+  /** `package.Service.Method`. */
+  readonly name: string
   readonly input: Type
   readonly output: Type
+  readonly manyOutputs: boolean
+  /** Describes its file, and then the imported ones. All rpcs of a file return the same list. */
+  readonly files: () => readonly FileDescriptor[]
+}
+
+export interface ProtobufCodec extends Codec {
+  /** By the canonical names of their services and methods. */
+  readonly rpcs: ReadonlyMap<string, Rpc>
+  /** The same messages in ProtoJSON. */
+  readonly protoJson: Codec
 }
 
 /**
  * Creates a codec from the text of a `.proto` file. For example, `service Greeter { rpc Hello (Request) returns
- * (Answer); }` defines the messages of `greeter.hello`. The file may import Google's well-known types, such as
- * `google/protobuf/timestamp.proto`. Throws `InvalidArgument`.
+ * (Answer); }` defines the messages of `greeter.hello`. Imports are read at once. Those from `google/protobuf/` are
+ * built in, and those that only define options may be missing. Throws `InvalidArgument`.
  */
-export function protobuf(source: string): Codec {
-  const [library, form] = loadLibrary()
-  const calls = callsOf(rootOf(library, source), library)
-  const typeOf = ({ service, endpoint, side }: MessagePlace): Type => {
-    const call = calls.get(endpoint.includes('.') ? endpoint : `${canonicalName(service)}.${endpoint}`)
-    if (call !== undefined) return call[side]
-    throw new NitroError('InvalidArgument', `the .proto file has no rpc for ${service}.${endpoint}`)
+export function protobuf(source: string, options: ProtobufOptions = {}): Codec {
+  optionRules.check(options, 'protobuf()')
+  return protobufCodec(source, [options.importPaths ?? '.'].flat().map(folderOf))
+}
+
+function folderOf(path: string | URL): string {
+  try {
+    return typeof path === 'string' ? resolve(path) : fileURLToPath(path)
+  } catch (cause) {
+    throw new NitroError('InvalidArgument', 'importPaths must be a list of folders, as paths or file URLs', { cause })
+  }
+}
+
+export function protobufCodec(source: string, folders: readonly string[]): ProtobufCodec {
+  const { Service } = loadModule('protobufjs')
+  const parsed = loadProtoFiles(source, { folders, read: readTextSync })
+  const services = parsed[0]?.members.filter((one) => one instanceof Service) ?? []
+  let described: readonly FileDescriptor[] | undefined
+  // The text has no file name. This one differs from those of imports, and of other services' files.
+  const files: Rpc['files'] = () =>
+    (described ??= describeFiles(parsed, `${services[0]?.fullName.slice(1)}.service.proto`))
+  const rpcs = new Map<string, Rpc>()
+  for (const service of services) {
+    for (const method of service.methodsArray) {
+      const key = `${canonicalName(service.name)}.${canonicalName(method.name)}`
+      if (rpcs.has(key)) throw new NitroError('InvalidArgument', `the .proto file has two calls that are named ${key}`)
+      const types = { input: method.resolvedRequestType as Type, output: method.resolvedResponseType as Type }
+      rpcs.set(key, { ...types, name: method.fullName.slice(1), manyOutputs: method.responseStream === true, files })
+    }
+  }
+  if (rpcs.size === 0) throw new NitroError('InvalidArgument', 'the .proto file has no service with an rpc')
+  return codecOf(rpcs)
+}
+
+export function isProtobuf(codec: Codec): codec is ProtobufCodec {
+  return codec.name === 'protobuf' && 'protoJson' in codec
+}
+
+/** Combines the codecs of several files into one. If two have the same rpc, the later one wins. */
+export function combinedProtobuf(codecs: readonly Codec[]): ProtobufCodec | undefined {
+  const all = codecs.filter(isProtobuf)
+  return all.length < 2 ? all[0] : codecOf(new Map(all.flatMap(({ rpcs }) => [...rpcs])))
+}
+
+/** Finds the rpc of an endpoint. Names are canonical. */
+export function rpcAt(rpcs: ProtobufCodec['rpcs'], service: string, endpoint: string): Rpc | undefined {
+  return rpcs.get(endpoint.includes('.') ? endpoint : `${canonicalName(service)}.${endpoint}`)
+}
+
+function codecOf(rpcs: ProtobufCodec['rpcs']): ProtobufCodec {
+  const form = loadModule('protobufjs/ext/protojson.js')
+  // Fields that the .proto file does not define are dropped.
+  const write = (type: Type, value: unknown): Uint8Array =>
+    type.encode(form.fromJson(type, protoJsonOf(value ?? {}, type, 0), { ignoreUnknownFields: true })).finish()
+  const read = (type: Type, bytes: Uint8Array): unknown => fillDefaults(type, form.toJson(type, type.decode(bytes)))
+  const convert = <T>(place: MessagePlace, code: 'NotCanonical' | 'InvalidArgument', run: (type: Type) => T): T => {
+    const { service, endpoint, side } = place
+    const type = rpcAt(rpcs, service, endpoint)?.[side]
+    if (type === undefined)
+      throw new NitroError('InvalidArgument', `the .proto file has no rpc for ${service}.${endpoint}`)
+    try {
+      return run(type)
+    } catch (cause) {
+      const what = code === 'NotCanonical' ? 'this' : 'the message'
+      throw new NitroError(code, `${what} is no ${type.name}: ${messageOf(cause)}`, { cause })
+    }
   }
   return {
     name: 'protobuf',
     types: ['application/proto', 'application/protobuf', 'application/x-protobuf'],
-    encode(value, place) {
-      const type = typeOf(place)
-      try {
-        // Fields that the .proto file does not define are dropped.
-        return type
-          .encode(form.fromJson(type, protoJsonOf(value ?? {}, type, 0), { ignoreUnknownFields: true }))
-          .finish()
-      } catch (error) {
-        throw new NitroError('NotCanonical', `this is no ${type.name}: ${messageOf(error)}`, { cause: error })
-      }
-    },
-    decode(bytes, place) {
-      const type = typeOf(place)
-      try {
-        return fillDefaults(type, form.toJson(type, type.decode(bytes)))
-      } catch (error) {
-        throw new NitroError('InvalidArgument', `the message is no ${type.name}: ${messageOf(error)}`, { cause: error })
-      }
+    encode: (value, place) => convert(place, 'NotCanonical', (type) => write(type, value)),
+    decode: (bytes, place) => convert(place, 'InvalidArgument', (type) => read(type, bytes)),
+    rpcs,
+    // JSON passes through the binary form, so that both give the same values.
+    protoJson: {
+      ...json,
+      encode: (value, place) =>
+        convert(place, 'NotCanonical', (type) => json.encode(read(type, write(type, value)), place)),
+      decode: (bytes, place) =>
+        convert(place, 'InvalidArgument', (type) => read(type, write(type, json.decode(bytes, place)))),
     },
   }
-}
-
-function rootOf(library: Library, source: string): Root {
-  const refuse = (why: string, cause?: unknown): NitroError =>
-    new NitroError('InvalidArgument', `the .proto file can't be used: ${why}`, { cause })
-  const root = new library.Root()
-  if (source.includes('\0')) throw refuse("it was not read in its encoding, which may be 'utf16le'")
-  try {
-    const { imports = [], weakImports = [] } = library.parse(source, root)
-    const seen = new Set<string>()
-    const add = (name: string): void => {
-      if (seen.has(name)) return
-      seen.add(name)
-      const bundled = library.common.get(name)
-      if (bundled === null) throw refuse(`it imports ${name}; put that text into the same file`)
-      root.addJSON(bundled.nested ?? {})
-      // The bundled well-known types have no imports of their own, so there is no need to recurse.
-    }
-    for (const name of [...imports, ...weakImports]) add(name)
-    root.resolveAll()
-    return root
-  } catch (error) {
-    throw error instanceof NitroError ? error : refuse(messageOf(error), error)
-  }
-}
-
-/** All calls, by the canonical names of their services and methods. */
-function callsOf(root: Root, { Service }: Library): ReadonlyMap<string, Rpc> {
-  const calls = new Map<string, Rpc>()
-  const visit = (one: ReflectionObject): void => {
-    if (one instanceof Service) {
-      for (const { name, resolvedRequestType, resolvedResponseType } of one.methodsArray) {
-        const key = `${canonicalName(one.name)}.${canonicalName(name)}`
-        if (calls.has(key))
-          throw new NitroError('InvalidArgument', `the .proto file has two calls that are named ${key}`)
-        calls.set(key, { input: resolvedRequestType as Type, output: resolvedResponseType as Type })
-      }
-    }
-    for (const inner of (one as Partial<NamespaceBase>).nestedArray ?? []) visit(inner)
-  }
-  visit(root)
-  if (calls.size === 0) throw new NitroError('InvalidArgument', 'the .proto file has no service with an rpc')
-  return calls
 }
 
 function canonicalName(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
-}
-
-interface FieldPlan {
-  readonly name: string
-  /** Returns the default for a field that was not sent. Undefined if the field may stay absent. */
-  readonly absent: (() => unknown) | undefined
-  /** The type of the messages in it. */
-  readonly inner: Type | undefined
-  readonly holds: 'one' | 'list' | 'map'
-}
-
-const plans = new WeakMap<Type, readonly FieldPlan[]>()
-
-/**
- * Fills in default values, which protobuf omits on the wire, so that a handler gets 0 and not undefined for a number.
- */
-function fillDefaults(type: Type, value: unknown): unknown {
-  // Well-known types have their own JSON form, which is always complete.
-  if (type.fullName.startsWith('.google.protobuf.') || typeof value !== 'object' || value === null) return value
-  let plan = plans.get(type)
-  if (plan === undefined) {
-    plan = type.fieldsArray.map(planOf)
-    plans.set(type, plan)
-  }
-  const message = value as Record<string, unknown>
-  for (const { name, absent, inner, holds } of plan) {
-    const one = message[name]
-    if (one === undefined) {
-      if (absent !== undefined) message[name] = absent()
-    } else if (inner !== undefined) {
-      if (holds === 'one') fillDefaults(inner, one)
-      else for (const item of Object.values(one as object)) fillDefaults(inner, item)
-    }
-  }
-  return message
-}
-
-function planOf(field: Field): FieldPlan {
-  const { resolvedType, jsonName, name, type } = field.resolve()
-  const inner = resolvedType !== null && 'fieldsArray' in resolvedType ? resolvedType : undefined
-  const holds = field.map ? 'map' : field.repeated ? 'list' : 'one'
-  const absentOf = (): (() => unknown) | undefined => {
-    if (holds === 'map') return () => ({})
-    if (holds === 'list') return () => []
-    if (inner !== undefined || field.hasPresence) return undefined
-    if (resolvedType !== null && 'valuesById' in resolvedType) {
-      const first = resolvedType.valuesById[0]
-      return () => first ?? 0
-    }
-    if (type === 'bool') return () => false
-    if (type === 'string' || type === 'bytes') return () => ''
-    return type.endsWith('64') ? () => '0' : () => 0
-  }
-  return { name: jsonName ?? name, absent: absentOf(), inner, holds }
 }

@@ -3,11 +3,15 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Codec } from './codec.ts'
 import { json } from './json.ts'
 import { msgpack } from './msgpack.ts'
+import { combinedProtobuf, isProtobuf } from './protobuf.ts'
+import type { ProtobufCodec } from './protobuf.ts'
 import { bytes, text } from './raw.ts'
 
 export interface CodecTable {
   /** Every codec once. */
   readonly all: readonly Codec[]
+  /** The codec for all of the app's `.proto` files. */
+  readonly protobuf: ProtobufCodec | undefined
   /** The codec of this name. Throws `InvalidArgument` if there is none. */
   named(name: string): Codec
   /** The codec of a media type, which may have parameters, as in `application/json; charset=utf-8`; undefined if there is none. */
@@ -20,13 +24,16 @@ export interface CodecTable {
 export function codecTable(others: readonly Codec[] = []): CodecTable {
   const names = new Map<string, Codec>()
   const types = new Map<string, Codec>()
-  for (const codec of [json, msgpack, text, bytes, ...others]) {
+  const protobuf = combinedProtobuf(others)
+  for (const given of [json, msgpack, text, bytes, ...others]) {
+    const codec = protobuf !== undefined && isProtobuf(given) ? protobuf : given
     names.set(codec.name, codec)
     for (const type of codec.types) types.set(type, codec)
   }
   const defaultCodec = types.get('application/msgpack') ?? msgpack
   return {
     all: [...names.values()],
+    protobuf,
     named(name) {
       const codec = names.get(name)
       if (codec !== undefined) return codec

@@ -1,4 +1,5 @@
 /** The types of a service's self-description, which lists its endpoints with their JSON Schemas. */
+import type { FileDescriptor } from '../codecs/protobuf-descriptors.ts'
 
 /** A JSON Schema, draft 2020-12. */
 export type JsonSchema = Readonly<Record<string, unknown>>
@@ -25,5 +26,16 @@ export interface Description {
   readonly endpoints: readonly EndpointDescription[]
 }
 
-/** The built-in endpoint that returns a service's {@link Description}. It requires a call permission like any other. */
+/** A `.proto` file of a service, for gRPC reflection. */
+export interface ProtoDescription {
+  /** The file, followed by its imports. */
+  readonly files: readonly FileDescriptor[]
+  /** The rpcs that have handlers. `name` is `package.Service.Method`. */
+  readonly methods: readonly { readonly name: string; readonly endpoint: string }[]
+}
+
+/**
+ * The built-in endpoint that returns a service's {@link Description}. It requires a call permission like any other. The
+ * input `{ protos: true }` adds `protos`, a list of {@link ProtoDescription}.
+ */
 export const describeEndpoint = 'nitro.describe'

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { OptionRules, asNitroError, systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { App, ServiceLimits } from '../api.ts'
 import { createHttpListener } from './listener.ts'
-import { noHeaders } from './response-writers.ts'
+import { replyHeadersOf } from '../wire/failures.ts'
 import { Forwarder, forwardedCodecs } from './forwarder.ts'
 
 const limitRules = new OptionRules<ServiceLimits>({
@@ -58,7 +58,9 @@ export function answerHttp(
       describe: (service) => app.describe(service),
     },
     take: (inbound) => {
-      forwarder.forward(inbound, { onBehalfOf }).catch((error: unknown) => inbound.fail(asNitroError(error), noHeaders))
+      forwarder
+        .forward(inbound, { onBehalfOf })
+        .catch((error: unknown) => inbound.fail(asNitroError(error), replyHeadersOf(error)))
     },
   })
   return listener.http

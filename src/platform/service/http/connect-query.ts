@@ -7,7 +7,7 @@ import { codecNamed } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'
 import { andThen } from './maybe-promise.ts'
 import type { MaybePromise } from './maybe-promise.ts'
-import { decompress } from './decompress.ts'
+import type { Decompressor } from './decompress.ts'
 
 const codecNames: Readonly<Record<string, string>> = { json: 'json', proto: 'protobuf' }
 
@@ -17,7 +17,11 @@ export function isConnectQuery(query: string): boolean {
 }
 
 /** The message in a query. Throws `InvalidArgument`. */
-export function connectQueryInput(query: string, codecs: readonly CodecTypes[], bytesMax: number): MaybePromise<Input> {
+export function connectQueryInput(
+  query: string,
+  codecs: readonly CodecTypes[],
+  decompressor: Decompressor,
+): MaybePromise<Input> {
   const fields = new URLSearchParams(query)
   const encoding = fields.get('encoding') ?? ''
   const name = Object.hasOwn(codecNames, encoding) ? codecNames[encoding] : undefined
@@ -25,7 +29,7 @@ export function connectQueryInput(query: string, codecs: readonly CodecTypes[], 
   const message = fields.get('message') ?? ''
   const bytes = Buffer.from(message, fields.get('base64') === '1' ? 'base64url' : 'utf8')
   const codec = codecNamed(codecs, name)
-  return andThen(decompress(bytes, fields.get('compression') ?? undefined, bytesMax), (whole) => ({
+  return andThen(decompressor.body(bytes, fields.get('compression') ?? undefined), (whole) => ({
     codec,
     bytes: whole,
   }))

@@ -20,13 +20,16 @@ const typesByName = new Map(forwardedCodecs.map(({ name, types }) => [name, type
 const sparesMax = 256
 
 /** Options that the forwarder adds to a call. `timeoutMs` applies if the caller sets none. */
-export interface ForwardOptions extends Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' | 'timeoutMs'> {
+export interface ForwardOptions extends Pick<
+  ForwardedCall,
+  'onBehalfOf' | 'idempotent' | 'timeoutMs' | 'unaryTimeoutMs'
+> {
   /** The value of `x-forwarded-for`. */
   readonly from?: string | undefined
 }
 
 export class Forwarder {
-  private readonly app: Pick<App, 'forward'>
+  readonly app: Pick<App, 'forward'>
   /**
    * Reusable controllers from calls that were not aborted. Creating one costs a fifth of a call, and it stays in memory
    * until a full garbage collection.
@@ -83,6 +86,7 @@ function callOf(inbound: InboundCall, headers: Headers, options: ForwardOptions,
     idempotent: options.idempotent,
     idempotencyKey: head.idempotencyKey,
     timeoutMs: head.timeoutMs ?? options.timeoutMs,
+    unaryTimeoutMs: options.unaryTimeoutMs,
     signal,
   }
 }

@@ -4,7 +4,9 @@
  */
 import { TextDecoder } from 'node:util'
 import { ByteWriter } from '../../../../base/index.ts'
-import { HttpError, invalid, tooLarge } from './errors.ts'
+import { missingEncoding } from './decompress.ts'
+import type { ReceivedMessage } from './decompress.ts'
+import { invalid, tooLarge } from './errors.ts'
 import { detectCharset } from './input.ts'
 
 const headBytes = 5
@@ -23,9 +25,9 @@ export function envelope(flags: number, message: Uint8Array): Uint8Array {
 /** Splits a body into messages. */
 export interface MessageSplitter {
   /** Consumes bytes and emits each complete message. Throws on invalid framing. */
-  push(bytes: Buffer, take: (message: Uint8Array) => void): void
+  push(bytes: Buffer, take: (message: ReceivedMessage) => void): void
   /** Ends the body. Emits a last message that needs no terminator, or throws if the body is truncated. */
-  end(take: (message: Uint8Array) => void): void
+  end(take: (message: ReceivedMessage) => void): void
 }
 
 /** Buffers an incomplete message. */
@@ -65,12 +67,15 @@ export class EnvelopeSplitter implements MessageSplitter {
   private readonly bytesMax: number
   private readonly partial = new PartialMessage()
   private neededBytes = headBytes
+  private readonly compressed: ((message: Uint8Array) => ReceivedMessage) | undefined
 
-  constructor(bytesMax: number) {
+  /** `compressed` wraps each message that is flagged so. */
+  constructor(bytesMax: number, compressed?: (message: Uint8Array) => ReceivedMessage) {
+    this.compressed = compressed
     this.bytesMax = bytesMax
   }
 
-  push(chunk: Buffer, take: (message: Uint8Array) => void): void {
+  push(chunk: Buffer, take: (message: ReceivedMessage) => void): void {
     this.partial.add(chunk)
     if (this.partial.length < this.neededBytes) return
     const bytes = this.partial.take()
@@ -83,7 +88,10 @@ export class EnvelopeSplitter implements MessageSplitter {
         this.neededBytes = headBytes + length
         break
       }
-      take(bytes.subarray(at + headBytes, end))
+      const message = bytes.subarray(at + headBytes, end)
+      if (bytes[at] !== compressedFlag) take(message)
+      else if (this.compressed === undefined) throw missingEncoding()
+      else take(this.compressed(message))
       at = end
     }
     this.partial.add(bytes.subarray(at))
@@ -95,14 +103,7 @@ export class EnvelopeSplitter implements MessageSplitter {
 
   private lengthAt(bytes: Buffer, at: number): number {
     const flags = bytes[at] as number
-    if ((flags & compressedFlag) !== 0) {
-      throw new HttpError(
-        'InvalidArgument',
-        { code: 'internal', status: 400 },
-        'a message is compressed, without an encoding',
-      )
-    }
-    if (flags !== 0) throw invalid(`a message has unknown flags (${flags})`)
+    if (flags > compressedFlag) throw invalid(`a message has unknown flags (${flags})`)
     const length = bytes.readUInt32BE(at + 1)
     if (length > this.bytesMax) throw tooLarge(this.bytesMax)
     return length
@@ -155,16 +156,16 @@ export class LineSplitter implements MessageSplitter {
     this.bytesMax = bytesMax
   }
 
-  push(bytes: Buffer, take: (message: Uint8Array) => void): void {
+  push(bytes: Buffer, take: (message: ReceivedMessage) => void): void {
     this.cut(this.plain.push(bytes), take)
   }
 
-  end(take: (message: Uint8Array) => void): void {
+  end(take: (message: ReceivedMessage) => void): void {
     this.cut(this.plain.end(), take)
     this.pass(take)
   }
 
-  private cut(chunk: Buffer, take: (message: Uint8Array) => void): void {
+  private cut(chunk: Buffer, take: (message: ReceivedMessage) => void): void {
     let at = 0
     for (let end = chunk.indexOf(0x0a); end >= 0; end = chunk.indexOf(0x0a, at)) {
       if (end > at) this.partial.add(chunk.subarray(at, end))
@@ -175,7 +176,7 @@ export class LineSplitter implements MessageSplitter {
     if (this.partial.length > this.bytesMax) throw tooLarge(this.bytesMax)
   }
 
-  private pass(take: (message: Uint8Array) => void): void {
+  private pass(take: (message: ReceivedMessage) => void): void {
     if (this.partial.length > this.bytesMax) throw tooLarge(this.bytesMax)
     const line = this.partial.take()
     if (line.some((byte) => byte !== 0x20 && byte !== 0x0d && byte !== 0x09)) take(line)

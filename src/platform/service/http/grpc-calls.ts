@@ -1,32 +1,44 @@
 /** Adapts gRPC calls to the `InboundCall` interface, through which they reach service handlers. */
 import type { Duplex } from 'node:stream'
-import { asNitroError, isBytes } from '../../../../base/index.ts'
-import type { NitroError } from '../../../../base/index.ts'
-import type { HeaderList, Headers as HeaderPairs } from '../../../../net/http2/index.ts'
-import { rpcCodes, RpcError, rpcHeadOf } from '../../../../net/grpc/index.ts'
+import { asNitroError } from '../../../../base/index.ts'
+import type { HeaderList } from '../../../../net/http2/index.ts'
+import { RpcError, rpcHeadOf } from '../../../../net/grpc/index.ts'
 import type { GrpcWire, WireHandlers } from '../../../../net/grpc/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { InboundCall, CallHead, Headers, CallerCredentials, CallListener } from '../wire/inbound-call.ts'
-import { detailMessages, statusMessage } from './details.ts'
-import { invalid, reasonOf, statusOf } from './errors.ts'
-import { sendable } from './exchange.ts'
+import type { Headers, CallListener } from '../wire/inbound-call.ts'
+import { bytesOf } from './decompress.ts'
+import type { Decompressor, ReceivedMessage } from './decompress.ts'
+import { invalid } from './errors.ts'
+import { GrpcInboundCall, finish, rpcErrorOf } from './grpc-inbound-call.ts'
 import { idempotencyKeyOf, remoteOf, credentialsOf } from './head.ts'
 import { callerGoneError } from './http-inbound-call.ts'
 import { metadataOf } from './http2.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf } from './input.ts'
 import type { CodecTypes } from './input.ts'
-import type { TargetFinder, Target } from './targets.ts'
-import { settle } from './maybe-promise.ts'
+import type { StandardServices } from './standard/services.ts'
+import type { TargetFinder } from './targets.ts'
+import { andThen, settle } from './maybe-promise.ts'
+import type { MaybePromise } from './maybe-promise.ts'
 
 /** What all calls with the same headers share. */
 export interface GrpcHead {
   readonly path: string
   readonly timeoutMs: number | undefined
   readonly codec: string
+  /** How the messages that are flagged as compressed are encoded. */
+  readonly encoding: string | undefined
   readonly headers: Headers
   readonly idempotencyKey: string | undefined
   readonly authorization: string | undefined
+}
+
+/** Where a path leads. */
+interface Method {
+  readonly service: string
+  readonly endpoint: string
+  readonly manyInputs: boolean
+  readonly take: CallListener
 }
 
 export interface GrpcCallsOptions {
@@ -34,6 +46,8 @@ export interface GrpcCallsOptions {
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
   readonly targets: TargetFinder
+  readonly standard: StandardServices | undefined
+  readonly decompressor: Decompressor
   /** Throws for a request from a web origin that is not allowed. */
   readonly checkOrigin: (headers: HeaderList) => void
 }
@@ -49,14 +63,15 @@ export class GrpcCalls {
   readonly headOf = (headers: HeaderList): GrpcHead => {
     try {
       this.options.checkOrigin(headers)
-      const { path, timeoutMs } = rpcHeadOf(headers)
+      const { path, timeoutMs } = rpcHeadOf(headers, true)
       const { codecs } = this.options
       const [, form = 'proto'] = /^application\/grpc\+([^;\s]+)/i.exec(headers.get('content-type') ?? '') ?? []
-      const codec = codecOf(codecs, `application/${form.toLowerCase()}`) ?? codecNamed(codecs, 'protobuf')
+      const codec = codecOf(codecs, `application/${form.toLowerCase()}`)
       return {
         path,
         timeoutMs,
-        codec: codec.name,
+        codec: codec?.name ?? 'protobuf',
+        encoding: headers.get('grpc-encoding'),
         headers: metadataOf(headers),
         idempotencyKey: idempotencyKeyOf(headers.get('idempotency-key')),
         authorization: headers.get('authorization'),
@@ -67,155 +82,92 @@ export class GrpcCalls {
   }
 
   readonly take = (wire: GrpcWire, head: GrpcHead, peer: Duplex): void => {
-    const fail = (error: unknown): void => finish(wire, asNitroError(error))
-    const header = (name: string): string | undefined =>
-      name === 'authorization' ? head.authorization : head.headers.get(name)
-    const begin = (target: Target): void => {
-      const credentials = credentialsOf(peer, remoteOf(peer), head.authorization)
-      const { service, endpoint, about } = target
-      const { codec, headers, timeoutMs, idempotencyKey } = head
-      const callHead = { service, endpoint, codec, headers, timeoutMs, idempotencyKey }
-      if (about.manyInputs) this.many(wire, callHead, credentials)
-      else
-        wire.receive(
-          new UnaryReceiver(wire, (input) =>
-            this.options.take(new GrpcInboundCall(wire, callHead, credentials, input)),
-          ),
-        )
-    }
     settle(
-      () => this.options.targets.find(head.path, undefined, { header }),
-      (target) =>
-        settle(
-          () => begin(target),
-          () => undefined,
-          fail,
-        ),
-      fail,
+      () => andThen(this.find(head), (method) => this.begin(wire, head, peer, method)),
+      () => undefined,
+      (error) => finish(wire, error),
     )
   }
 
-  private many(wire: GrpcWire, head: CallHead, credentials: CallerCredentials): void {
-    const inbox = new Inbox(wire, this.options.limits.creditBytes)
-    const inbound = new GrpcInboundCall(wire, head, credentials, inbox)
+  private find({ path, codec, headers, authorization }: GrpcHead): MaybePromise<Method> {
+    const { standard, targets, codecs, take } = this.options
+    const request = { header: (name: string) => (name === 'authorization' ? authorization : headers.get(name)) }
+    return andThen(standard?.find(path, request), (found): MaybePromise<Method> => {
+      if (standard !== undefined && found !== undefined) {
+        return { ...found, manyInputs: found.endpoint === 'reflect', take: standard.take }
+      }
+      // Only the standard services work in an app that lacks the codec.
+      codecNamed(codecs, codec)
+      return andThen(targets.find(path, undefined, request), ({ service, endpoint, about }) => ({
+        service,
+        endpoint,
+        manyInputs: about.manyInputs,
+        take,
+      }))
+    })
+  }
+
+  private begin(wire: GrpcWire, head: GrpcHead, peer: Duplex, { service, endpoint, manyInputs, take }: Method): void {
+    const { decompressor, limits } = this.options
+    const { codec, headers, timeoutMs, idempotencyKey, encoding } = head
+    const credentials = credentialsOf(peer, remoteOf(peer), head.authorization)
+    const callHead = { service, endpoint, codec, headers, timeoutMs, idempotencyKey }
+    const wrap = (bytes: Uint8Array): ReceivedMessage => decompressor.message(bytes, encoding)
+    if (!manyInputs) {
+      return wire.receive(
+        new UnaryReceiver(wire, wrap, (input) => take(new GrpcInboundCall(wire, callHead, credentials, input))),
+      )
+    }
+    const inbox = new Inbox(wire, limits.creditBytes)
+    const inbound = new GrpcInboundCall(wire, callHead, credentials, inbox)
     wire.closed(() => inbox.close(callerGoneError()))
     wire.receive({
       message: (message) => inbox.push(message),
+      compressed: (message) => inbox.push(wrap(message)),
       end: () => inbox.close(),
       broken: (error) => inbound.break(error),
     })
-    this.options.take(inbound)
+    take(inbound)
   }
 }
 
 /** Collects the single message of a unary request, and verifies that no other follows. */
 class UnaryReceiver implements WireHandlers {
   private readonly wire: GrpcWire
+  private readonly wrap: (compressed: Uint8Array) => ReceivedMessage
   private readonly take: (message: Uint8Array) => void
-  private input: Uint8Array | undefined
+  private input: ReceivedMessage | undefined
 
-  constructor(wire: GrpcWire, take: (message: Uint8Array) => void) {
+  constructor(wire: GrpcWire, wrap: UnaryReceiver['wrap'], take: UnaryReceiver['take']) {
     this.wire = wire
+    this.wrap = wrap
     this.take = take
   }
 
-  message(message: Uint8Array): void {
-    if (this.input !== undefined) throw invalid('this endpoint takes one message')
+  message(message: ReceivedMessage): void {
+    if (this.input !== undefined)
+      throw invalid('this endpoint takes one message; a stream needs many() in its contract')
     this.input = message
   }
 
+  compressed(message: Uint8Array): void {
+    this.message(this.wrap(message))
+  }
+
   end(): void {
-    if (this.input === undefined) this.broken(invalid('the call ended without a message'))
-    else this.take(this.input)
+    const { input, wire } = this
+    if (input === undefined) return this.broken(invalid('the call ended without a message'))
+    const run = (bytes: Uint8Array): void => {
+      if (!wire.isGone) this.take(bytes)
+    }
+    settle(
+      () => bytesOf(input),
+      run,
+      (error) => this.broken(error),
+    )
   }
 
   broken(error: unknown): void {
-    if (error instanceof RpcError) this.wire.finish(error)
-    else finish(this.wire, asNitroError(error))
+    finish(this.wire, error)
   }
-}
-
-class GrpcInboundCall implements InboundCall {
-  readonly head: CallHead
-  readonly credentials: CallerCredentials
-  readonly input: Uint8Array | undefined
-  private readonly wire: GrpcWire
-  private readonly inbox: Inbox | undefined
-  /** Listeners for protocol violations by the client. Disconnects are reported by `wire`. */
-  private whenBroken: ((error: NitroError) => void)[] | undefined
-
-  constructor(wire: GrpcWire, head: CallHead, credentials: CallerCredentials, input: Uint8Array | Inbox) {
-    this.wire = wire
-    this.head = head
-    this.credentials = credentials
-    this.input = isBytes(input) ? input : undefined
-    this.inbox = isBytes(input) ? undefined : input
-  }
-
-  messages(): AsyncIterableIterator<Uint8Array> {
-    if (this.inbox !== undefined) return this.inbox
-    const inbox = new Inbox(this.wire, Infinity)
-    inbox.push(this.input as Uint8Array)
-    inbox.close()
-    return inbox
-  }
-
-  reply(message: Uint8Array, headers: Headers): void {
-    if (headers.size > 0) this.wire.head(pairsOf(headers))
-    this.wire.answer(message)
-  }
-
-  send(message: Uint8Array): Promise<void> | undefined {
-    const { wire } = this
-    wire.send(message)
-    if (!wire.isFull) return undefined
-    return new Promise((resolve) => {
-      wire.drained(resolve)
-    })
-  }
-
-  end(headers: Headers): void {
-    this.wire.finish(undefined, pairsOf(headers))
-  }
-
-  fail(error: NitroError, headers: Headers): void {
-    finish(this.wire, error, headers)
-  }
-
-  whenGone(run: (error: NitroError) => void): void {
-    this.wire.closed(() => run(callerGoneError()))
-    if (this.inbox !== undefined) {
-      this.whenBroken ??= []
-      this.whenBroken.push(run)
-    }
-  }
-
-  /** Fails the call because the client sent malformed data. */
-  break(thrown: unknown): void {
-    const error = thrown instanceof RpcError ? invalid(thrown.message) : asNitroError(thrown)
-    this.inbox?.close(error)
-    if (thrown instanceof RpcError) this.wire.finish(thrown)
-    else finish(this.wire, error)
-    for (const run of this.whenBroken ?? []) run(error)
-  }
-}
-
-function rpcErrorOf(error: NitroError): RpcError {
-  return new RpcError(statusOf(error).code, error.message)
-}
-
-/** Ends a call with an error. Reason and details follow as `google.rpc.Status`. */
-function finish(wire: GrpcWire, error: NitroError, headers?: Headers): void {
-  const rpcError = rpcErrorOf(error)
-  const status = statusMessage(
-    rpcCodes[rpcError.code],
-    rpcError.message,
-    detailMessages(reasonOf(error), error.details),
-  )
-  const details = Buffer.from(status).toString('base64').replaceAll('=', '')
-  wire.finish(rpcError, [...pairsOf(headers), ['grpc-status-details-bin', details]])
-}
-
-function pairsOf(headers: Headers | undefined): HeaderPairs {
-  return headers === undefined || headers.size === 0 ? [] : [...sendable(headers)]
 }

@@ -5,6 +5,7 @@
 import { asNitroError, NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { ServiceLimits } from '../api.ts'
+import { protoJsonHeader } from '../wire/heads.ts'
 import type { CallListener } from '../wire/inbound-call.ts'
 import { ConnectStreamWriter, EventStreamWriter, noHeaders, PlainWriter, sendError } from './response-writers.ts'
 import type { ResponseWriter } from './response-writers.ts'
@@ -22,7 +23,8 @@ import type { CodecTypes, Input } from './input.ts'
 import type { TargetFinder, Target } from './targets.ts'
 import { settle, andThen } from './maybe-promise.ts'
 import type { MaybePromise } from './maybe-promise.ts'
-import { decompress } from './decompress.ts'
+import { bytesOf } from './decompress.ts'
+import type { Decompressor, ReceivedMessage } from './decompress.ts'
 
 export interface HttpCallsOptions {
   readonly take: CallListener
@@ -30,6 +32,7 @@ export interface HttpCallsOptions {
   readonly limits: ServiceLimits
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly decompressor: Decompressor
   readonly targets: TargetFinder
 }
 
@@ -83,8 +86,8 @@ export class HttpCalls {
   }
 
   take(request: CallRequest): void {
-    const { exchange, query, base } = request
-    const isConnect = exchange.header('connect-protocol-version') !== undefined || isConnectQuery(query)
+    const { exchange, base } = request
+    const isConnect = speaksConnect(request)
     const fail = (error: unknown): void => sendError(exchange, base, asNitroError(error), noHeaders, isConnect)
     try {
       this.begin(request, isConnect, fail)
@@ -116,7 +119,7 @@ export class HttpCalls {
     }
     if (type.startsWith('application/connect+')) return this.connectStream(request, type)
     const bodyInput = (target: Target, body: Uint8Array): MaybePromise<Input> => {
-      const whole = decompress(body, exchange.header('content-encoding'), limits.messageBytesMax)
+      const whole = this.options.decompressor.body(body, exchange.header('content-encoding'))
       return andThen(whole, (bytes) => inputOf(bytes, exchange.header('content-type'), target, codecs))
     }
     this.one(request, { inputOf: bodyInput, writerOf, fail })
@@ -130,16 +133,13 @@ export class HttpCalls {
     const answer = new ConnectStreamWriter(exchange, base, type)
     // Such a stream has the status 200 in any case, and its error at the end.
     const fail = (error: unknown): void => answer.fail(asNitroError(error), noHeaders)
-    const encoding = exchange.header('connect-content-encoding') ?? 'identity'
-    if (encoding !== 'identity') {
-      const errorStatus = { code: 'unimplemented', status: 415 } as const
-      return fail(
-        new HttpError('InvalidArgument', errorStatus, `streamed messages must be uncompressed, not ${encoding}`),
-      )
-    }
+    const encoding = exchange.header('connect-content-encoding')
+    const splitter = new EnvelopeSplitter(limits.messageBytesMax, (bytes) =>
+      this.options.decompressor.message(bytes, encoding),
+    )
     this.many(
       request,
-      this.streamKind(codec, new EnvelopeSplitter(limits.messageBytesMax), () => answer, fail),
+      this.streamKind(codec, splitter, () => answer, fail),
     )
   }
 
@@ -149,25 +149,23 @@ export class HttpCalls {
     writerOf: RequestFormat['writerOf'],
     fail: RequestFormat['fail'],
   ): StreamFormat {
-    const inputOf = (_target: Target, body: Uint8Array): Input => {
-      const messages: Uint8Array[] = []
-      const take = (message: Uint8Array): void => void messages.push(message)
+    const inputOf = (_target: Target, body: Uint8Array): MaybePromise<Input> => {
+      const messages: ReceivedMessage[] = []
+      const take = (message: ReceivedMessage): void => void messages.push(message)
       splitter.push(Buffer.from(body.buffer, body.byteOffset, body.length), take)
       splitter.end(take)
-      const [bytes] = messages
-      if (bytes === undefined || messages.length > 1)
+      const [only] = messages
+      if (only === undefined || messages.length > 1)
         throw invalid(`this endpoint takes one message, not ${messages.length}`)
-      return { codec, bytes }
+      return andThen(bytesOf(only), (bytes) => ({ codec, bytes }))
     }
     return { codec, splitter, inputOf, writerOf, fail }
   }
 
   private queryInput({ exchange, query }: CallRequest, target: Target): MaybePromise<Input> {
-    const { codecs, limits } = this.options
+    const { codecs, decompressor } = this.options
     if (target.about.reads) {
-      return isConnectQuery(query)
-        ? connectQueryInput(query, codecs, limits.messageBytesMax)
-        : queryInput(query, target, codecs)
+      return isConnectQuery(query) ? connectQueryInput(query, codecs, decompressor) : queryInput(query, target, codecs)
     }
     const errorStatus = { code: 'unimplemented', status: 405 } as const
     const name = `${target.service}.${target.endpoint}`
@@ -221,7 +219,7 @@ export class HttpCalls {
     } catch (error) {
       return fail(error)
     }
-    const take = (message: Uint8Array): void => inbox.push(message)
+    const take = (message: ReceivedMessage): void => inbox.push(message)
     const cut = (run: () => void): void => {
       try {
         run()
@@ -246,25 +244,31 @@ export class HttpCalls {
   }
 
   private inbound(
-    { exchange }: CallRequest,
+    request: CallRequest,
     { service, endpoint }: Target,
     { codec, input, writerOf, sinceMs }: CallParts,
   ): HttpInboundCall {
+    const { exchange } = request
     let timeoutMs = timeoutOf(exchange.header('connect-timeout-ms'))
     if (timeoutMs !== undefined && sinceMs !== undefined) {
       timeoutMs -= Math.floor(this.options.clock.monotonicMs() - sinceMs)
       if (timeoutMs <= 0)
         throw new NitroError('Timeout', 'the deadline passed before the message was whole', { executed: 'no' })
     }
+    const headers = exchange.metadata()
     const head = {
       service,
       endpoint,
       codec: codec.name,
-      headers: exchange.metadata(),
+      headers: codec.name === 'json' && speaksConnect(request) ? new Map(headers).set(protoJsonHeader, '1') : headers,
       timeoutMs,
       idempotencyKey: idempotencyKeyOf(exchange.header('idempotency-key')),
     }
     const credentials = credentialsOf(exchange.connection, exchange.remote, exchange.header('authorization'))
     return new HttpInboundCall({ backpressure: exchange, writer: writerOf(codec), head, credentials, input })
   }
+}
+
+function speaksConnect({ exchange, query }: CallRequest): boolean {
+  return exchange.header('connect-protocol-version') !== undefined || isConnectQuery(query)
 }

@@ -2,7 +2,13 @@
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import { headerBlock } from '../../../../net/http2/index.ts'
-import type { ErrorCode, HeaderList, Http2Stream, StreamListener } from '../../../../net/http2/index.ts'
+import type {
+  ErrorCode,
+  HeaderList,
+  Headers as HeaderPairs,
+  Http2Stream,
+  StreamListener,
+} from '../../../../net/http2/index.ts'
 import { securityOf } from '../../../../net/index.ts'
 import type { Headers } from '../wire/inbound-call.ts'
 import { remoteOf } from './head.ts'
@@ -27,6 +33,7 @@ export class Http2Exchange implements Exchange {
   private isFinished = false
   /** Whether the whole request has come. */
   private isWhole = false
+  private status = 0
   private rest: Timer | undefined
 
   constructor(stream: Http2Stream, connection: Duplex, scheduler: Scheduler) {
@@ -73,6 +80,11 @@ export class Http2Exchange implements Exchange {
     return metadataOf(this.stream.headers)
   }
 
+  /** Returns the wanted headers, with the values of a repeated name joined. */
+  headers(isWanted: (name: string) => boolean): Map<string, string> {
+    return joined(this.stream.headers, isWanted)
+  }
+
   listen(bodyHandler: BodyHandler): void {
     this.bodyHandler = bodyHandler
   }
@@ -86,8 +98,14 @@ export class Http2Exchange implements Exchange {
   }
 
   begin(status: number, fields: Fields): void {
+    this.respond(status, Object.entries(fields))
+  }
+
+  /** Like {@link begin}, for headers whose names may repeat. */
+  respond(status: number, headers: HeaderPairs): void {
     if (this.isOver) return
-    this.stream.respond(headerBlock([[':status', String(status)], ...Object.entries(fields)]))
+    this.status = status
+    this.stream.respond(headerBlock([[':status', String(status)], ...headers]))
   }
 
   write(bytes: Uint8Array): void {
@@ -97,7 +115,12 @@ export class Http2Exchange implements Exchange {
   end(): void {
     if (this.isOver) return
     this.isFinished = true
-    this.stream.finish()
+    if (this.isWhole || this.status < 400) this.stream.finish()
+    else {
+      // Ending now would reset the stream, and curl discards the error response if it is still sending.
+      this.rest = this.scheduler.after(restMs, () => this.close())
+      this.stream.resume()
+    }
     this.room()
   }
 
@@ -116,12 +139,7 @@ export class Http2Exchange implements Exchange {
     if (this.isOver) return
     this.begin(status, status === 204 ? fields : { ...fields, 'content-length': String(body.length) })
     if (body.length > 0) this.write(body)
-    if (this.isWhole || status < 400) return this.end()
-    // Ending now would reset the stream, and curl discards the error response if it is still sending.
-    this.isFinished = true
-    this.room()
-    this.rest = this.scheduler.after(restMs, () => this.close())
-    this.stream.resume()
+    this.end()
   }
 
   private close(): void {
@@ -152,9 +170,13 @@ export class Http2Exchange implements Exchange {
 
 /** Returns the headers for the handler. See {@link Exchange.metadata}. */
 export function metadataOf(list: HeaderList): Headers {
+  return joined(list, isMetadata)
+}
+
+function joined(list: HeaderList, isWanted: (name: string) => boolean): Map<string, string> {
   const headers = new Map<string, string>()
   for (const { name, value } of list.fields) {
-    if (!isMetadata(name)) continue
+    if (!isWanted(name)) continue
     const before = headers.get(name)
     headers.set(name, before === undefined ? value : `${before}${name === 'cookie' ? '; ' : ', '}${value}`)
   }

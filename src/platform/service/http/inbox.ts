@@ -2,7 +2,10 @@
  * Buffers the streamed inputs of an HTTP, WebSocket or gRPC call until the handler reads them, and pauses the
  * connection when the buffer is full.
  */
+import { isBytes } from '../../../../base/index.ts'
 import type { NitroError } from '../../../../base/index.ts'
+import type { ReceivedMessage } from './decompress.ts'
+import type { MaybePromise } from './maybe-promise.ts'
 
 /** An input that supports backpressure. */
 export interface Pausable {
@@ -13,13 +16,15 @@ export interface Pausable {
 export class Inbox implements AsyncIterableIterator<Uint8Array> {
   private readonly source: Pausable
   private readonly creditBytes: number
-  private messages: Uint8Array[] = []
+  private messages: ReceivedMessage[] = []
   /** The index of the next unread message. */
   private at = 0
   private heldBytes = 0
   private isPaused = false
   private end: { readonly error: NitroError | undefined } | undefined
-  private reader: { resolve(result: IteratorResult<Uint8Array>): void; reject(error: NitroError): void } | undefined
+  private reader:
+    | { resolve(result: MaybePromise<IteratorResult<Uint8Array>>): void; reject(error: NitroError): void }
+    | undefined
 
   /** Holds about `creditBytes` before the caller has to wait. */
   constructor(source: Pausable, creditBytes: number) {
@@ -27,11 +32,11 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
     this.creditBytes = creditBytes
   }
 
-  push(message: Uint8Array): void {
+  push(message: ReceivedMessage): void {
     if (this.end !== undefined) return
     const { reader } = this
     this.reader = undefined
-    if (reader !== undefined) return reader.resolve({ done: false, value: message })
+    if (reader !== undefined) return reader.resolve(resultOf(message))
     this.messages.push(message)
     this.heldBytes += costOf(message)
     if (this.isPaused || this.heldBytes < this.creditBytes) return
@@ -63,7 +68,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
         this.isPaused = false
         this.source.resume()
       }
-      return Promise.resolve({ done: false, value })
+      return Promise.resolve(resultOf(value))
     }
     const { end } = this
     if (end?.error !== undefined) return Promise.reject(end.error)
@@ -88,7 +93,11 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
   }
 }
 
+function resultOf(message: ReceivedMessage): MaybePromise<IteratorResult<Uint8Array>> {
+  return isBytes(message) ? { done: false, value: message } : message.decompress().then(resultOf)
+}
+
 /** Empty messages need memory, too. */
-function costOf(message: Uint8Array): number {
+function costOf(message: ReceivedMessage): number {
   return message.length + 64
 }

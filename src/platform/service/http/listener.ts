@@ -12,12 +12,17 @@ import { GrpcServer } from '../../../../net/grpc/index.ts'
 import type { ServiceLimits } from '../api.ts'
 import type { CallListener } from '../wire/inbound-call.ts'
 import { Http1Connections } from './connections.ts'
+import { Decompressor } from './decompress.ts'
 import { GrpcCalls } from './grpc-calls.ts'
 import { HttpCalls } from './http-calls.ts'
 import { Http1Exchange } from './http1.ts'
+import { Http1Bridge } from './http1-bridge.ts'
+import type { Http1BridgeOptions } from './http1-bridge.ts'
 import { Http2Exchange } from './http2.ts'
 import { RequestRouter } from './router.ts'
 import type { BuiltInRoute } from './router.ts'
+import type { GrpcCatalog } from './standard/catalog.ts'
+import { StandardServices } from './standard/services.ts'
 import { socketCalls } from './websocket-calls.ts'
 import { Targets } from './targets.ts'
 import type { Directory, TargetFinder } from './targets.ts'
@@ -32,6 +37,8 @@ export interface HttpListenerOptions {
   readonly scheduler: Scheduler
   /** Finds endpoints by their names, with their schemas. */
   readonly directory: Directory
+  /** Without it, gRPC's health check and reflection are not served. */
+  readonly grpcCatalog?: GrpcCatalog | undefined
   /** Origins of web pages that may call. */
   readonly allowOrigin?: readonly string[] | undefined
   /** Names of this server besides `localhost` and its addresses, without ports. */
@@ -50,6 +57,8 @@ export interface HttpListener {
   readonly allowOrigins: ReadonlySet<string>
   /** Ends idle connections, and the others after their last answer. To be called when `isDraining` becomes true. */
   drain(): void
+  /** Waits at most `limitMs` until the answers over HTTP/2 have been sent. */
+  flush(limitMs: number): Promise<void>
   /** Ends everything at once. */
   close(): void
 }
@@ -88,6 +97,11 @@ export interface BareListenerOptions extends Omit<HttpListenerOptions, 'director
   readonly pages: PageRules
   readonly paths: ReadonlyMap<string, BuiltInRoute>
   readonly targets: TargetFinder
+  /**
+   * The server's handler for HTTP/1, which then also gets the encrypted HTTP/2 requests that are not gRPC. In TLS the
+   * server chooses the protocol before it knows the request, so all its routes must work in both.
+   */
+  readonly http1?: Http1BridgeOptions | undefined
 }
 
 /**
@@ -95,10 +109,18 @@ export interface BareListenerOptions extends Omit<HttpListenerOptions, 'director
  * connections itself.
  */
 export function createBareListener(options: BareListenerOptions): HttpListener {
-  const { clock, scheduler, limits, isDraining, pages, paths } = options
-  const calls = new HttpCalls(options)
+  const { clock, scheduler, limits, isDraining, pages, paths, grpcCatalog: catalog } = options
+  const decompressor = new Decompressor(limits.messageBytesMax)
+  const standard = catalog && new StandardServices({ catalog, scheduler, isDraining })
+  const bridge = options.http1 && new Http1Bridge(options.http1, scheduler)
+  const calls = new HttpCalls({ ...options, decompressor })
   const requests = new RequestRouter({ pages, calls, paths })
-  const rpc = new GrpcCalls({ ...options, checkOrigin: (headers) => rejectForeignOrigin(pages, headers) })
+  const rpc = new GrpcCalls({
+    ...options,
+    standard,
+    decompressor,
+    checkOrigin: (headers) => rejectForeignOrigin(pages, headers),
+  })
   const server = new GrpcServer({
     clock,
     scheduler,
@@ -108,7 +130,8 @@ export function createBareListener(options: BareListenerOptions): HttpListener {
     limits: { streamUnsentBytes: limits.creditBytes },
     other: (stream, peer) => {
       const exchange = new Http2Exchange(stream, peer, scheduler)
-      requests.answer(exchange)
+      if (bridge !== undefined && exchange.isEncrypted) bridge.answer(exchange)
+      else requests.answer(exchange)
       return exchange.listener
     },
   })
@@ -119,7 +142,11 @@ export function createBareListener(options: BareListenerOptions): HttpListener {
     http2: (socket) => server.connection(socket),
     webSocket: socketCalls(options),
     allowOrigins: pages.allowOrigin,
-    drain: () => server.drain(),
+    drain: () => {
+      standard?.drain()
+      server.drain()
+    },
+    flush: (limitMs) => server.whenSent(limitMs),
     close: () => {
       calls.close()
       server.close()
@@ -142,7 +169,13 @@ async function homeOf({
   return { ...home(), services }
 }
 
+/**
+ * gRPC clients send `te`, which no page can set, and no `Origin`, which browsers add to every POST. They may call by any
+ * host name, since the rule for hosts only guards against pages.
+ */
 function rejectForeignOrigin(pages: PageRules, headers: HeaderList): void {
+  const isProgram = headers.get('te') !== undefined && headers.get('user-agent')?.startsWith('Mozilla/') !== true
+  if (isProgram && headers.get('origin') === undefined && headers.get('sec-fetch-site') === undefined) return
   const header = (name: string): string | undefined =>
     (name === 'host' ? headers.get(':authority') : undefined) ?? headers.get(name)
   const verdict = judgePage(pages, { header, isEncrypted: headers.get(':scheme') === 'https' })

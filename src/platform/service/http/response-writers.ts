@@ -21,6 +21,9 @@ export interface ResponseWriter {
 
 export const noHeaders: Headers = new Map()
 
+/** Without this header, nginx holds the messages of a stream back until its buffer is full. */
+const unbuffered: Fields = { 'x-accel-buffering': 'no' }
+
 /** Sends an error as a complete response. */
 export function sendError(
   exchange: Exchange,
@@ -92,7 +95,7 @@ export class PlainWriter implements ResponseWriter {
   private begin(): void {
     if (this.isBegun) return
     this.isBegun = true
-    this.exchange.begin(200, this.fields(noHeaders, this.typeOfMany))
+    this.exchange.begin(200, { ...this.fields(noHeaders, this.typeOfMany), ...unbuffered })
   }
 
   private get typeOfMany(): string {
@@ -180,7 +183,12 @@ export class EventStreamWriter implements ResponseWriter {
     if (!this.isBegun) {
       this.isBegun = true
       const { base } = this.options
-      this.exchange.begin(200, { ...base, 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
+      this.exchange.begin(200, {
+        ...base,
+        ...unbuffered,
+        'content-type': 'text/event-stream',
+        'cache-control': 'no-store',
+      })
     }
     this.exchange.write(Buffer.from(text))
   }
@@ -205,7 +213,7 @@ export class ConnectStreamWriter implements ResponseWriter {
 
   constructor(exchange: Exchange, base: Fields, type: string) {
     this.exchange = exchange
-    this.fields = { ...base, 'content-type': type }
+    this.fields = { ...base, ...unbuffered, 'content-type': type }
   }
 
   reply(message: Uint8Array, headers: Headers): void {

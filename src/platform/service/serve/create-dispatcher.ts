@@ -7,8 +7,9 @@ import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
 import type { CodecTable } from '../codecs/table.ts'
 import type { Definition } from '../definition/contract.ts'
-import type { Description } from '../definition/describe.ts'
+import type { Description, ProtoDescription } from '../definition/describe.ts'
 import type { InboundCall, Headers } from '../wire/inbound-call.ts'
+import { protoJsonHeader } from '../wire/heads.ts'
 import { endCallSpan } from '../spans.ts'
 import { EndpointTable } from './endpoints.ts'
 import { HandledCall } from './handled-call.ts'
@@ -44,8 +45,8 @@ class CallDispatcher implements Dispatcher, StepContext {
     this.inFlight = new InFlightCalls(clock, scheduler)
     this.turns = new TurnBudget({ clock, scheduler })
     this.beginTxn = lazyTxnFactory(engine, clock, scheduler)
-    this.endpoints = new EndpointTable(options.version)
     this.codecs = codecTable(options.codecs)
+    this.endpoints = new EndpointTable(options.version, this.codecs.protobuf?.rpcs)
   }
 
   get services(): readonly string[] {
@@ -58,6 +59,10 @@ class CallDispatcher implements Dispatcher, StepContext {
 
   describe(service: string): Description | undefined {
     return this.endpoints.describe(service)
+  }
+
+  protos(service: string): readonly ProtoDescription[] {
+    return this.endpoints.protos(service)
   }
 
   take(inbound: InboundCall): void {
@@ -120,7 +125,8 @@ class CallDispatcher implements Dispatcher, StepContext {
     const { head } = inbound
     if (this.isDraining) throw stopping(false)
     const route = this.endpoints.find(head.service, head.endpoint)
-    const codec = this.codecs.named(head.codec)
+    const isProtoJson = route.rpc !== undefined && head.codec === 'json' && head.headers.has(protoJsonHeader)
+    const codec = (isProtoJson ? this.codecs.protobuf?.protoJson : undefined) ?? this.codecs.named(head.codec)
     if (this.running >= limits.callsMax) {
       throw new NitroError('Overloaded', `this app runs ${this.running} calls already`)
     }
@@ -128,7 +134,7 @@ class CallDispatcher implements Dispatcher, StepContext {
       throw new NitroError('Timeout', 'the deadline passed on the way', { executed: 'no' })
     }
     // Streaming calls have no default timeout.
-    const isStream = route.input.isMany || route.output.isMany
+    const isStream = route.input.isMany || route.manyOutputs
     const limitMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
     return new HandledCall(inbound, route, codec, clock, limitMs)
   }

@@ -7,7 +7,7 @@ import type { Engine } from '../../../api/index.ts'
 import type { Around, Handlers, ServiceLimits } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Definition } from '../definition/contract.ts'
-import type { Description } from '../definition/describe.ts'
+import type { Description, ProtoDescription } from '../definition/describe.ts'
 import type { Authorizer } from '../auth/authorizer.ts'
 import type { InboundCall } from '../wire/inbound-call.ts'
 import type { Idempotency } from './idempotency.ts'
@@ -46,6 +46,7 @@ export interface Dispatcher {
   /** Dispatches one call. Never throws. */
   take(inbound: InboundCall): void
   describe(service: string): Description | undefined
+  protos(service: string): readonly ProtoDescription[]
   /** Calls that run at this moment. */
   readonly running: number
   /** Rejects new calls with `Unavailable`, waits for running ones, and aborts them after `graceMs`. */

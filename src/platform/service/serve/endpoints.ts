@@ -3,9 +3,11 @@ import { NitroError, nearestName } from '../../../../base/index.ts'
 import type { Context, Handler, Handlers } from '../api.ts'
 import { topicsService } from '../broadcast/topic.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
+import { rpcAt } from '../codecs/protobuf.ts'
+import type { Rpc } from '../codecs/protobuf.ts'
 import type { Definition, Endpoint, Many, Schema } from '../definition/contract.ts'
 import { describeEndpoint } from '../definition/describe.ts'
-import type { Description, EndpointDescription } from '../definition/describe.ts'
+import type { Description, EndpointDescription, ProtoDescription } from '../definition/describe.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from '../definition/service.ts'
@@ -26,6 +28,9 @@ export interface Route {
   readonly output: Side
   readonly contract: Endpoint
   readonly handler: (input: unknown, context: Context) => unknown
+  readonly rpc: Rpc | undefined
+  /** Whether the contract, the `.proto` file or the handler's syntax shows that the answers are streamed. */
+  readonly manyOutputs: boolean
   /** Whether this is {@link describeEndpoint}, which users have not written. */
   readonly isDescribing: boolean
   /** Whether the handler only enqueues its input. Interceptors then wrap the queue's consumer instead. */
@@ -37,8 +42,10 @@ export class EndpointTable {
   /** Built lazily, because generating JSON Schemas is slow. */
   private readonly descriptions = new Map<string, Description>()
   private readonly version: string
+  private readonly rpcs: ReadonlyMap<string, Rpc>
 
-  constructor(version: string) {
+  constructor(version: string, rpcs: ReadonlyMap<string, Rpc> = new Map()) {
+    this.rpcs = rpcs
     this.version = version
   }
 
@@ -60,7 +67,8 @@ export class EndpointTable {
       if (routes.has(endpoint)) throw refused(`the service ${service} has two handlers for the endpoint ${endpoint}`)
       const contract = endpoints === undefined ? {} : endpoints.get(endpoint)
       if (contract === undefined) throw refused(`the service ${service} defines no endpoint "${typed}"`)
-      routes.set(endpoint, { ...newRoute(service, endpoint, contract, handler), isQueued })
+      const rpc = isQueued ? undefined : rpcAt(this.rpcs, service, endpoint)
+      routes.set(endpoint, { ...newRoute(service, endpoint, contract, handler, rpc), isQueued })
       fresh.add(endpoint)
     }
     const missing = [...(endpoints?.keys() ?? [])].filter((name) => !fresh.has(name))
@@ -86,9 +94,22 @@ export class EndpointTable {
     return description
   }
 
+  protos(service: string): readonly ProtoDescription[] {
+    const byFiles = new Map<ProtoDescription['files'], ProtoDescription['methods']>()
+    for (const { rpc, endpoint } of this.services.get(service)?.values() ?? []) {
+      if (rpc === undefined) continue
+      const files = rpc.files()
+      byFiles.set(files, [...(byFiles.get(files) ?? []), { name: rpc.name, endpoint }])
+    }
+    return [...byFiles].map(([files, methods]) => ({ files, methods }))
+  }
+
   private describing(service: string): [string, Route] {
     const endpoint = endpointName(service, describeEndpoint)
-    const route = newRoute(service, endpoint, { reads: true }, () => this.describe(service))
+    const route = newRoute(service, endpoint, { reads: true }, (input) => {
+      const { protos } = Object(input) as { readonly protos?: unknown }
+      return protos === true ? { ...this.describe(service), protos: this.protos(service) } : this.describe(service)
+    })
     return [endpoint, { ...route, isDescribing: true }]
   }
 
@@ -133,7 +154,8 @@ function bound(group: object, name: string, handler: unknown): Handler {
   return handler.bind(group) as Handler
 }
 
-function newRoute(service: string, endpoint: string, contract: Endpoint, handler: Handler): Route {
+function newRoute(service: string, endpoint: string, contract: Endpoint, handler: Handler, rpc?: Rpc): Route {
+  const isGenerator = Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')
   const side = (name: 'input' | 'output'): Side => {
     const given: Schema | Many | undefined = contract[name]
     const place = { service, endpoint, side: name }
@@ -146,12 +168,14 @@ function newRoute(service: string, endpoint: string, contract: Endpoint, handler
     output: side('output'),
     contract,
     handler,
+    rpc,
+    manyOutputs: contract.output === undefined ? isGenerator || rpc?.manyOutputs === true : isMany(contract.output),
     isDescribing: false,
     isQueued: false,
   }
 }
 
-function descriptionOf({ endpoint, input, output, contract }: Route): EndpointDescription {
+function descriptionOf({ endpoint, input, output, contract, manyOutputs }: Route): EndpointDescription {
   const { doc, reads = false, idempotent = reads, timeoutMs } = contract
   return {
     name: endpoint,
@@ -163,7 +187,7 @@ function descriptionOf({ endpoint, input, output, contract }: Route): EndpointDe
     input: input.schema === undefined ? {} : jsonSchemaOf(input.schema, 'input'),
     output: output.schema === undefined ? {} : jsonSchemaOf(output.schema, 'output'),
     manyInputs: input.isMany,
-    manyOutputs: output.isMany,
+    manyOutputs,
   }
 }
 

@@ -77,6 +77,13 @@ export class HandledCall implements ParentCall {
     return this.replying ?? noHeaders
   }
 
+  /** Called when the handler returns a stream, which only a timeout of the caller or the contract limits. */
+  dropDefaultDeadline(): void {
+    const { timeoutMs, isTimeoutUnary } = this.inbound.head
+    if (timeoutMs !== undefined && isTimeoutUnary !== true) return
+    this.deadlineMs = this.arrivedMs + (this.route.contract.timeoutMs ?? Infinity)
+  }
+
   /** Calls `run` when the call is cancelled, or immediately if it already is. */
   whenCancelled(run: (why: NitroError) => void): void {
     if (this.cancelReason !== undefined) return run(this.cancelReason)

@@ -94,6 +94,7 @@ function handled(host: StepContext, call: HandledCall, result: unknown): void {
   const { messageBytesMax } = host.options.limits
   const answers = responseStreamOf(call.route.output, result)
   if (answers !== undefined) {
+    call.dropDefaultDeadline()
     // A generator runs in the async context of the code that calls `next()`.
     const sending = withParentCall(call, () => sendAll(call, answers, messageBytesMax, host.turns))
     return wait(host, call, sending, sent)

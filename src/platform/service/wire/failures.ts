@@ -17,13 +17,15 @@ import {
 } from '../../../../base/index.ts'
 import { notSent, sendableDetails } from '../codecs/error-details.ts'
 import { ServiceError } from '../definition/service-error.ts'
+import { checkHeaders, noHeaders, readHeaders, writeHeaders } from './heads.ts'
+import type { Headers } from './inbound-call.ts'
 
 const outcomes: readonly Executed[] = ['no', 'maybe', 'yes']
 const messageCharsMax = 16 * 1024
 /** Longer details are replaced by a note: an error must always come through. */
 const detailsBytesMax = 256 * 1024
 
-export function writeFailure(writer: ByteWriter, error: NitroError): void {
+export function writeFailure(writer: ByteWriter, error: NitroError, headers: Headers = noHeaders): void {
   // A plain NitroError with the code `ServiceError` gets the default reason and status.
   const { reason, status } = error instanceof ServiceError ? error : { reason: '', status: 400 }
   writer.string(error.code)
@@ -32,10 +34,39 @@ export function writeFailure(writer: ByteWriter, error: NitroError): void {
   writer.string(reason)
   writer.uint(status)
   writer.raw(detailsBytes(error.details))
+  if (headers.size > 0 && canSend(headers)) writeHeaders(writer, headers)
+}
+
+function canSend(headers: Headers): boolean {
+  try {
+    checkHeaders(headers)
+    return [...headers].flat().every((text) => typeof text === 'string')
+  } catch {
+    return false
+  }
+}
+
+/** They are kept beside the errors, because they may hold cookies, and errors are logged. */
+const receivedHeaders = new WeakMap<object, Headers>()
+
+/** The response headers that came with an error from another app. */
+export function replyHeadersOf(error: unknown): Headers {
+  return receivedHeaders.get(error as object) ?? noHeaders
 }
 
 /** Throws `MalformedFrame`. */
 export function readFailure(reader: ByteReader): NitroError {
+  const error = readError(reader)
+  if (reader.remaining > 0) {
+    const headers = readHeaders(reader)
+    if (headers.size === 0) throw malformed('headers')
+    receivedHeaders.set(error, headers)
+  }
+  reader.finish()
+  return error
+}
+
+function readError(reader: ByteReader): NitroError {
   const code = reader.string()
   const message = reader.string()
   const bits = reader.u8()
@@ -44,7 +75,6 @@ export function readFailure(reader: ByteReader): NitroError {
   const reason = reader.string()
   const status = reader.uint()
   const details = readDetails(reader)
-  reader.finish()
   const options = { retryable: (bits & 1) === 1, executed }
   // An unknown code from a newer release becomes `Unavailable`, with the original code in the details.
   if (!isErrorCode(code)) return new NitroError('Unavailable', message, { ...options, details: { ...details, code } })

@@ -15,8 +15,11 @@ const routesMax = 256
 /** Endpoints with longer names get no number, so that numbers cost the other end little memory. */
 const routeCharsMax = 512
 
-const flags = { input: 1, timeout: 2, headers: 4, key: 8 } as const
-const flagsMax = 15
+const flags = { input: 1, timeout: 2, headers: 4, key: 8, unaryTimeout: 16 } as const
+const flagsMax = 31
+
+/** Marks the JSON of a Connect client. It is a header, and not a codec, so that older apps still take such calls. */
+export const protoJsonHeader = 'nitrostate-protojson'
 
 /** An answer without headers needs no map of its own. */
 export const noHeaders: Headers = new Map()
@@ -31,6 +34,11 @@ interface Route {
 export class HeadWriter {
   private readonly routes = new Map<string, (Route & { readonly number: number })[]>()
   private count = 0
+  private readonly isPeerExtended: boolean
+
+  constructor(isPeerExtended = false) {
+    this.isPeerExtended = isPeerExtended
+  }
 
   /** Appends a head. Throws `RequestTooLarge`, and has written nothing then. */
   write(writer: ByteWriter, head: CallHead, hasInput: boolean): void {
@@ -39,6 +47,7 @@ export class HeadWriter {
     const hasTimeout = timeoutMs !== undefined && timeoutMs < Number.MAX_SAFE_INTEGER
     let bits = hasInput ? flags.input : 0
     if (hasTimeout) bits |= flags.timeout
+    if (hasTimeout && head.isTimeoutUnary === true && this.isPeerExtended) bits |= flags.unaryTimeout
     if (headers.size > 0) bits |= flags.headers
     if (idempotencyKey !== undefined) bits |= flags.key
     writer.u8(bits)
@@ -84,14 +93,15 @@ export class HeadReader {
   read(reader: ByteReader): CallHead {
     const start = reader.at
     const bits = reader.u8()
-    if (bits > flagsMax) throw malformed(`flags ${bits}`)
+    const isTimeoutUnary = (bits & flags.unaryTimeout) === 0 ? undefined : true
+    if (bits > flagsMax || (isTimeoutUnary && (bits & flags.timeout) === 0)) throw malformed(`flags ${bits}`)
     this.hasInput = (bits & flags.input) !== 0
     const timeoutMs = (bits & flags.timeout) === 0 ? undefined : reader.uint()
     const headers = (bits & flags.headers) === 0 ? noHeaders : readHeaders(reader)
     const idempotencyKey = (bits & flags.key) === 0 ? undefined : reader.string()
     const { service, endpoint, codec } = this.route(reader)
     if (reader.at - start > headBytesMax) throw malformed(`a head of ${reader.at - start} bytes`)
-    return { service, endpoint, codec, headers, timeoutMs, idempotencyKey }
+    return { service, endpoint, codec, headers, timeoutMs, isTimeoutUnary, idempotencyKey }
   }
 
   private route(reader: ByteReader): Route {

@@ -18,6 +18,8 @@ export interface CallHead {
   readonly headers: Headers
   /** What is left of the caller's deadline, in milliseconds; undefined if it gave none. */
   readonly timeoutMs: number | undefined
+  /** Whether the timeout is a forwarder's default, which does not apply if the answers turn out to be a stream. */
+  readonly isTimeoutUnary?: boolean | undefined
   readonly idempotencyKey: string | undefined
 }
 

@@ -12,11 +12,15 @@ export type ConnectionLimits = Pick<ServiceLimits, 'messageBytesMax' | 'creditBy
 /** The protocol version that introduced the hello of apps. */
 const protocolMin = 2
 
+/** The feature bit of apps that read headers after an error, and the flag for a unary timeout. */
+const extendedFrames = 1
+
 /** The hello of an app. */
 export function appHello(startId: Uint8Array, { messageBytesMax, creditBytes }: ConnectionLimits): Hello {
   const writer = new ByteWriter(16)
   writer.uint(messageBytesMax)
   writer.uint(creditBytes)
+  writer.u8(extendedFrames)
   return { ...clientHello('', startId), role: 'service', protocolMin, extra: writer.take() }
 }
 
@@ -42,4 +46,12 @@ export function readLimits({ extra }: Pick<Hello, 'extra'>): ConnectionLimits {
   if (limits.messageBytesMax === 0 || limits.creditBytes === 0)
     throw new NitroError('MalformedFrame', 'the peer announced a message limit or credit of 0')
   return limits
+}
+
+/** Whether a peer has announced {@link extendedFrames}. Release 0.2.0 sends nothing after its limits. */
+export function readsExtendedFrames({ extra }: Pick<Hello, 'extra'>): boolean {
+  const reader = new ByteReader(extra)
+  reader.uint()
+  reader.uint()
+  return reader.remaining > 0 && (reader.u8() & extendedFrames) !== 0
 }

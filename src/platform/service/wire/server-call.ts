@@ -18,6 +18,8 @@ export interface ServerCallOwner {
   readonly creditBytes: number
   /** The limits that the peer announced. */
   readonly theirs: { readonly messageBytesMax: number; readonly creditBytes: number }
+  /** Whether the peer reads headers after an error. */
+  readonly isPeerExtended: boolean
   /** Removes a finished call from the connection. */
   forget(id: number): void
 }
@@ -102,11 +104,11 @@ export class ServerCall implements InboundCall {
     else this.sendWindow.finish(last)
   }
 
-  fail(error: NitroError): void {
+  fail(error: NitroError, headers: Headers = noHeaders): void {
     if (this.isOver) return
     const { sendQueue } = this.link
     sendQueue.writer.uint(this.id)
-    writeFailure(sendQueue.writer, error)
+    writeFailure(sendQueue.writer, error, this.link.isPeerExtended ? headers : noHeaders)
     sendQueue.send(serviceFrames.error)
     this.finish()
   }
