@@ -5,7 +5,7 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import { createClient } from '@connectrpc/connect'
 import { createGrpcTransport } from '@connectrpc/connect-node'
 import { encodeFileDescriptor } from '../../../src/platform/service/codecs/protobuf-descriptors.ts'
-import { standardSchemas } from '../../../src/platform/service/http/standard/schemas.ts'
+import { standardProtos } from '../../../src/platform/service/http/standard/schemas.ts'
 import { stockCodec } from './stock.ts'
 
 export const protos = fileURLToPath(new URL('protos', import.meta.url))
@@ -22,7 +22,7 @@ export function registryOfCodec(codec) {
 
 export const registry = createFileRegistry(
   registryOfCodec(stockCodec(protos)),
-  ...standardSchemas.map(({ description }) => registryOf(description.files.map(encodeFileDescriptor))),
+  ...standardProtos().map(({ files }) => registryOf(files.map(encodeFileDescriptor))),
 )
 
 /** A value for every kind of field, in canonical ProtoJSON. */

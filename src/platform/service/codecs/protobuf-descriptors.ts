@@ -186,6 +186,8 @@ function entryName({ name, protoName }: Field): string {
 function defaultOf(field: Field): string | undefined {
   const value = optionOf(field, 'default') as string | number | boolean | undefined
   if (value === undefined) return undefined
+  // The parser has rounded such a default, and clients reject a whole file for one that is out of range.
+  if (field.long && typeof value === 'number' && !Number.isSafeInteger(value)) return undefined
   if (typeof value === 'number') return String(value).replace('Infinity', 'inf').toLowerCase()
   if (!field.bytes) return String(value)
   return Array.from(Buffer.from(String(value)), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')

@@ -23,7 +23,10 @@ export interface ProtobufOptions {
   readonly importPaths?: readonly (string | URL)[] | undefined
 }
 
-const optionRules = new OptionRules<ProtobufOptions>({ importPaths: 'any' }, { strict: true })
+const optionRules = new OptionRules<ProtobufOptions>(
+  { importPaths: 'any' },
+  { unsupported: [{ names: ['includeDirs'], advice: 'did you mean importPaths?' }] },
+)
 
 /** One `rpc` of a `.proto` file. */
 export interface Rpc {

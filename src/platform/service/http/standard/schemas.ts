@@ -2,6 +2,8 @@
  * The messages of gRPC's health check and server reflection
  * (https://github.com/grpc/grpc/blob/master/doc/health-checking.md, and server-reflection.md beside it).
  */
+import { describeFiles } from '../../codecs/protobuf-descriptors.ts'
+import { loadProtoFiles } from '../../codecs/protobuf-files.ts'
 import { protobufCodec } from '../../codecs/protobuf.ts'
 import type { ProtobufCodec } from '../../codecs/protobuf.ts'
 import type { ProtoDescription } from '../../definition/describe.ts'
@@ -42,6 +44,10 @@ message ListServiceResponse { repeated ServiceResponse service = 1; }
 message ServiceResponse { string name = 1; }
 message ErrorResponse { int32 error_code = 1; string error_message = 2; }`
 
+/** The details of errors, which tools look up to print them. */
+const errorDetails = `syntax = "proto3"; package google.rpc; import "google/protobuf/struct.proto";
+message ErrorInfo { string reason = 1; string domain = 2; map<string, string> metadata = 3; }`
+
 /** One standard service, whose methods all have the same messages. Its text is parsed on first use. */
 export class StandardSchema {
   private readonly text: string
@@ -77,8 +83,21 @@ export const reflectionSchema: StandardSchema = new StandardSchema(
   'serverreflection',
   'serverreflectioninfo',
 )
-export const standardSchemas: readonly StandardSchema[] = [
+const schemas: readonly StandardSchema[] = [
   healthSchema,
   reflectionSchema,
   new StandardSchema(reflection('v1alpha'), 'serverreflection', 'serverreflectioninfo'),
 ]
+
+let protos: readonly ProtoDescription[] | undefined
+
+/** The files that reflection shows to every caller. */
+export function standardProtos(): readonly ProtoDescription[] {
+  if (protos !== undefined) return protos
+  const details = loadProtoFiles(errorDetails, { folders: [], read: () => undefined })
+  protos = [
+    ...schemas.map((one) => one.description),
+    { files: describeFiles(details, 'google/rpc/error_info.proto'), methods: [] },
+  ]
+  return protos
+}

@@ -14,7 +14,7 @@ import type { RequestHeaders } from '../targets.ts'
 import type { GrpcCatalog, HealthStatus } from './catalog.ts'
 import { Reflection } from './reflection.ts'
 import type { ReflectionRequest } from './reflection.ts'
-import { healthSchema, reflectionSchema, standardSchemas } from './schemas.ts'
+import { healthSchema, reflectionSchema, standardProtos } from './schemas.ts'
 
 export interface StandardMethod {
   readonly service: string
@@ -113,10 +113,7 @@ export class StandardServices {
 
   private async reflect(call: InboundCall, signal: AbortSignal): Promise<void> {
     const { catalog, scheduler } = this.options
-    const reflection = new Reflection([
-      ...(await catalog.protos(call)),
-      ...standardSchemas.map((one) => one.description),
-    ])
+    const reflection = new Reflection([...(await catalog.protos(call)), ...standardProtos()])
     for await (const message of call.messages()) {
       if (signal.aborted) return
       const request = reflectionSchema.decode(bounded(message)) as ReflectionRequest
