@@ -136,7 +136,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   'src/replica':
     'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
-  'src/platform/dashboard': 'components session data access services overview frame',
+  'src/platform/dashboard': 'components session data access services streams records overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',
   'src/platform/gateway/etcd': 'schema rpc json node services copy',
 }

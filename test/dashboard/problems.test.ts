@@ -3,7 +3,7 @@ import type { MemberInfo, NodeStatus } from '../../src/api/index.ts'
 import { clusterProblems } from '../../src/platform/dashboard/overview/cluster-problems.ts'
 import { clusterAfter } from '../../src/platform/dashboard/overview/cluster-status.ts'
 import type { Cluster } from '../../src/platform/dashboard/overview/cluster-status.ts'
-import { withFirstSeen, headline } from '../../src/platform/dashboard/overview/problem.ts'
+import { withFirstSeen, headline, joined } from '../../src/platform/dashboard/overview/problem.ts'
 import type { Finding } from '../../src/platform/dashboard/overview/problem.ts'
 import { serviceProblems } from '../../src/platform/dashboard/overview/service-problems.ts'
 import type { ServicesStatus } from '../../src/platform/dashboard/overview/service-problems.ts'
@@ -11,6 +11,7 @@ import { clockText } from '../../src/platform/dashboard/components/format.ts'
 import { servicesOf } from '../../src/platform/dashboard/services/model.ts'
 import type { Progress, DesiredState } from '../../src/platform/runner/codec.ts'
 import type { HostState, Instance, ServiceState } from '../../src/platform/runner/deploy/index.ts'
+import { suspensionReason, waitingReason } from '../../src/replica/space/warnings.ts'
 
 const now = 1_800_000_000_000
 const healthy: NodeStatus = {
@@ -136,7 +137,7 @@ describe('problems of the cluster', () => {
   })
 
   test('members that only the page does not reach are no loss of the majority', () => {
-    expect(whats({}, 'silent', 'silent')).toEqual(['n2 does not answer this page', 'n3 does not answer this page'])
+    expect(whats({}, 'silent', 'silent')).toEqual(['n2 and n3 do not answer this page'])
   })
 
   test('when nobody answers that is one problem, and what the members said last is kept with its time', () => {
@@ -148,7 +149,7 @@ describe('problems of the cluster', () => {
   test.each<[Partial<NodeStatus>, string]>([
     [{ appliedIndex: 189_999 }, 'n2 is behind'],
     [{ durableAppliedIndex: 99_999 }, 'n2 stores its state too slowly'],
-    [{ worstLateMs: 250 }, 'The event loop of n2 lags'],
+    [{ worstLateMs: 250 }, 'n2 is slow'],
     [{ ready: false, waiting: 'state' }, 'n2 is not ready'],
     [{ certificateEndMs: now + 3_600_000 }, 'A certificate of n2 is about to expire'],
     [{ certificateEndMs: now - 1 }, 'A certificate of n2 is out of date'],
@@ -209,6 +210,56 @@ describe('problems of the cluster', () => {
 
   test('the chart of ticks shows the late one that a problem tells of, although the last one came in time', () => {
     expect(round([{}, { worstLateMs: 296 }]).samples.map(({ lateMs }) => lateMs)).toEqual([296])
+  })
+})
+
+describe('one cause is one problem', () => {
+  const symptoms = { ready: false, appliedIndex: 150_000, durableAppliedIndex: 1, worstLateMs: 900 }
+  const disk = { freeBytes: 1, totalBytes: 2 ** 34 }
+
+  test.each<[Partial<NodeStatus>, string]>([
+    [{ worstLateMs: 300 }, 'n1, n2 and n3 are slow'],
+    [{ disk }, 'The disks of n1, n2 and n3 are nearly full'],
+    [{ pendingWriteMs: 3000 }, 'The disks of n1, n2 and n3 hang'],
+    [{ certificateEndMs: now + 1 }, 'Certificates of n1, n2 and n3 are about to expire'],
+  ])('%j on all members is "%s"', (status, what) => {
+    expect(whats(status, status, status)).toEqual([what])
+  })
+
+  test.each<[Partial<NodeStatus>, string]>([
+    [{ waiting: 'the event loop is stalled: every tick is late' }, 'n2 is slow'],
+    [{ waiting: 'the disk is stalled: a write to the log hangs' }, 'The disk of n2 hangs'],
+    [{ waiting: 'receiving a snapshot' }, 'n2 is not ready'],
+    [{ waiting: waitingReason, pendingWriteMs: 9000, disk }, 'n2 is short of disk space'],
+    [{ waiting: suspensionReason('memory') }, 'n2 is short of memory'],
+  ])('%j with all its symptoms is "%s", in plain words', (cause, what) => {
+    const findings = clusterProblems(round([{}, { ...symptoms, ...cause }, {}]))
+    expect(findings).toMatchObject([{ what, follows: expect.stringContaining('clients') }])
+    expect(told(findings).join()).not.toMatch(/tick|event loop|stall/)
+  })
+
+  test('members that are away are named in the outage that they cause', () => {
+    const leaderless = { leader: '', ready: false }
+    expect(told(clusterProblems(round([leaderless, 'away', 'away'])))).toEqual([
+      expect.stringContaining('no majority. n2 and n3 are away.'),
+    ])
+    expect(clusterProblems(round(['away', leaderless, leaderless], round([{}, {}, {}])))).toMatchObject([
+      { what: 'n1 is away', stopsAll: true },
+    ])
+  })
+
+  test('a slow member explains the changes of the leader', () => {
+    const cluster = { ...round([{}, { worstLateMs: 900 }, {}]), leaderChanges: [1, 2, 3, 4] }
+    expect(told(clusterProblems(cluster))).toEqual([expect.stringMatching(/n2 is slow.*The leader changed 4 times/)])
+  })
+
+  test('different causes stay apart', () => {
+    expect(whats({ worstLateMs: 300, disk }, { pendingWriteMs: 3000 }, 'away')).toEqual([
+      'n3 is away',
+      'n1 is slow',
+      'The disk of n2 hangs',
+      'The disk of n1 is nearly full',
+    ])
   })
 })
 
@@ -279,12 +330,21 @@ describe('problems of services', () => {
     expect(findingsOf(run, { now: now + 60_000 })).toEqual([])
   })
 
-  test('a lost host is told beside the instances that are missing', () => {
-    const lost = { ...host, name: 'm2', host: undefined, placed: [{ ...place, instance: 2, host: 'm2' }] }
-    expect(findingsOf([mailer([{}])], { hosts: [host, lost] }).map(({ what }) => what)).toEqual([
-      'The host m2 is lost',
-      'mailer lacks instances',
-    ])
+  const lost = { ...host, name: 'n2', host: undefined, placed: [{ ...place, instance: 2, host: 'n2' }] }
+
+  test('a lost host names the services that it affects, and joins the problem of its member', () => {
+    const findings = findingsOf([mailer([{}])], { hosts: [host, lost] })
+    expect(told(findings)).toEqual([expect.stringMatching(/The host n2 is lost.*mailer lacks instances/)])
+    const withMembers = (...all: MemberReply[]): string[] =>
+      told(joined(withFirstSeen(clusterProblems(round(all)), [], now), withFirstSeen(findings, [], now)))
+    expect(withMembers({}, 'away', {})).toEqual([expect.stringMatching(/n2 is away.*mailer lacks instances/)])
+    expect(withMembers({}, {}, 'away')).toHaveLength(2)
+  })
+
+  test('a lost host does not hide what else is wrong with a service', () => {
+    const beside = (run: ServiceState): string[] => findingsOf([run], { hosts: [host, lost] }).map(({ what }) => what)
+    expect(beside(mailer([{ state: 'crashing' }]))).toEqual(['The host n2 is lost', 'mailer is crashing'])
+    expect(beside(mailer([]))).toEqual(['The host n2 is lost', 'mailer is down'])
   })
 
   test('one cause is one sentence, however many services it holds up', () => {

@@ -18,10 +18,12 @@ import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
+import { records } from './dashboard/records.ts'
 import { revoked, rough } from './dashboard/rough.ts'
 import { returning } from './dashboard/returning.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
+import { streams } from './dashboard/streams.ts'
 import { runWithFixture } from './dashboard/fixture.ts'
 
 await runWithFixture({
@@ -32,6 +34,8 @@ await runWithFixture({
   keys,
   documents,
   held,
+  streams,
+  records,
   incident,
   services,
   logins,

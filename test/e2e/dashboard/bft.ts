@@ -2,6 +2,8 @@
 import { join } from 'node:path'
 import { Cluster, expect, liar, nitrostate, until } from '../harness/index.ts'
 import type { Patch, Report } from '../harness/index.ts'
+import { submitDialog } from './actions.ts'
+import { appDataPlaces, createAppData } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 
 const honest = ['n1', 'n2', 'n3']
@@ -42,6 +44,16 @@ export async function bft(report: Report, fixture: Fixture): Promise<void> {
         expect(code === 0 && /QUORUM.* VIEW/.test(out) && out.match(/ voter +yes /g)?.length === 4, out + err)
         expect(/^BFT, view \d{1,6}: [^]*^liar lies: /m.test(err) && !/n\d/.test(err), err)
       }
+    })
+
+    await report.check('streams and records are shown, and dead letters are retried', async () => {
+      await createAppData(await cluster.only('n1'), 'bft')
+      for (const [hash, wanted] of Object.entries(appDataPlaces('bft'))) {
+        await tab.go(hash)
+        await tab.shows(wanted)
+      }
+      await submitDialog(tab, 'Retry')
+      await tab.shows(/billing\s+none\s+2\s+event 3\s+0/)
     })
 
     await report.check('no invite for a machine is offered, and the dialog says why', async () => {

@@ -16,7 +16,7 @@ export async function held(report: Report, fixture: Fixture): Promise<void> {
 
   await report.check('a lock says who holds it, since when and who waits, and follows a release', async () => {
     await tab.shows(/nightly\s+lock\s+worker-3\s+\d+ s\s+1/)
-    await tab.shows(/shop\/mailer\s+election\s+mailer-1/)
+    await tab.shows(/shop\/mailer\s+election\s+mailer-1: 10\.0\.0\.7/)
     if (!fixture.isShort) await tab.audit('locks')
     await button(row('nightly'), 'Queue').click()
     await tab.shows(/worker-3\s+holds[^]*>\s+waits/)
@@ -49,5 +49,20 @@ export async function held(report: Report, fixture: Fixture): Promise<void> {
     await tab.audit('watches')
     for (const watch of watches) watch.close()
     tab.expectQuiet()
+  })
+
+  await report.check('internal keys, locks, leases and watches appear only when they are asked for', async () => {
+    const parts = { keys: 'unread-2/', locks: 'shop/mailer', leases: 'shop/mailer', watches: 'are hidden' }
+    for (const [part, own] of Object.entries(parts)) {
+      await tab.go(`#/data/${part}`)
+      const choice = tab.page.getByLabel(`Show internal ${part}`)
+      await choice.waitFor()
+      await tab.shows(own)
+      expect(!(await tab.text()).includes('nitro/'), await tab.text())
+      await choice.check()
+      await tab.shows('nitro/')
+      await tab.audit(`internal ${part}`)
+      await choice.uncheck()
+    }
   })
 }

@@ -43,9 +43,10 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
     const problems = await tab.page.locator('.problems strong').allInnerTexts()
     expect(
-      problems.every((one) => /event loop|does not answer this page/.test(one)),
+      problems.every((one) => /(?:is|are) slow|not answer this page/.test(one)),
       problems.join('\n'),
     )
+    await tab.shows(/per second\s+[\d.K]+\s+[\d.K]+\s+0\s+\d+ \w+ ago\s+\d+ \w+ ago\s+now/)
     await audit('overview')
   })
 
@@ -109,7 +110,10 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     await tab.page.reload()
     await openAll()
     await tab.go('#/overview')
-    await tab.shows(new RegExp(String.raw`${second} is away since \d\d:\d\d or earlier`))
+    await tab.shows(
+      new RegExp(String.raw`no majority since \d\d:\d\d or earlier\. ${[first, second].sort().join(' and ')} are away`),
+    )
+    expect(!(await tab.text()).includes('is away since'), 'a missing member is a problem of its own')
     await audit('overview without a majority')
   })
   if (fixture.isShort) return

@@ -7,6 +7,7 @@ import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { submitDialog, createSampleData, openAs } from './actions.ts'
 import { gatewayOn } from './sites.ts'
+import { appDataPlaces, createAppData } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
@@ -38,6 +39,7 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
     auth.roleAdd('secret-role'),
     auth.userAdd('secret-user', { noPassword: true }),
   ])
+  await Promise.all([createAppData(site.client, 'shop'), createAppData(site.client, 'secret')])
   const stopped = bytesOf({ release: 1, instances: 1, running: false, single: false, on: {}, memoryMb: 0 })
   const service = wantedKey({ namespace: 'default', name: 'secret-service' })
   await store.put(service, stopped)
@@ -46,7 +48,7 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
   const tab = await openAs(fixture, site, (await trust.invite({ user: 'sam', role: 'shoppers' })).invite, '#/data')
 
   await report.check(
-    'who may read only shop/ sees that at once, on all four pages nothing else, and no button that writes',
+    'who may read only shop/ sees that at once, on all pages nothing else, and no button that writes',
     () =>
       visit(
         tab,
@@ -58,6 +60,8 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
           '#/data/locks': /shop\/stock\s+lock\s+shop-worker/,
           '#/data/leases': 'the price of shop',
           '#/overview': /n1\s+leader/,
+          '#/streams': 'no streams that you may see',
+          '#/records': 'no tables that you may see',
           '#/services': 'none that you may see',
           '#/access': /The roles of sam\s+shoppers\s+read keys that begin with shop\//,
         },
@@ -81,8 +85,24 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
     const places = {
       '#/data?key=secret/price': 'None of your roles allows you to read this key',
       '#/data/documents?key=secret/plan': 'None of your roles allows you to read this document',
+      '#/streams?stream=secret-orders': 'None of your roles allows you to read this stream',
+      '#/records?table=secret-users&id=ada': 'None of your roles allows you to read this table',
     }
     return visit(tab, places, /price of secret/)
+  })
+
+  await report.check('she sees the streams and tables that she is given, and retries once she may append', async () => {
+    const [orders, users] = ['\0ndefault/streams/shop-orders', '\0ndefault/records/shop-users']
+    for (const keys of [
+      { key: orders },
+      { key: `${orders}.dead.billing` },
+      { key: `${users}/`, rangeEnd: `${users}0` },
+    ])
+      await auth.roleGrantPermission('shoppers', { ...keys, access: 'read' })
+    await visit(tab, appDataPlaces('shop'), /secret/)
+    await auth.roleGrantPermission('shoppers', { key: orders, access: 'readwrite' })
+    await submitDialog(tab, 'Retry')
+    await tab.shows(/billing\s+no access\s+2\s+event 3\s+0/)
   })
 
   await report.check(
@@ -100,10 +120,13 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
   await report.check('a read-only dashboard shows all, and has no button that writes', async () => {
     const open = await fixture.dev()
     await createSampleData(open, 'fixed')
+    await createAppData(open.client, 'fixed')
+    await open.client.store.watch({ prefix: 'fixed/' }).opened
     await open.client.auth.roleAdd('fixed')
     await open.client.auth.roleGrantPermission('fixed', { access: 'read', key: 'fixed/price' })
     await open.client.trust.invite({ user: 'fixed', role: 'fixed' })
     return visit(await fixture.open(await gatewayOn(open.commands, ['--dashboard-read-only'])), {
+      ...appDataPlaces('fixed'),
       '#/data?key=fixed/price': /1 key in all[^]*nitrostate get/,
       '#/data/documents?key=fixed/plan': 'nitrostate doc get',
       '#/data/locks': 'fixed-worker',

@@ -1,10 +1,12 @@
-/** Tests the dashboard's Data and Access pages while the cluster has no majority and cannot write. */
+/** Tests the dashboard's pages of data and access while the cluster has no majority and cannot write. */
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { createSampleData } from './actions.ts'
+import { appDataPlaces, createAppData } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 
 const places = {
+  ...appDataPlaces('kept'),
   '#/data?key=kept/price': /1 key in all[^]*the price of kept[^]*Versions/,
   '#/data/locks': 'kept-worker',
   '#/data/leases': /\d+ s of/,
@@ -20,6 +22,8 @@ export async function minority(report: Report, fixture: Fixture): Promise<void> 
   const site = await fixture.servers('minority')
   const { cluster, client } = site
   await createSampleData(site, 'kept')
+  await createAppData(client, 'kept')
+  await (await cluster.only('n1')).store.watch({ prefix: 'watched/' }).opened
   await client.auth.roleAdd('kept')
   await client.auth.roleGrantPermission('kept', { access: 'read', key: 'kept' })
   await cluster.hashesAgree(cluster.running)
@@ -27,13 +31,16 @@ export async function minority(report: Report, fixture: Fixture): Promise<void> 
   await Promise.all(stopped.map((name) => cluster.server(name).kill()))
   const tab = await fixture.open(site)
 
-  await report.check('every part of Data and Access opens while two of three nodes are stopped', async () => {
-    for (const [hash, wanted] of Object.entries(places)) {
-      await tab.go(hash)
-      await tab.shows(wanted)
-    }
-    tab.expectQuiet()
-  })
+  await report.check(
+    'every part of Data, Streams, Records and Access opens while two of three nodes are stopped',
+    async () => {
+      for (const [hash, wanted] of Object.entries(places)) {
+        await tab.go(hash)
+        await tab.shows(wanted)
+      }
+      tab.expectQuiet()
+    },
+  )
 
   await report.check('what is typed into a document meanwhile is called unsaved, and is saved afterwards', async () => {
     await tab.page.getByLabel('body').fill('kept on')

@@ -111,7 +111,10 @@ export class Tab {
         found.push(...faults.map((fault) => `${name}, ${size.width} px, ${colorScheme}: ${fault}`))
         if (shots === undefined) continue
         mkdirSync(shots, { recursive: true })
-        await page.screenshot({ path: join(shots, `${name.replace(/\W+/g, '-')}-${size.width}-${colorScheme}.png`) })
+        await page.screenshot({
+          path: join(shots, `${name.replace(/\W+/g, '-')}-${size.width}-${colorScheme}.png`),
+          fullPage: true,
+        })
       }
     }
     await page.setViewportSize(wide)

@@ -78,8 +78,8 @@ export interface ActionProps {
   readonly onOpen?: (() => void) | undefined
   /** Called when `run` has succeeded and the dialog has given the focus back. */
   readonly onDone?: (() => void) | undefined
-  /** The dialog closes when this resolves, and shows what it throws. */
-  readonly run: () => Promise<unknown>
+  /** The dialog closes when this resolves, and shows what it throws. The signal aborts when the dialog closes. */
+  readonly run: (signal: AbortSignal) => Promise<unknown>
   readonly look?: 'primary' | 'danger' | undefined
   /** The dialog's content: a description of the consequences, or input fields. */
   readonly children?: ComponentChildren
@@ -112,11 +112,13 @@ function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
   // While a field that is required is empty, the command line would be wrong.
   const [isFilled, setFilled] = useState(false)
   useLayoutEffect(() => setFilled(form.current?.matches(':valid') === true))
+  const [closing] = useState(() => new AbortController())
+  useLayoutEffect(() => () => closing.abort(), [])
   const submit = (event: Event): void => {
     event.preventDefault()
     const dialog = (event.currentTarget as HTMLFormElement).closest('dialog')
     start(async () => {
-      await run()
+      await run(closing.signal)
       dialog?.close()
       onClose()
       onDone?.()

@@ -33,6 +33,21 @@ export function Card({ title, actions, children }: Titled): VNode {
   )
 }
 
+/** Values under their names. One that is undefined is left out. */
+export function Facts({ of }: { readonly of: Readonly<Record<string, ComponentChildren>> }): VNode {
+  const given = Object.entries(of).filter(([, value]) => value !== undefined)
+  return (
+    <dl class="key-facts">
+      {given.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
+
 export interface Tab {
   readonly title: string
   readonly href: string

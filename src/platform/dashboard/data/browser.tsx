@@ -9,6 +9,7 @@ import { defaultLimits } from '../../../../execution/codec.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
 import { Loaded } from '../components/notice.tsx'
+import { Pager } from '../components/pager.tsx'
 import { go, hrefOf, useRoute } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
@@ -18,9 +19,10 @@ import { commandFor, commit, cliCommand } from './changes.ts'
 import { Filter, Icon } from './controls.tsx'
 import { useWatched } from './refresh.ts'
 import { KeyCard } from './key.tsx'
-import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, keyArgument } from './keys.ts'
+import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, keyArgument, productPrefix } from './keys.ts'
 import { readListing, readPreviews } from './listing.ts'
 import type { Listing, Preview, Row } from './listing.ts'
+import { ShowInternal, useShowsInternal } from './show-internal.tsx'
 import { DraftFields } from './value.tsx'
 import { bytesIn, invalidHexError } from './values.ts'
 import type { Draft } from './values.ts'
@@ -60,7 +62,8 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
   const session = useSession()
   const { store } = session.client
   const { prefix, from = '' } = where
-  const spans = allowedSpans(session, 'read', prefix)
+  const internal = prefix === '' ? allowedSpans(session, 'read', productPrefix) : []
+  const spans = [...(useShowsInternal() ? internal : []), ...allowedSpans(session, 'read', prefix)]
   const previews = useRef<FolderView['previews']>(new Map())
   const live = useWatched<FolderView>(
     store,
@@ -92,7 +95,10 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
           <NewKey prefix={prefix} />
         </div>
       </div>
-      <PrefixFilter prefix={prefix} />
+<div class="row">
+<PrefixFilter prefix={prefix} />
+{internal.length > 0 && <ShowInternal what="keys" />}
+</div>
       <Loaded live={live}>
         {(shown) => (
           <>
@@ -103,21 +109,12 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
               keyOf={(row) => row.key}
               empty={empty}
             />
-            <p class="row muted">
-              {shown.count > 0 && `${counted(shown.count, 'key')} in all`}
-              <span class="row end">
-                {from !== '' && (
-                  <a class="button" href={hrefAt({ ...where, from: undefined })}>
-                    First page
-                  </a>
-                )}
-                {shown.next !== undefined && (
-                  <a class="button" href={hrefAt({ ...where, from: shown.next })}>
-                    Next {rowsPerPage}
-                  </a>
-                )}
-              </span>
-            </p>
+<Pager links={{
+'First page': from !== '' && hrefAt({ ...where, from: undefined }),
+[`Next ${rowsPerPage}`]: shown.next !== undefined && hrefAt({ ...where, from: shown.next }),
+}}>
+{shown.count > 0 && `${counted(shown.count, 'key')} in all`}
+</Pager>
           </>
         )}
       </Loaded>

@@ -143,16 +143,21 @@ export function Detail({ label, title, back, heading: given, children }: DetailP
   )
 }
 
-/** A key or lock name. Internal keys get a badge instead of their two-byte prefix. */
-export function KeyName({ of, rest = '' }: { readonly of: string; readonly rest?: string }): VNode {
-  const isOwn = isProductKey(of)
+interface KeyNameProps {
+  readonly of: string
+  readonly rest?: string
+  readonly isInternal: boolean
+}
+
+/** A key or lock name. An internal one has a badge, and is shown without the product's two-byte prefix. */
+export function KeyName({ of, rest = '', isInternal }: KeyNameProps): VNode {
   return (
     <>
       <code>
-        {keyText(isOwn ? of.slice(2) : of)}
+        {keyText(isProductKey(of) ? of.slice(2) : of)}
         {rest}
       </code>{' '}
-      {isOwn && <Badge>internal</Badge>}
+      {isInternal && <Badge>internal</Badge>}
     </>
   )
 }

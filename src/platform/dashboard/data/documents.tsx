@@ -1,7 +1,7 @@
 /** The dashboard's Documents tab: lists documents and shows the selected one, which the URL parameter `key` names. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { NitroError, fromLatin1, latin1, utf8 } from '../../../../base/index.ts'
+import { NitroError, fromLatin1 } from '../../../../base/index.ts'
 import type { DocumentEntry } from '../../../api/index.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
@@ -16,7 +16,7 @@ import { committed } from '../session/current-user.ts'
 import { Filter, Icon, TruncationHint } from './controls.tsx'
 import { DocumentCard } from './document.tsx'
 import { usePolled } from './refresh.ts'
-import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes } from './keys.ts'
+import { allowedSpans, homeOf, keyOf, keyText, nameText, readablePrefixes } from './keys.ts'
 
 export const documentHref = (key?: string): string => hrefOf('data', ['documents'], { key })
 
@@ -45,7 +45,7 @@ export function Documents(): VNode {
   const name = (one: DocumentEntry): VNode => (
     <a class="name" href={documentHref(one.key)} aria-current={one.key === key ? 'true' : undefined}>
       <Icon of="key" />
-      <span>{keyText(latin1(utf8(one.key)))}</span>
+      <span>{nameText(one.key)}</span>
     </a>
   )
   const columns: Column<DocumentEntry>[] = [

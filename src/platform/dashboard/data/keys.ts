@@ -3,10 +3,13 @@
  * latin1 string of its bytes, so that `<` is byte order. Users read and type it as text, in which `\xNN` is a byte that
  * is invisible or not valid UTF-8.
  */
-import { fromLatin1, latin1, prefixEnd, strictText, utf8 } from '../../../../base/index.ts'
+import { fromLatin1, keyTags, latin1, prefixEnd, strictText, utf8 } from '../../../../base/index.ts'
 import { defaultLimits, isProductKey } from '../../../../execution/codec.ts'
 import type { KeyRange } from '../../../api/index.ts'
 import type { Rights } from '../session/rights.ts'
+
+/** The prefix of the keys in which the platform keeps its own data. */
+export const productPrefix = `\0${keyTags.product}`
 
 /** Decodes UTF-8; returns undefined if it is invalid. */
 export function textIn(bytes: Uint8Array): string | undefined {
@@ -34,6 +37,9 @@ export function keyText(key: string): string {
   const inParts = (): string[] => key.split(wide).map((part) => shown(part) ?? escaped(part))
   return shown(key) ?? inParts().join('')
 }
+
+/** Shows a string by the rules of {@link keyText}. */
+export const nameText = (name: string): string => keyText(latin1(utf8(name)))
 
 /** The inverse of {@link keyText}. */
 export function keyOf(typed: string): string {

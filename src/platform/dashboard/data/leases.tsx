@@ -1,51 +1,29 @@
 /** The dashboard's Leases tab: lists leases with their attached keys, and revokes them. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { isNitroError, latin1 } from '../../../../base/index.ts'
-import { isProductKey } from '../../../../execution/codec.ts'
-import type { Leases as ClientLeases, TimeToLive } from '../../../api/index.ts'
 import { Action, Command } from '../components/action.tsx'
-import { Loaded } from '../components/notice.tsx'
+import { Badge, Loaded } from '../components/notice.tsx'
 import { hrefOf } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { counted, durationText } from '../components/format.ts'
 import { useSession } from '../session/session.ts'
-import { committed } from '../session/current-user.ts'
-import { Filter, TruncationHint } from './controls.tsx'
+import { Filter, KeyName, TruncationHint } from './controls.tsx'
+import { readLeases } from './held.ts'
+import type { LeaseList, LeaseRow } from './held.ts'
 import { usePolled } from './refresh.ts'
 import { keyText } from './keys.ts'
-
-/** A lease's keys cannot be paged, so they are read only if there are at most this many. */
-const keysReadMax = 20
-const keysShownMax = 3
-
-/** Returns an empty array if the lease has ended since it was listed. */
-async function readLease(leases: ClientLeases, id: number, signal: AbortSignal): Promise<TimeToLive[]> {
-  try {
-    const lease = await leases.timeToLive(id, { ...committed, signal })
-    if (lease.keyCount === 0 || lease.keyCount > keysReadMax) return [lease]
-    return [await leases.timeToLive(id, { ...committed, keys: true, signal })]
-  } catch (error) {
-    if (isNitroError(error, 'LeaseNotFound')) return []
-    throw error
-  }
-}
+import { ShowInternal, useShowsInternal } from './show-internal.tsx'
 
 export function Leases(): VNode {
   const { client, mayManage } = useSession()
+  const showsInternal = useShowsInternal()
   const [typed, setTyped] = useState('')
-  const [live, refresh] = usePolled(
-    async (signal) => {
-      const ids = (await client.leases.list({ ...committed, signal })).filter((id) =>
-        String(id).startsWith(typed.trim()),
-      )
-      const rows = await Promise.all(ids.slice(0, rowsPerPage).map((id) => readLease(client.leases, id, signal)))
-      return { rows: rows.flat(), count: ids.length }
-    },
-    [client, typed],
+  const [live, refresh] = usePolled<LeaseList>(
+    (signal, last) => readLeases(client.leases, typed.trim(), { rowsMax: rowsPerPage, showsInternal, signal }, last),
+    [client, typed, showsInternal],
   )
-  const revoke = ({ id, keyCount, keys }: TimeToLive): VNode => (
+  const revoke = ({ id, keyCount, hasInternalKeys }: LeaseRow): VNode => (
     <Action
       may={mayManage}
       label="Revoke"
@@ -56,25 +34,28 @@ export function Leases(): VNode {
       run={() => client.leases.revoke(id)}
     >
       <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
-      {keys.some((key) => isProductKey(latin1(key))) && (
+      {hasInternalKeys && (
         <p>An app or a runner uses this lease, and will be missing until it registers again.</p>
       )}
     </Action>
   )
-  const columns: Column<TimeToLive>[] = [
+  const columns: Column<LeaseRow>[] = [
     { title: 'Lease', cell: ({ id }) => <code>{id}</code> },
     { title: 'Time left', cell: (one) => `${durationText(one.remainingMs)} of ${durationText(one.grantedMs)}` },
-    { title: 'Keys', cell: (one) => <Keys lease={one} /> },
+    { title: 'Keys and locks', cell: (one) => <Holdings {...one} /> },
     { title: 'Actions', kind: 'actions', cell: revoke },
   ]
   return (
     <section class="card" aria-label="Leases">
-      <Filter label="Ids that begin with" value={typed} onInput={setTyped} />
+      <div class="row">
+<Filter label="Ids that begin with" value={typed} onInput={setTyped} />
+<ShowInternal what="leases" />
+</div>
       <Loaded live={live}>
-        {({ rows, count }) => (
+        {({ rows }) => (
           <>
-            <Table label="Leases" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no leases." />
-            <TruncationHint count={count} />
+            <Table label="Leases" columns={columns} rows={rows.slice(0, rowsPerPage)} keyOf={({ id }) => id} empty={`There are no leases${showsInternal ? '' : ', apart from internal ones'}.`} />
+            <TruncationHint count={rows.length} />
           </>
         )}
       </Loaded>
@@ -83,26 +64,23 @@ export function Leases(): VNode {
   )
 }
 
-/** Locks and other internal keys are counted but not listed. */
-function Keys({ lease: { keys, keyCount } }: { readonly lease: TimeToLive }): VNode {
-  const shown = keys
-    .filter((key) => key[0] !== 0)
-    .slice(0, keysShownMax)
-    .map((key) => keyText(latin1(key)))
-  const rest = keyCount - shown.length
-  const isInternal = keys.length > 0 && shown.length === 0
+function Holdings({ holds, keyCount, isInternal }: LeaseRow): VNode {
+  const rest = keyCount - holds.length
   return (
     <div class="names">
-      {shown.map((key) => (
-        <a class="mono" href={hrefOf('data', [], { key })}>
-          {key}
-        </a>
-      ))}
-      {(rest > 0 || keyCount === 0) && (
-        <span class="muted">
-          {shown.length > 0 ? `and ${rest} more` : counted(rest, isInternal ? 'internal key' : 'key')}
-        </span>
+      {holds.map(({ name, isLock }) =>
+        isLock || isInternal ? (
+          <KeyName of={name} isInternal={false} />
+        ) : (
+          <a class="mono" href={hrefOf('data', [], { key: keyText(name) })}>
+            {keyText(name)}
+          </a>
+        ),
       )}
+      {(rest > 0 || keyCount === 0) && (
+        <span class="muted">{holds.length > 0 ? `and ${rest} more` : counted(rest, 'key')}</span>
+      )}
+      {isInternal && <Badge>internal</Badge>}
     </div>
   )
 }

@@ -53,7 +53,10 @@ export async function readListing(store: Reader, request: ListingRequest, signal
   const found = await walk(store, request, signal)
   const withCount = async (row: Row): Promise<Row> =>
     row.key.includes('/', prefix.length) ? { ...row, count: await total(spanOf(row.key)) } : row
-  const [all, rows] = await Promise.all([total(spanOf(prefix)), Promise.all(found.slice(0, rowsMax).map(withCount))])
+  const [all, rows] = await Promise.all([
+    total({ start: prefix, end: undefined }),
+    Promise.all(found.slice(0, rowsMax).map(withCount)),
+  ])
   return { rows, count: all, next: found[rowsMax]?.key, revision }
 }
 

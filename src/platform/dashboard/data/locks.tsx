@@ -4,16 +4,13 @@
  */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { fromLatin1, latin1, utf8 } from '../../../../base/index.ts'
+import { latin1 } from '../../../../base/index.ts'
 import {
   decodeInspectResult,
-  decodeSyncListResult,
   encodeInspectArgs,
-  encodeSyncListArgs,
   syncKinds,
 } from '../../../../execution/codec.ts'
-import type { SyncHolding, SyncListItem, SyncListRequest } from '../../../../execution/codec.ts'
-import { groupOf } from '../../../sync/index.ts'
+import type { SyncHolding, SyncListItem } from '../../../../execution/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Age } from '../components/age.tsx'
 import { Dialog } from '../components/dialog.tsx'
@@ -25,7 +22,10 @@ import { countText } from '../components/format.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/current-user.ts'
 import { Filter, KeyName, TruncationHint } from './controls.tsx'
+import { heldValueText, holderText, readLocks, resourceName } from './held.ts'
+import { isInternalResource } from './internal.ts'
 import { keyOf, keyText, readablePrefixes } from './keys.ts'
+import { ShowInternal, useShowsInternal } from './show-internal.tsx'
 
 const titles: Readonly<Record<number, string>> = {
   [syncKinds.lock]: 'lock',
@@ -37,50 +37,22 @@ const titles: Readonly<Record<number, string>> = {
   [syncKinds.assign]: 'assignment',
 }
 
-/** Returns the name that permissions use, in latin1: `namespace/name`. */
-function nameOf({ kind, namespace, name }: SyncListItem): string {
-  const { group, item } = kind === syncKinds.assign ? groupOf(name) : { group: name, item: undefined }
-  const whole = namespace.length === 0 ? latin1(group) : `${latin1(namespace)}/${latin1(group)}`
-  return item === undefined ? whole : `${whole}: ${latin1(utf8(item))}`
-}
-
-/** Returns the list requests that cover this prefix. Any of its slashes may be the end of the namespace. */
-function requestsOf(prefix: string): readonly SyncListRequest[] {
-  if (prefix === '') return [{}]
-  const ends = [-1, ...[...prefix.matchAll(/(?!^)\//g)].map(({ index }) => index)]
-  return ends.map((end) => ({
-    namespace: fromLatin1(prefix.slice(0, Math.max(0, end))),
-    prefix: fromLatin1(prefix.slice(end + 1)),
-  }))
-}
-
 const idOf = ({ kind, namespace, name }: SyncListItem): string =>
   JSON.stringify([kind, latin1(namespace), latin1(name)])
-const whoOf = ({ label, lease }: SyncHolding): string =>
-  label.length === 0 ? `lease ${lease}` : keyText(latin1(label))
 
 export function Locks(): VNode {
   const session = useSession()
+  const showsInternal = useShowsInternal()
   const [typed, setTyped] = useState('')
   const [chosen, setChosen] = useState<SyncListItem | undefined>(undefined)
   const live = usePoll(
-    async (signal) => {
-      const found: SyncListItem[] = []
-      // `sync.list` would read all of them.
-      for (const request of readablePrefixes(session, keyOf(typed)).flatMap(requestsOf)) {
-        if (found.length > rowsPerPage) break
-        const args = encodeSyncListArgs({ ...request, limit: rowsPerPage + 1 })
-        const answer = await session.client.engine.query('sync', 'list', args, { ...committed, signal })
-        found.push(...decodeSyncListResult(answer.slice()).resources)
-      }
-      return found
-    },
-    [session, typed],
+    (signal) => readLocks(session.client.engine, readablePrefixes(session, keyOf(typed)), { rowsMax: rowsPerPage, showsInternal, signal }),
+    [session, typed, showsInternal],
   )
-  const holder = ({ holder: first, holding }: SyncListItem): string =>
-    first === undefined ? 'nobody' : `${whoOf(first)}${holding > 1 ? ` and ${countText(holding - 1)} more` : ''}`
+  const holder = ({ kind, holder: first, holding }: SyncListItem): string =>
+    first === undefined ? 'nobody' : `${holderText(kind, first)}${holding > 1 ? ` and ${countText(holding - 1)} more` : ''}`
   const columns: Column<SyncListItem>[] = [
-    { title: 'Name', cell: (one) => <KeyName of={nameOf(one)} /> },
+    { title: 'Name', cell: (one) => <KeyName of={resourceName(one)} isInternal={isInternalResource(one)} /> },
     { title: 'Kind', cell: ({ kind }) => <Badge>{titles[kind] ?? 'other'}</Badge> },
     { title: 'Held by', cell: holder },
     { title: 'For', cell: ({ holder: first }) => first && <Age at={first.sinceMs} bare /> },
@@ -97,7 +69,10 @@ export function Locks(): VNode {
   ]
   return (
     <section class="card" aria-label="Locks">
-      <Filter label="Names that begin with" value={typed} onInput={setTyped} />
+      <div class="row">
+<Filter label="Names that begin with" value={typed} onInput={setTyped} />
+<ShowInternal what="locks" />
+</div>
       <Loaded live={live}>
         {(rows) => (
           <>
@@ -114,7 +89,7 @@ export function Locks(): VNode {
       </Loaded>
       {session.isRoot && <Command words={['nitrostate', 'locks']} />}
       {chosen !== undefined && (
-        <Dialog title={keyText(nameOf(chosen))} onClose={() => setChosen(undefined)}>
+        <Dialog title={keyText(resourceName(chosen))} onClose={() => setChosen(undefined)}>
           <Queue resource={chosen} />
         </Dialog>
       )}
@@ -135,11 +110,11 @@ function Queue({ resource }: { readonly resource: SyncListItem }): VNode {
     [engine, resource],
   )
   const columns: Column<SyncHolding>[] = [
-    { title: 'Who', cell: whoOf },
+    { title: 'Who', cell: (one) => holderText(resource.kind, one) },
     { title: 'State', cell: ({ token }) => (token === 0 ? <Badge>waits</Badge> : <Badge tone="good">holds</Badge>) },
     { title: 'For', cell: ({ sinceMs }) => <Age at={sinceMs} bare /> },
     { title: 'Token', kind: 'number', cell: ({ token }) => token !== 0 && token },
-    { title: 'Value', cell: ({ value }) => value.length > 0 && <code>{keyText(latin1(value.subarray(0, 200)))}</code> },
+    { title: 'Value', cell: ({ value }) => value.length > 0 && <code>{heldValueText(value)}</code> },
   ]
   return (
     <div class="stack">

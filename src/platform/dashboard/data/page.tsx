@@ -7,6 +7,7 @@ import { TabbedViews } from './controls.tsx'
 import { Documents } from './documents.tsx'
 import { Leases } from './leases.tsx'
 import { Locks } from './locks.tsx'
+import { InternalProvider } from './show-internal.tsx'
 import { Watches } from './watches.tsx'
 
 const forAll = { Keys: KeyBrowser, Documents, Locks }
@@ -14,9 +15,9 @@ const forRoot = { ...forAll, Leases, Watches }
 
 export function DataPage(): VNode {
   return (
-    <>
+    <InternalProvider>
       <PageHead title="Data" />
       <TabbedViews page="data" label="Parts of Data" views={useSession().isRoot ? forRoot : forAll} />
-    </>
+    </InternalProvider>
   )
 }

@@ -9,6 +9,7 @@ import { Failure } from '../components/notice.tsx'
 import { bytesText, counted } from '../components/format.ts'
 import { Switch } from './controls.tsx'
 import { withContext, diffLines } from './diff.ts'
+import { literalOf } from './literals.ts'
 import { bytesIn, draftOf, dump, formOf, hexDraft, indented, isJson, invalidHexError } from './values.ts'
 import type { Draft } from './values.ts'
 
@@ -52,6 +53,27 @@ export function ValueView({ value, name }: { readonly value: Uint8Array; readonl
         <p class="row muted">
           The first {bytesText(length)} of {bytesText(value.length)}
           <button type="button" class="small" onClick={() => setTimes(times * 4)}>
+            Show more
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+/** Shows the decoded value of an event or a record. */
+export function LiteralView({ value }: { readonly value: unknown }): VNode {
+  const [length, setLength] = useState(steps.json)
+  const content = useMemo(() => literalOf(value, length, 'indented'), [value, length])
+  return (
+    <>
+      <pre class="value" role="region" aria-label="Value" tabIndex={0}>
+        {content}
+      </pre>
+      {content.length > length && (
+        <p class="row muted">
+          The first {counted(length, 'character')}
+          <button type="button" class="small" onClick={() => setLength(length * 4)}>
             Show more
           </button>
         </p>

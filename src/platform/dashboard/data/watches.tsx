@@ -14,7 +14,9 @@ import { countText, counted } from '../components/format.ts'
 import { useSession } from '../session/session.ts'
 import { connectViaGateway } from '../session/connection.ts'
 import { Filter, KeyName } from './controls.tsx'
+import { isInternalWatch } from './internal.ts'
 import { keyText } from './keys.ts'
+import { ShowInternal, useShowsInternal } from './show-internal.tsx'
 
 interface Answer {
   readonly member: string
@@ -63,7 +65,7 @@ function Range({ watch }: { readonly watch: WatchInfo }): VNode {
     end === `${start}\0` ? '' : end === prefixEnd(start) ? '…' : end === '' ? ' and on' : ` to ${keyText(end)}`
   return (
     <>
-      {isAll ? 'all' : <KeyName of={start} rest={rest} />} {watch.of === 'documents' && <Badge>documents</Badge>}
+      {isAll ? 'all' : <KeyName of={start} rest={rest} isInternal={isInternalWatch(watch)} />} {watch.of === 'documents' && <Badge>documents</Badge>}
     </>
   )
 }
@@ -80,10 +82,9 @@ const columns: readonly Column<Row>[] = [
   { title: 'Behind', kind: 'number', cell: ({ behind }) => countText(behind) },
 ]
 
-const isInternal = ({ start }: WatchInfo): number => Number(start[0] === 0)
-
 export function Watches(): VNode {
   const { client } = useSession()
+  const showsInternal = useShowsInternal()
   const [typed, setTyped] = useState('')
   const live = useLive<readonly Answer[]>((feed) => askAll(client, feed), [client])
   const content = (answers: readonly Answer[]): VNode => {
@@ -92,11 +93,13 @@ export function Watches(): VNode {
     const all = answers.flatMap(
       ({ member, list }) => list?.watches.map((one, at) => ({ ...one, member, id: `${member} ${at}` })) ?? [],
     )
-    const rows = all
+    const shown = all.filter((one) => showsInternal || !isInternalWatch(one))
+    const hidden = all.length - shown.length
+    const rows = shown
       .filter((one) =>
         [keyText(latin1(one.start)), one.client, one.address, one.user].some((text) => text.includes(typed)),
       )
-      .toSorted((a, b) => Number(b.slow) - Number(a.slow) || b.behind - a.behind || isInternal(a) - isInternal(b))
+      .toSorted((a, b) => Number(b.slow) - Number(a.slow) || b.behind - a.behind || Number(isInternalWatch(a)) - Number(isInternalWatch(b)))
     const count = sum((list) => list.count)
     return (
       <>
@@ -108,9 +111,10 @@ export function Watches(): VNode {
               </Notice>
             ),
         )}
-        <Table label="Watches" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no watches." />
+        <Table label="Watches" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no watches to show." />
         <p class="muted">
           {counted(count, 'watch', 'watches')}, {countText(sum((list) => list.slow))} slow.
+{hidden > 0 && ` ${counted(hidden, 'internal one is', 'internal ones are')} hidden.`}
           {count > all.length && ' Each member lists those that are furthest behind.'} A slow reader misses nothing
           until history is compacted.
         </p>
@@ -119,7 +123,10 @@ export function Watches(): VNode {
   }
   return (
     <section class="card" aria-label="Watches">
-      <Filter label="Key, client or user" value={typed} onInput={setTyped} />
+      <div class="row">
+<Filter label="Key, client or user" value={typed} onInput={setTyped} />
+<ShowInternal what="watches" />
+</div>
       <Loaded live={live}>{content}</Loaded>
     </section>
   )

@@ -1,24 +1,28 @@
-/** The dashboard's search dialog, which finds services, keys, documents and users by name. The `/` key opens it. */
+/** The dashboard's search dialog, which finds services, data and users by name. The `/` key opens it. */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { latin1, utf8 } from '../../../../base/index.ts'
+import { latin1 } from '../../../../base/index.ts'
 import { roleHref } from '../access/permissions.tsx'
 import { userHref } from '../access/users.tsx'
 import { documentHref, readDocuments } from '../data/documents.tsx'
-import { allowedSpans, keyOf, keyText, rangeOf } from '../data/keys.ts'
+import { allowedSpans, keyOf, keyText, nameText, rangeOf } from '../data/keys.ts'
 import { Dialog } from '../components/dialog.tsx'
 import { Field } from '../components/layout.tsx'
 import { pause, useLive } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
 import { go, hrefOf, pages } from '../components/route.ts'
+import { readTableNames } from '../records/model.ts'
+import { tableHref } from '../records/table.tsx'
 import { useFleet } from '../services/fleet.tsx'
 import { saveShortcut, savedShortcut } from '../session/login.ts'
 import { useSession } from '../session/session.ts'
 import type { Session } from '../session/session.ts'
 import { committed } from '../session/current-user.ts'
+import { readNames, withDeadLetters } from '../streams/listing.ts'
+import { streamHref } from '../streams/location.ts'
 
 interface SearchResult {
-  readonly kind: 'page' | 'service' | 'key' | 'document' | 'user' | 'role'
+  readonly kind: 'page' | 'service' | 'key' | 'document' | 'stream' | 'table' | 'user' | 'role'
   readonly name: string
   readonly href: string
 }
@@ -69,10 +73,12 @@ async function readKeys(session: Session, typed: string, signal: AbortSignal): P
 
 async function search(session: Session, typed: string, signal: AbortSignal): Promise<readonly SearchResult[]> {
   const { users, isRoot } = session
-  const [keys, documents, people, roles] = await Promise.all([
+  const [keys, documents, streams, tables, people, roles] = await Promise.all([
     readKeys(session, typed, signal),
-    // Documents are unavailable until all members are upgraded. That error must not hide the other results.
+    // Documents and streams are unavailable until all members are upgraded. That error must not hide the other results.
     readDocuments(session, typed, resultsPerKind, signal).catch(() => []),
+    readNames(session, typed, signal).catch(() => []),
+    readTableNames(session, { prefix: typed, from: '', rowsMax: resultsPerKind }, signal),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],
   ])
@@ -80,9 +86,11 @@ async function search(session: Session, typed: string, signal: AbortSignal): Pro
     ...keys.map((key): SearchResult => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
     ...documents.map(({ key }): SearchResult => ({
       kind: 'document',
-      name: keyText(latin1(utf8(key))),
+      name: nameText(key),
       href: documentHref(key),
     })),
+    ...[...withDeadLetters(streams).keys()].slice(0, resultsPerKind).map((stream): SearchResult => ({ kind: 'stream', name: nameText(stream), href: streamHref({ stream }) })),
+    ...tables.names.map((table): SearchResult => ({ kind: 'table', name: table, href: tableHref({ table }) })),
     ...matching(people, typed).map((name): SearchResult => ({ kind: 'user', name, href: userHref(name) })),
     ...matching(roles, typed).map((name): SearchResult => ({ kind: 'role', name, href: roleHref(name) })),
   ]
@@ -128,7 +136,7 @@ function SearchDialog({ onClose }: { readonly onClose: () => void }): VNode {
   return (
     <Dialog title="Search" onClose={onClose}>
       <form class="stack" ref={form} onSubmit={submit} onKeyDown={move}>
-        <Field label="A service, a user, or the beginning of a key or document" value={typed} onInput={setTyped} />
+        <Field label="A service, a user, or the beginning of a key, document, stream or table" value={typed} onInput={setTyped} />
         <ul class="found">
           {found.map(({ kind, name, href }) => (
             <li key={href}>

@@ -10,10 +10,11 @@ import { HealthProvider, useHealth } from '../overview/health.tsx'
 import { OverviewPage } from '../overview/page.tsx'
 import { Age } from '../components/age.tsx'
 import { ErrorBoundary } from '../components/error-boundary.tsx'
-import { useFollow } from '../components/live.ts'
+import { useFollow, usePoll } from '../components/live.ts'
 import { Badge, Notice } from '../components/notice.tsx'
 import { hrefOf, pages, useRoute } from '../components/route.ts'
 import { counted } from '../components/format.ts'
+import { RecordsPage } from '../records/page.tsx'
 import { FleetProvider } from '../services/fleet.tsx'
 import { ServicesPage } from '../services/page.tsx'
 import { RatesProvider } from '../services/rates.tsx'
@@ -23,10 +24,12 @@ import { rightsOf } from '../session/rights.ts'
 import type { CurrentUser } from '../session/rights.ts'
 import { SessionContext } from '../session/session.ts'
 import { userReader } from '../session/current-user.ts'
+import { StreamsPage } from '../streams/page.tsx'
 import { Search } from './search.tsx'
+import { readUsedNamespaces } from './used-namespaces.ts'
 
-const views = { overview: OverviewPage, data: DataPage, services: ServicesPage, access: AccessPage }
-const titles = { overview: 'Overview', data: 'Data', services: 'Services', access: 'Access' }
+const views = { overview: OverviewPage, data: DataPage, streams: StreamsPage, records: RecordsPage, services: ServicesPage, access: AccessPage }
+const titles = { overview: 'Overview', data: 'Data', streams: 'Streams', records: 'Records', services: 'Services', access: 'Access' }
 
 export interface ShellProps {
   readonly settings: DashboardSettings
@@ -39,10 +42,8 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   const { readOnly } = settings
   const rights = useMemo(() => rightsOf(who, readOnly), [who, readOnly])
   const users = useMemo(() => userReader(client), [client])
-  const added = useFollow(client.store, rights.isRoot ? namespacesPrefix : undefined).value
   const [chosen, setChosen] = useState(savedNamespace)
-  // Until the namespaces have loaded, root keeps the namespace that was selected before.
-  const namespaces = namespacesFor(rights, settings.namespace, added?.keys() ?? (chosen === undefined ? [] : [chosen]))
+  const namespaces = namespacesFor(rights, settings.namespace, useNamespaces(client, rights.isRoot, chosen))
   const namespace = namespaces.find((one) => one === chosen) ?? namespaces[0] ?? settings.namespace
   const session = useMemo(
     () => ({ ...rights, client, users, readOnly, settings, namespace }),
@@ -90,6 +91,17 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
       </FleetProvider>
     </SessionContext.Provider>
   )
+}
+
+const namespacesEveryMs = 30_000
+
+/** For root, the namespaces that are added or in use. Until they have loaded, the one chosen before is among them. */
+function useNamespaces(client: Client, isRoot: boolean, chosen: string | undefined): readonly string[] {
+  const added = useFollow(client.store, isRoot ? namespacesPrefix : undefined).value
+  const read = async (signal: AbortSignal): Promise<readonly string[]> => (isRoot ? readUsedNamespaces(client, signal) : [])
+  const used = usePoll(read, [client, isRoot], namespacesEveryMs).value
+  const pending = chosen === undefined ? [] : [chosen]
+  return [...(added?.keys() ?? pending), ...(used ?? pending)]
 }
 
 function Navigation(): VNode {

@@ -2,25 +2,18 @@
  * Detects cluster problems for the dashboard's Overview page. The thresholds match the alerts on the manual's
  * monitoring page.
  */
-import { runsBft } from '../../../api/codec.ts'
 import type { NodeStatus } from '../../../api/index.ts'
-import { countText, counted, listed, durationText } from '../components/format.ts'
+import { countText, counted, listed } from '../components/format.ts'
 import { bftProblems } from './bft-problems.ts'
 import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
+import { certificateProblems, memberProblems } from './member-problems.ts'
+import { namesOf, subject } from './problem.ts'
 import type { Finding } from './problem.ts'
-import { isStoppedByProgram, programProblems } from './program-problems.ts'
+import { programProblems } from './program-problems.ts'
 import { resourceProblems } from './resource-problems.ts'
 
-const thresholds = {
-  behindEntries: 10_000,
-  unflushedEntries: 100_000,
-  /** Half of the default election timeout. */
-  lateMs: 250,
-  certificateMs: 86_400_000,
-  sessions: 9000,
-  takeovers: 3,
-} as const
+const thresholds = { sessions: 9000, takeovers: 3 } as const
 
 const statusCommand = ['nitrostate', 'status', '--cluster']
 
@@ -39,14 +32,12 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
       },
     ]
   }
-  const newest = greatest(statuses, (one) => one.commitIndex) ?? 0
-  const spare = sparesOf(cluster)
-  // Without any leader no member is ready, which is one problem and not one for each member.
-  const hasLeader = canOrder(cluster)
+  const ofMembers = memberProblems(statuses, canOrder(cluster))
   return [
-    ...leadership(cluster, spare),
-    ...cluster.members.flatMap((member) => absence(member, spare, cluster.bft !== undefined)),
-    ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at, hasLeader)),
+    ...availability(cluster),
+    ...silence(cluster.members),
+    ...withLeaderChanges(ofMembers, cluster),
+    ...certificateProblems(statuses, cluster.at),
     ...programProblems(statuses),
     ...resourceProblems(statuses),
     ...(cluster.bft === undefined ? [] : bftProblems(cluster.bft)),
@@ -65,138 +56,101 @@ export function sparesOf(cluster: Cluster): number {
   return tolerated - voters.filter((one) => !isThere(one)).length
 }
 
-function leadership(cluster: Cluster, spare: number): readonly Finding[] {
-  const voters = votersOf(cluster)
-  const statuses = statusesOf(cluster)
+/** Members that are away, and writes that have stopped. Where the first explains the second, they are one problem. */
+function availability(cluster: Cluster): readonly Finding[] {
+  const spare = sparesOf(cluster)
   const isBft = cluster.bft !== undefined
-  if (spare < 0) {
-    const there = voters.filter(isThere).length
-    const away = voters.filter((one) => !isThere(one)).map(({ name }) => name)
-    return [
-      {
-        id: 'majority',
-        tone: 'bad',
-        stopsAll: true,
-        what: `The cluster has no ${isBft ? 'quorum' : 'majority'}`,
-        follows:
-          `${there} of ${voters.length} voters ${there === 1 ? 'is' : 'are'} there, and writes need ${there - spare}. ` +
-          'Nothing is written, and reads may be old.',
-        helps:
-          `Start ${listed(away)} on the same data ${away.length === 1 ? 'directory' : 'directories'}: ` +
-          'no acknowledged write is lost. Do not remove members now.',
-      },
-    ]
+  const away = cluster.members
+    .filter((one) => !isThere(one) && (spare >= 0 || one.role === 'learner'))
+    .map((member) => absence(member, spare, isBft))
+  if (spare < 0) return [lostMajority(votersOf(cluster), spare, isBft), ...away]
+  if (statusesOf(cluster).length === 0 || canOrder(cluster)) return away
+  const stopped = noLeader(isBft)
+  const leader = away.find(({ id }) => id === `member/${cluster.leader}`)
+  if (leader === undefined) return [stopped, ...away]
+  const follows = `${leader.follows} It was the leader, so writes wait until another is elected.`
+  return [{ ...stopped, ...leader, tone: 'bad', follows }, ...away.filter((one) => one !== leader)]
+}
+
+function lostMajority(voters: readonly Member[], spare: number, isBft: boolean): Finding {
+  const away = voters.filter((one) => !isThere(one))
+  const there = voters.length - away.length
+  return {
+    id: 'majority',
+    tone: 'bad',
+    stopsAll: true,
+    what: `The cluster has no ${isBft ? 'quorum' : 'majority'}`,
+    follows:
+      `${subject(away, 'is', 'are')} away. ` +
+      `${there} of ${voters.length} voters ${there === 1 ? 'is' : 'are'} there, and writes need ${there - spare}. ` +
+      'Nothing is written, and reads may be old.',
+    helps:
+      `Start ${namesOf(away)} on the same data ${away.length === 1 ? 'directory' : 'directories'}: ` +
+      'no acknowledged write is lost. Do not remove members now.',
   }
-  if (statuses.length > 0 && !canOrder(cluster)) {
-    return [
-      {
-        id: 'leader',
-        tone: 'bad',
-        stopsAll: true,
-        what: isBft ? 'The members reach no quorum' : 'The cluster has no leader',
-        follows: isBft
-          ? 'Writes wait until enough members are connected.'
-          : 'Writes wait until one is elected, which usually takes a second.',
-        helps: 'If it lasts, the members do not reach each other: see who is connected.',
-        command: ['nitrostate', 'member', 'list'],
-      },
-    ]
+}
+
+function noLeader(isBft: boolean): Finding {
+  return {
+    id: 'leader',
+    tone: 'bad',
+    stopsAll: true,
+    what: isBft ? 'The members reach no quorum' : 'The cluster has no leader',
+    follows: isBft
+      ? 'Writes wait until enough members are connected.'
+      : 'Writes wait until one is elected, which usually takes a second.',
+    helps: 'If it lasts, the members do not reach each other: see who is connected.',
+    command: ['nitrostate', 'member', 'list'],
   }
-  if (cluster.leaderChanges.length <= thresholds.takeovers) return []
+}
+
+/** Adds frequent changes of the leader to the finding that explains them, or else as a finding of their own. */
+function withLeaderChanges(findings: readonly Finding[], cluster: Cluster): readonly Finding[] {
+  const { length } = cluster.leaderChanges
+  if (length <= thresholds.takeovers || !canOrder(cluster) || sparesOf(cluster) < 0) return findings
+  const changes = `changed ${length} times in 15 minutes, and writes wait each time.`
+  const cause = findings.find((one) => one.causesElections)
+  if (cause !== undefined)
+    return findings.map((one) => (one === cause ? { ...one, follows: `${one.follows} The leader ${changes}` } : one))
+  const helps = 'Look for a slow disk, a busy processor or a bad link. Distant members need longer timeouts.'
+  return [
+    { id: 'takeovers', tone: 'warn', what: 'The leader keeps changing', follows: `It ${changes}`, helps },
+    ...findings,
+  ]
+}
+
+function silence(members: readonly Member[]): readonly Finding[] {
+  const silent = members.filter(({ answers, connected }) => connected && !answers)
+  if (silent.length === 0) return []
   return [
     {
-      id: 'takeovers',
+      id: 'silent',
       tone: 'warn',
-      what: 'The leader keeps changing',
-      follows: `It changed ${cluster.leaderChanges.length} times in 15 minutes, and writes wait each time.`,
-      helps: 'Look for a slow disk, a busy processor or a bad link. Distant members need longer timeouts.',
+      what: `${subject(silent, 'does', 'do')} not answer this page`,
+      follows: `${silent.length === 1 ? 'It is' : 'They are'} still connected to the other members, and may be slow or hang.`,
+      helps: `If it lasts, look at the machine, and see whether the gateway reaches ${listed(silent.map((one) => one.address))}.`,
     },
   ]
 }
 
-function absence(member: Member, spare: number, isBft: boolean): readonly Finding[] {
-  const { name, role, answers, connected, incarnation, address } = member
+function absence({ name, role, incarnation, address }: Member, spare: number, isBft: boolean): Finding {
   const id = `member/${name}`
-  if (answers) return []
-  if (connected) {
-    const follows = 'It is still connected to the other members, so it may be slow or hang.'
-    const helps = `If it lasts, look at its machine, and see whether the gateway reaches ${address}.`
-    return [{ id: `silent/${name}`, tone: 'warn', what: `${name} does not answer this page`, follows, helps }]
-  }
   if (incarnation === '') {
     const what = `${name} has been added but has not joined`
     const follows = 'It has no copy of the data yet.'
     const helps = 'Start that server with --join, or remove the member.'
-    return [{ id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }]
+    return { id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }
   }
   const replacing = ` Only if its disk is gone, use "nitrostate member replace"${isBft ? " with the operator's key" : ''}.`
   const losses =
     spare === 0 ? 'One more loss stops writes.' : `The cluster tolerates ${counted(spare, 'more loss', 'more losses')}.`
-  return [
-    {
-      id,
-      tone: role === 'learner' || spare > 0 ? 'warn' : 'bad',
-      what: `${name} is away`,
-      follows: role === 'learner' ? 'It has no vote, so writes go on.' : spare < 0 ? 'Its vote is missing.' : losses,
-      helps: `Start its server at ${address} on the same data directory.${spare < 0 ? '' : replacing}`,
-    },
-  ]
-}
-
-function memberProblems(status: NodeStatus, newest: number, now: number, hasLeader: boolean): readonly Finding[] {
-  const { name, appliedIndex, worstLateMs, certificateEndMs = Infinity } = status
-  const findings: Finding[] = []
-  const add = (kind: string, what: string, follows: string, helps: string, tone: Finding['tone'] = 'warn'): void =>
-    void findings.push({ id: `${kind}/${name}`, tone, what, follows, helps })
-  // A member that a program has stopped is not ready and lags, but the usual remedies would not help it.
-  const isStopped = isStoppedByProgram(status)
-  if (!isStopped && !status.ready && hasLeader) {
-    add(
-      'ready',
-      `${name} is not ready`,
-      `It serves no clients: ${status.waiting}.`,
-      'Do not restart it: it becomes ready by itself when that cause has ended.',
-    )
-  } else if (!isStopped && newest - appliedIndex > thresholds.behindEntries) {
-    const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so its reads are stale.`
-    add(
-      'behind',
-      `${name} is behind`,
-      follows,
-      'After a start it catches up by itself. Else look at its processor, disk and link.',
-    )
+  return {
+    id,
+    tone: role === 'learner' || spare > 0 ? 'warn' : 'bad',
+    what: `${name} is away`,
+    follows: role === 'learner' ? 'It has no vote, so writes go on.' : losses,
+    helps: `Start its server at ${address} on the same data directory.${spare < 0 ? '' : replacing}`,
   }
-  if (appliedIndex - status.durableAppliedIndex > thresholds.unflushedEntries) {
-    add(
-      'flush',
-      `${name} stores its state too slowly`,
-      'Its next start takes long.',
-      'Use a faster disk, or write less.',
-    )
-  }
-  if (!isStopped && worstLateMs >= thresholds.lateMs) {
-    const follows = `In the last minute the event loop lagged by ${countText(worstLateMs)} ms. Requests wait meanwhile${runsBft(status) ? '' : ', and elections may follow'}.`
-    add(
-      'late',
-      `The event loop of ${name} lags`,
-      follows,
-      `${status.methods ? 'Look for a slow method, take' : 'Take'} other work off its machine, or give it a faster processor.`,
-    )
-  }
-  if (certificateEndMs - now < thresholds.certificateMs) {
-    const helps =
-      'Members renew their certificates at half their lifetime, and log why that failed. Replace a --cert-file yourself.'
-    if (certificateEndMs <= now)
-      add('certificate', `A certificate of ${name} is out of date`, 'Clients refuse it.', helps, 'bad')
-    else
-      add(
-        'certificate',
-        `A certificate of ${name} is about to expire`,
-        `In ${durationText(certificateEndMs - now)} clients will refuse it.`,
-        helps,
-      )
-  }
-  return findings
 }
 
 /** Finds problems that appear only when members are compared, or that affect all members alike. */

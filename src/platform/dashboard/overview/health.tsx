@@ -14,7 +14,7 @@ import { pollMembers } from './poll-members.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { statusesOf } from './cluster-status.ts'
 import type { Cluster } from './cluster-status.ts'
-import { withFirstSeen } from './problem.ts'
+import { joined, withFirstSeen } from './problem.ts'
 import type { Problem } from './problem.ts'
 import { serviceProblems } from './service-problems.ts'
 
@@ -42,7 +42,7 @@ export function HealthProvider({ children }: { readonly children: ComponentChild
     current.cluster = cluster && withFirstSeen(clusterProblems(cluster), current.cluster, now)
     current.services =
       services && withFirstSeen(serviceProblems({ services, hosts, standsStill, now }), current.services, now)
-    const all = [...(current.cluster ?? []), ...(current.services ?? [])]
+    const all = joined(current.cluster ?? [], current.services ?? [])
     return { cluster, problems: withFirstSeen(all, all, now) }
   }, [cluster, services, hosts, runsIn])
   return <HealthContext.Provider value={health}>{children}</HealthContext.Provider>

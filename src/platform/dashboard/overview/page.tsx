@@ -6,15 +6,17 @@ import { logsKey } from '../../runner/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Age } from '../components/age.tsx'
 import { Card, PageHead } from '../components/layout.tsx'
-import { useNow } from '../components/live.ts'
+import { useNow, usePoll } from '../components/live.ts'
 import { Badge, Sign } from '../components/notice.tsx'
 import { hrefOf } from '../components/route.ts'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { bytesText, countText, counted, durationText } from '../components/format.ts'
+import { rangeOf, spanOf } from '../data/keys.ts'
 import { RollbackAction } from '../services/actions.tsx'
 import { useFleet } from '../services/fleet.tsx'
 import { useRates } from '../services/rates.tsx'
+import { committed } from '../session/current-user.ts'
 import { useSession } from '../session/session.ts'
 import { Chart } from './chart.tsx'
 import { sparesOf } from './cluster-problems.ts'
@@ -33,11 +35,11 @@ export function OverviewPage(): VNode {
   const { cluster, problems } = useHealth()
   const { services } = useFleet()
   const calls = useRates().totals
-  const keys = cluster && greatest(statusesOf(cluster), (one) => one.keys)
+  const keys = useKeyCount()
   const figures = [
     cluster && counted(cluster.members.length, 'member'),
     services && counted(services.length, 'service'),
-    keys !== undefined && `${counted(keys, 'key')}, counting internal ones`,
+    keys !== undefined && counted(keys, 'key'),
   ]
   return (
     <>
@@ -60,8 +62,8 @@ export function OverviewPage(): VNode {
               points={cluster.samples.map(({ at, writesPerSecond: value }) => ({ at, value }))}
             />
             <Chart
-              title="Highest event loop lag in the last minute"
-              unit="ms late"
+              title="Longest pause of a member"
+              unit="ms in the last minute"
               least={50}
               points={cluster.samples.map(({ at, lateMs: value }) => ({ at, value }))}
             />
@@ -75,6 +77,14 @@ export function OverviewPage(): VNode {
       )}
     </>
   )
+}
+
+/** The number of keys without internal ones, if the user may read them all. */
+function useKeyCount(): number | undefined {
+  const { client, may } = useSession()
+  const mayCount = may('read', { prefix: '' })
+  const all = { ...rangeOf(spanOf('')), ...committed, countOnly: true }
+  return usePoll(async (signal) => (mayCount ? client.store.range({ ...all, signal }) : undefined), [client, mayCount]).value?.count
 }
 
 function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
@@ -175,7 +185,7 @@ function Members({ cluster }: { readonly cluster: Cluster }): VNode {
     { title: 'Entries behind', kind: 'number', cell: behind },
     { title: 'Log', kind: 'number', cell: ({ lastReport: said }) => said && bytesText(said.status.logBytes) },
     {
-      title: 'Event loop lag',
+      title: 'Longest pause',
       kind: 'number',
       cell: ({ lastReport: said }) => said && `${countText(said.status.worstLateMs)} ms`,
     },

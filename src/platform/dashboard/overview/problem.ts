@@ -1,5 +1,5 @@
 /** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
-import { clockText, durationText } from '../components/format.ts'
+import { clockText, durationText, listed } from '../components/format.ts'
 
 export interface Finding {
   /** The same for as long as the problem lasts. */
@@ -18,9 +18,32 @@ export interface Finding {
   readonly command?: readonly string[] | undefined
   /** True if writes fail and reads may be stale. */
   readonly stopsAll?: boolean | undefined
+  /** True if it explains frequent changes of the leader, which are then no problem of their own. */
+  readonly causesElections?: boolean | undefined
   /** The affected service, and the release to which it could roll back. */
   readonly service?: string | undefined
   readonly goodRelease?: number | undefined
+}
+
+type Named = readonly { readonly name: string }[]
+
+export const namesOf = (all: Named): string => listed(all.map(({ name }) => name))
+
+/** Names with the verb that agrees with them: `n1 is`, `n1 and n2 are`. */
+export const subject = (all: Named, one: string, many: string): string =>
+  `${namesOf(all)} ${all.length === 1 ? one : many}`
+
+/** The items by key, in the order in which the keys first occur. */
+export function grouped<T, Key>(
+  items: readonly T[],
+  keyOf: (item: T) => Key,
+): readonly (readonly [Key, readonly T[]])[] {
+  const groups = new Map<Key, T[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    groups.set(key, [...(groups.get(key) ?? []), item])
+  }
+  return [...groups]
 }
 
 export interface Problem extends Finding {
@@ -53,4 +76,20 @@ export function headline({ what, at, since, isOlder }: Problem, now: number): st
   const clock = (time: number): string => clockText(time, now - time > 12 * 3_600_000 ? 'days' : 'minutes')
   if (at !== undefined) return `${what} at ${clock(at)} (${durationText(now - at)} ago).`
   return `${what} since ${clock(since)} ${isOlder ? 'or earlier' : `(${durationText(now - since)})`}.`
+}
+
+/**
+ * Joins the problems of the cluster and of its services. Under `server --services` a host has its member's name, so
+ * the loss of both is one problem.
+ */
+export function joined(ofCluster: readonly Problem[], ofServices: readonly Problem[]): readonly Problem[] {
+  const rest = new Map(ofServices.map((one) => [one.id, one]))
+  const causes = ofCluster.map((cause): Problem => {
+    const host = rest.get(cause.id.replace(/^member\//, 'host/'))
+    if (host === undefined) return cause
+    rest.delete(host.id)
+    const follows = `${cause.follows} Its runner is away too. ${host.follows}`
+    return { ...cause, follows, tone: host.tone === 'bad' ? 'bad' : cause.tone }
+  })
+  return [...causes, ...rest.values()]
 }

@@ -1,7 +1,7 @@
 /** Detects the problems with which a program stops members: states that differ, and an interrupted call. */
 import { runsBft } from '../../../api/codec.ts'
 import type { NodeStatus } from '../../../api/index.ts'
-import { listed } from '../components/format.ts'
+import { namesOf, subject } from './problem.ts'
 import type { Finding } from './problem.ts'
 
 export function programProblems(statuses: readonly NodeStatus[]): readonly Finding[] {
@@ -13,10 +13,8 @@ export function isStoppedByProgram(status: NodeStatus): boolean {
   return status.divergence !== undefined || interruptionOf(status) !== undefined
 }
 
-const namesOf = (statuses: readonly NodeStatus[]): string => listed(statuses.map(({ name }) => name))
 const noneIsReady = (statuses: readonly NodeStatus[]): boolean => statuses.every(({ ready }) => !ready)
-const outage = (stopped: readonly NodeStatus[]): string =>
-  `${namesOf(stopped)} ${stopped.length === 1 ? 'serves' : 'serve'} no clients`
+const outage = (stopped: readonly NodeStatus[]): string => `${subject(stopped, 'serves', 'serve')} no clients`
 
 function alarm(statuses: readonly NodeStatus[]): Finding | undefined {
   const stopped = statuses.filter(({ divergence }) => divergence !== undefined)

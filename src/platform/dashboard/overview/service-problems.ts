@@ -4,6 +4,7 @@ import type { HostState, Instance, ServiceState } from '../../runner/deploy/inde
 import { counted, durationText } from '../components/format.ts'
 import { commandIn } from '../services/model.ts'
 import type { Service } from '../services/model.ts'
+import { subject } from './problem.ts'
 import type { Finding } from './problem.ts'
 
 export interface ServicesStatus {
@@ -45,24 +46,52 @@ export function serviceProblems({ services, hosts, standsStill, now }: ServicesS
       },
     ]
   }
+  const lost = (hosts ?? []).filter(({ host, placed }) => host === undefined && placed.length > 0)
+  const stranded = wanted.filter((service) => isStranded(service, lost))
   return [
-    ...(hosts ?? []).flatMap(hostProblems),
-    ...wanted.flatMap((one) => (one.run ? problemsOfService(one, one.run, now) : [])),
+    ...lost.map((host) =>
+      lostHost(
+        host,
+        stranded.filter((service) => placedOn([host], service) > 0),
+      ),
+    ),
+    ...wanted.flatMap((one) => (one.run && !stranded.includes(one) ? problemsOfService(one, one.run, now) : [])),
   ]
 }
 
-function hostProblems({ name, host, placed }: HostState): readonly Finding[] {
-  if (host !== undefined || placed.length === 0) return []
-  return [
-    {
-      id: `host/${name}`,
-      tone: 'warn',
-      what: `The host ${name} is lost`,
-      follows: `It had ${counted(placed.length, 'instance')}. After 15 s, instances move to other hosts that have capacity.`,
-      helps: 'Start its runner again, which adopts the processes that still run.',
-      command: ['nitrostate', 'service', 'host', 'list'],
-    },
-  ]
+function placedOn(hosts: readonly HostState[], { name, run }: Service): number {
+  return hosts.flatMap(({ placed }) => placed.filter((one) => one.name === name && one.namespace === run?.namespace))
+    .length
+}
+
+/** Whether the lost hosts explain all that is wrong with a service. */
+function isStranded(service: Service, lost: readonly HostState[]): boolean {
+  const { condition, ready, wanted = 0, run } = service
+  if ((condition !== 'down' && condition !== 'degraded') || run?.instances.some(isCrashing)) return false
+  return placedOn(lost, service) >= Math.max(1, wanted - ready)
+}
+
+const servicesNamedMax = 5
+
+function lostHost({ name, placed }: HostState, stranded: readonly Service[]): Finding {
+  const down = stranded.filter(({ ready }) => ready === 0)
+  const degraded = stranded.filter(({ ready }) => ready > 0)
+  const effect = (some: readonly Service[], one: string, many: string): string => {
+    if (some.length > servicesNamedMax) return `${counted(some.length, 'service')} ${many}. `
+    return some.length === 0 ? '' : `${subject(some, one, many)}. `
+  }
+  return {
+    id: `host/${name}`,
+    tone: down.length > 0 ? 'bad' : 'warn',
+    what: `The host ${name} is lost`,
+    follows:
+      `It had ${counted(placed.length, 'instance')}. ` +
+      effect(down, 'is down', 'are down') +
+      effect(degraded, 'lacks instances', 'lack instances') +
+      'After 15 s, instances move to other hosts that have capacity.',
+    helps: 'Start its runner again, which adopts the processes that still run.',
+    command: ['nitrostate', 'service', 'host', 'list'],
+  }
 }
 
 /** Between two attempts it is `crashing`, and during one `starting`. */

@@ -12,7 +12,7 @@ import { pause } from '../components/live.ts'
 import { isLoginError, isLoginErrorCode, saveLogin, onDeviceLogout, optionsOf } from './login.ts'
 import type { Login } from './login.ts'
 import type { CurrentUser } from './rights.ts'
-import { probeBeforeRedial } from './transport.ts'
+import { dashboardClient, probeBeforeRedial } from './transport.ts'
 import { readCurrentUser } from './current-user.ts'
 
 const pollIntervalMs = 2000
@@ -30,7 +30,7 @@ export function connectViaGateway(options: Partial<ConnectOptions>, member?: str
   const url = new URL('v1/link', location.href)
   if (member !== undefined) url.searchParams.set('member', member)
   const way = { endpoints: [url.href], ports: { transport } }
-  return connect({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
+  return connect({ ...options, ...way, name: dashboardClient, followLeader: false, failFast: true })
 }
 
 export interface Connection {

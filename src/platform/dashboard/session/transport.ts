@@ -26,3 +26,6 @@ export function probeBeforeRedial(sockets: Transport, isThere: (timeoutMs: numbe
     },
   }
 }
+
+/** The name under which the page connects. */
+export const dashboardClient = 'dashboard'

@@ -4,34 +4,47 @@
  * `modRevision`.
  */
 import { NitroError, fromLatin1, isNitroError, keyTags, latin1 } from '../../../../base/index.ts'
-import type { Entry, RangeResult, Store } from '../../../api/index.ts'
+import type { Entry, RangeResult, ReadOptions, Store } from '../../../api/index.ts'
 import { del, key as testOf, put } from '../../../store/index.ts'
+import { upperBoundByte } from './pages.ts'
 import { layoutId } from './store.ts'
 import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
 
+export const tablesPrefix = (namespace: string): string => `\0${keyTags.product}${namespace}/records/`
+export const tablePrefix = (namespace: string, name: string): string => `${tablesPrefix(namespace)}${name}/`
+
 export function engineRecords(store: Store): RecordStore {
-  return { table: (namespace, name) => new EngineTable(store, `\0${keyTags.product}${namespace}/records/${name}/`) }
+  return { table: (namespace, name) => new EngineTable(store, namespace, name) }
 }
 
-class EngineTable implements TableStore {
+export class EngineTable implements TableStore {
   private readonly store: Store
   private readonly rowsAt: string
   private readonly entriesAt: string
+  private readonly reads: ReadOptions | undefined
 
-  constructor(store: Store, prefix: string) {
+  constructor(store: Store, namespace: string, name: string, reads?: ReadOptions) {
+    const prefix = tablePrefix(namespace, name)
+    this.reads = reads
     this.store = store
     this.rowsAt = `${prefix}r`
     this.entriesAt = `${prefix}i`
   }
 
   async read(id: string): Promise<Row | undefined> {
-    const entry = await this.store.get(fromLatin1(this.rowsAt + id))
+    const entry = await this.store.get(fromLatin1(this.rowsAt + id), this.reads)
     return entry && this.rowOf(entry)
   }
 
   async rows(span: Span): Promise<Page> {
     const { entries, more } = await this.range(this.rowsAt, span)
     return { items: entries.map((entry) => this.rowOf(entry)).map((row) => ({ key: row.id, row })), more }
+  }
+
+  /** The number of rows, without that of the layout. */
+  async count(): Promise<number> {
+    const rows = { start: fromLatin1(`${this.rowsAt}\0`), end: fromLatin1(this.rowsAt + upperBoundByte) }
+    return (await this.store.range({ ...rows, countOnly: true, ...this.reads })).count
   }
 
   async entries(span: Span): Promise<Page> {
@@ -62,7 +75,7 @@ class EngineTable implements TableStore {
   }
 
   private range(at: string, { start, end, reverse, limit }: Span): Promise<RangeResult> {
-    return this.store.range({ start: fromLatin1(at + start), end: fromLatin1(at + end), reverse, limit })
+    return this.store.range({ start: fromLatin1(at + start), end: fromLatin1(at + end), reverse, limit, ...this.reads })
   }
 
   private rowOf({ key, value, modRevision }: Entry): Row {

@@ -6,14 +6,22 @@
  * For example, `{ where: { city: 'Bern' }, order: 'age' }` scans the `city` index and sorts the matches in memory. If
  * there are too many, it scans the `age` index instead and filters by city.
  */
+import { newDate } from '../codecs/dates.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
+import type { Stored } from './api.ts'
 import { upperBoundByte } from './pages.ts'
+import { typedId } from './query.ts'
 import type { Query } from './query.ts'
 import { decodeContent, fieldOf, indexOf, isExpired } from './row.ts'
 import type { Content, Layout } from './row.ts'
 import { sortable } from './sortable.ts'
 import type { Row } from './store.ts'
-import type { Table } from './table.ts'
+import type { Table, TablePorts } from './table.ts'
+
+/** The parts of a table that a query uses. */
+export interface QueriedTable extends Pick<Table, 'pages' | 'wholeIndexes'> {
+  readonly ports: Pick<TablePorts, 'clock' | 'capacities'>
+}
 
 /** A record that matches the query. */
 export interface Match {
@@ -32,7 +40,11 @@ interface Scan {
 }
 
 /** Yields the matching records in order. The query's `limit` only sets the size of the first page here. */
-export async function* matchesOf(table: Table, declared: readonly string[], query: Query): AsyncGenerator<Match, void> {
+export async function* matchesOf(
+  table: QueriedTable,
+  declared: readonly string[],
+  query: Query,
+): AsyncGenerator<Match, void> {
   const { where, order, prefix } = query
   const needed = [...where.keys(), ...(order === undefined ? [] : [order])]
   if (needed.length === 0) return yield* walk(table, { base: '', within: prefix }, query)
@@ -54,7 +66,7 @@ function byEquality(layout: Layout, { where, order, prefix }: Query): Scan {
  * Sorts the matches in memory. Returns undefined if there are too many, in which case scanning the `order` index finds
  * them quickly enough.
  */
-async function sorted(table: Table, layout: Layout, query: Query): Promise<readonly Match[] | undefined> {
+async function sorted(table: QueriedTable, layout: Layout, query: Query): Promise<readonly Match[] | undefined> {
   const { sortedRows, sortedBytes } = table.ports.capacities
   const { order = '', after, reverse } = query
   const matches: Match[] = []
@@ -69,7 +81,7 @@ async function sorted(table: Table, layout: Layout, query: Query): Promise<reado
   return matches.sort((a, b) => (a.position < b.position === reverse ? 1 : -1))
 }
 
-async function* walk(table: Table, { base, within }: Scan, query: Query): AsyncGenerator<Match, void> {
+async function* walk(table: QueriedTable, { base, within }: Scan, query: Query): AsyncGenerator<Match, void> {
   const { after, reverse, limit } = query
   // The empty id is that of the layout.
   let start = within || '\0'
@@ -98,4 +110,13 @@ export function liveRecord({ id, bytes }: Row, order: string | undefined, nowMs:
 
 function positionOf(id: string, value: unknown, order: string | undefined): string {
   return order === undefined ? id : sortable(fieldOf(value, order)) + id
+}
+
+export function storedOf<T>({ id, value, content: { version, expiresAtMs } }: Match): Stored<T> {
+  return {
+    id: typedId(id),
+    value: value as T,
+    version,
+    expiresAt: expiresAtMs === 0 ? undefined : newDate(expiresAtMs),
+  }
 }

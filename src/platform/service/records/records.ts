@@ -5,19 +5,17 @@
 import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
-import { newDate } from '../codecs/dates.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
 import type { Schema } from '../definition/contract.ts'
 import { serviceName } from '../definition/names.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
-import { liveRecord, matchesOf } from './find.ts'
-import type { Match } from './find.ts'
-import { cursorOf, idOf, queryOf, typedId } from './query.ts'
+import { liveRecord, matchesOf, storedOf } from './find.ts'
+import { cursorOf, idOf, queryOf } from './query.ts'
 import { isExpired } from './row.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
-import { Table, indexesMax } from './table.ts'
+import { Table, defaultCapacities, indexesMax } from './table.ts'
 import type { Capacities, Decide, TablePorts } from './table.ts'
 
 const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
@@ -37,7 +35,6 @@ const fieldMax = 256
 /** The same limit as for leases. */
 const ttlMsMax = 9_000_000_000_000
 const versionBytes = 8
-const defaultCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
 
 export interface TablesPorts extends Omit<TablePorts, 'capacities'> {
   readonly random: Random
@@ -199,13 +196,4 @@ class DeclaredTable<T, In> implements Records<T, In> {
 function checkVersion(version: unknown): void {
   if (version !== undefined && typeof version !== 'string')
     throw wrongOption('ifVersion', version, 'the version of a record')
-}
-
-function storedOf<T>({ id, value, content: { version, expiresAtMs } }: Match): Stored<T> {
-  return {
-    id: typedId(id),
-    value: value as T,
-    version,
-    expiresAt: expiresAtMs === 0 ? undefined : newDate(expiresAtMs),
-  }
 }

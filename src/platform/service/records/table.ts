@@ -28,6 +28,8 @@ export interface Capacities {
   readonly sortedBytes: number
 }
 
+export const defaultCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
+
 export interface TablePorts {
   readonly clock: Clock
   readonly logger: Logger

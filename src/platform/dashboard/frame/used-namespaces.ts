@@ -1,0 +1,24 @@
+/** Finds the namespaces that have data. Without authentication an app can use a namespace that nobody has added. */
+import { isNitroError } from '../../../../base/index.ts'
+import type { Client } from '../../../client/web.ts'
+import { productPrefix, spanOf } from '../data/keys.ts'
+import { readListing } from '../data/listing.ts'
+import { committed } from '../session/current-user.ts'
+
+const foldersMax = 200
+
+/** Requires root. */
+export async function readUsedNamespaces(
+  { store, streams }: Pick<Client, 'store' | 'streams'>,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  const request = { prefix: productPrefix, spans: [spanOf(productPrefix)], from: '', rowsMax: foldersMax }
+  const names = (await readListing(store, request, signal)).rows.map(({ key }) => key.slice(productPrefix.length))
+  try {
+    for await (const { name } of streams.list({ ...committed, signal })) names.push(name)
+  } catch (error) {
+    // There are no streams until all members are upgraded.
+    if (!isNitroError(error, 'UnknownProgram')) throw error
+  }
+  return [...new Set(names.flatMap((name) => /^[a-z][a-z\d-]*(?=\/)/.exec(name) ?? []))]
+}

@@ -1,0 +1,128 @@
+/** Reads how far the groups of streams are, and how many dead letters they have, a page at a time. */
+import { text } from '../../../../base/index.ts'
+import type { StreamPlace, StreamStatus } from '../../../api/index.ts'
+import {
+  assignmentName,
+  assignmentsPrefix,
+  deadLettersName,
+  fullName,
+  pendingDeadLetters,
+  positionOf,
+} from '../../service/codec.ts'
+import { committed } from '../session/current-user.ts'
+import { mayUse, pageOf, readNames, withDeadLetters } from './listing.ts'
+import type { NamePage, Viewer } from './listing.ts'
+
+export interface PageRequest {
+  /** The `next` of the page before, or empty. */
+  readonly from: string
+  readonly rowsMax: number
+  readonly signal?: AbortSignal
+}
+
+export interface StreamRow {
+  readonly name: string
+  readonly status: StreamStatus
+  /** That of the slowest group; undefined without groups. */
+  readonly lag: number | undefined
+  /** Those not yet retried; undefined if the user may not read those of every group. */
+  readonly deadLetters: number | undefined
+}
+
+async function countDeadLetters(
+  viewer: Viewer,
+  name: string,
+  groups: readonly string[],
+  signal?: AbortSignal,
+): Promise<number> {
+  let count = 0
+  for (const group of groups) {
+    const dead = fullName(viewer, deadLettersName(name, group))
+    const { first, next } = await pendingDeadLetters(viewer.client.streams, dead, { ...committed, signal })
+    count += next - first
+  }
+  return count
+}
+
+/** The lowest offset of any group in each partition. */
+function slowestPlaces({ groups, partitions }: StreamStatus): readonly StreamPlace[] {
+  const lowest = (partition: number): number => Math.min(...groups.map(({ places }) => places[partition]?.next ?? 1))
+  return Array.from({ length: partitions }, (_, partition) => ({ next: lowest(partition), attempts: 0 }))
+}
+
+export async function readStreams(
+  viewer: Viewer,
+  prefix: string,
+  { from, rowsMax, signal }: PageRequest,
+): Promise<NamePage & { readonly rows: readonly StreamRow[] }> {
+  const { streams } = viewer.client
+  const options = { ...committed, signal }
+  const all = withDeadLetters(await readNames(viewer, prefix, signal))
+  const page = pageOf(all.keys(), from, rowsMax)
+  const rowOf = async (name: string): Promise<StreamRow[]> => {
+    const status = await streams.status(fullName(viewer, name), options)
+    if (status === undefined) return []
+    const { groups, next } = status
+    const lag =
+      groups.length === 0 ? undefined : next - (await positionOf(streams, status, slowestPlaces(status), options))
+    const seesAll = groups.every((group) => mayUse(viewer, 'read', deadLettersName(name, group.name)))
+    const deadLetters = seesAll ? await countDeadLetters(viewer, name, all.get(name) ?? [], signal) : undefined
+    return [{ name, status, lag, deadLetters }]
+  }
+  return { ...page, rows: (await Promise.all(page.names.map(rowOf))).flat() }
+}
+
+export interface GroupRow {
+  readonly name: string
+  /** The oldest event that the group has not handled; undefined if the group is removed, and has left dead letters. */
+  readonly position: number | undefined
+  /** This and the next are undefined if the user may not read them. */
+  readonly consumers: number | undefined
+  readonly deadLetters: number | undefined
+}
+
+export interface StreamView {
+  readonly status: StreamStatus
+  readonly groups: NamePage & { readonly rows: readonly GroupRow[] }
+}
+
+/** The number of consumers by the name of their assignment. */
+async function readConsumers(
+  { client, namespace, may }: Viewer,
+  name: string,
+  signal?: AbortSignal,
+): Promise<ReadonlyMap<string, number> | undefined> {
+  const prefix = assignmentsPrefix(name)
+  if (!may('read', { prefix: `${namespace}/${prefix}` })) return undefined
+  const held = await client.sync.list({ ...committed, kind: 'assign', namespace, prefix, signal })
+  return new Map(held.filter(({ item }) => item === undefined).map((one) => [text(one.name), one.holding]))
+}
+
+/** Returns undefined if there is no such stream. */
+export async function readStream(
+  viewer: Viewer,
+  name: string,
+  { from, rowsMax, signal }: PageRequest,
+): Promise<StreamView | undefined> {
+  const { streams } = viewer.client
+  const options = { ...committed, signal }
+  const [status, deadNames, consumers] = await Promise.all([
+    streams.status(fullName(viewer, name), options),
+    readNames(viewer, deadLettersName(name, ''), signal),
+    readConsumers(viewer, name, signal),
+  ])
+  if (status === undefined) return undefined
+  const failed = withDeadLetters([name, ...deadNames]).get(name) ?? []
+  const page = pageOf([...status.groups.map((one) => one.name), ...failed], from, rowsMax)
+  const rowOf = async (group: string): Promise<GroupRow> => {
+    const places = status.groups.find((one) => one.name === group)?.places
+    const count = await countDeadLetters(viewer, name, failed.includes(group) ? [group] : [], signal)
+    return {
+      name: group,
+      position: places && (await positionOf(streams, status, places, options)),
+      consumers: consumers && (consumers.get(assignmentName(name, group, status.number)) ?? 0),
+      deadLetters: mayUse(viewer, 'read', deadLettersName(name, group)) ? count : undefined,
+    }
+  }
+  return { status, groups: { ...page, rows: await Promise.all(page.names.map(rowOf)) } }
+}
