@@ -25,7 +25,7 @@ export function resourceProblems(statuses: readonly NodeStatus[]): readonly Find
   const unreported = (['disk', 'memory'] as const).flatMap((resource) =>
     statuses
       .filter(({ waiting }) => exhausted[resource].test(waiting))
-      .map(({ name, id }): Shortage => ({ member: name, memberId: id, resource, blocksGrowth: false })),
+      .map(({ name }): Shortage => ({ member: name, resource, blocksGrowth: false })),
   )
   const shortages = [...(space?.shortages ?? []), ...unreported]
   const isShort = ({ name }: NodeStatus): boolean =>
