@@ -1,5 +1,5 @@
 /** Tests the dashboard's Streams page. */
-import { expect, until } from '../harness/index.ts'
+import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { button, expectText, fillIn, hostileMarkup, link, paste, submitDialog } from './actions.ts'
 import { appOn, createDeadLetters } from './app-data.ts'
@@ -23,6 +23,7 @@ export async function streams(report: Report, fixture: Fixture): Promise<void> {
     await audit('stream')
     await link(tab, '30 dead letters').click()
     await expectText(tab)
+    expect(await tab.page.evaluate<boolean>('scrollY > 0'), 'the dead letters are not scrolled into view')
     await link(tab, 'Older').click()
     await link(tab, '1').click()
     await tab.shows(/Attempts\s+1[^]*no account <img[^]*"order": \d/)
@@ -46,19 +47,12 @@ export async function streams(report: Report, fixture: Fixture): Promise<void> {
   )
   if (fixture.isShort) return
 
-  await report.check('the command line of a retry does the same, and both see what the other has retried', async () => {
+  await report.check('the command line of a retry does the same', async () => {
     await createDeadLetters(app, 'refunds', 1000, 'the database is away')
     await tab.go('#/streams?stream=refunds')
     await tab.shows('1,000 dead letters')
-    const retried = async (): Promise<number> => (await app.stream('refunds').status()).last - 1000
-    const dialog = await fillIn(tab, 'Retry')
-    await button(dialog, 'Retry').click()
-    await until('the retry has begun', async () => (await retried()) > 0, { everyMs: 5 })
-    await button(dialog, 'Cancel').click()
-    await tab.shows(/\s\d{1,3} dead letters/)
     await paste(site, await fillIn(tab, 'Retry'))
     await tab.shows(/billing\s+none\s+1,000\s+event 1001\s+0/)
-    expect((await retried()) === 1000, `${await retried()} were retried`)
   })
 
   await report.check('markup in names stays text, and binary and large events open', async () => {

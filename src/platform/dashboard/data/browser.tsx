@@ -8,7 +8,7 @@ import { NitroError, fromLatin1 } from '../../../../base/index.ts'
 import { defaultLimits } from '../../../../execution/codec.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
-import { Loaded } from '../components/notice.tsx'
+import { Badge, Loaded } from '../components/notice.tsx'
 import { Pager } from '../components/pager.tsx'
 import { go, hrefOf, useRoute } from '../components/route.ts'
 import { Table, rowsPerPage } from '../components/table.tsx'
@@ -132,6 +132,7 @@ function columnsOf(where: BrowserLocation, { previews }: FolderView): readonly C
     >
       <Icon of={count === undefined ? 'key' : 'folder'} />
       <span>{keyText(key.slice(folder.length) || key)}</span>
+{folder === '' && key.startsWith(productPrefix) && <Badge>internal</Badge>}
     </a>
   )
   const value = ({ key, count }: Row): VNode => {

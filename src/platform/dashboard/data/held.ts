@@ -94,7 +94,9 @@ async function readLease(
   }
 }
 
-function leaseRow({ keys, more, ...lease }: TimeToLive): LeaseRow {
+function leaseRow({ keys: all, more, ...lease }: TimeToLive): LeaseRow {
+  // Other reserved keys, such as the mark of a cancelled wait for a lock, do not tell whose the lease is.
+  const keys = all.filter((key) => key[0] !== 0 || isInternalKey(key) || decodeSyncKey(key) !== undefined)
   const own = keys.filter((key) => !isInternalKey(key))
   const holds = (own.length > 0 ? own : keys).slice(0, leaseKeys.shown).map((key) => {
     const resource = decodeSyncKey(key)

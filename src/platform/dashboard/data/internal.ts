@@ -1,6 +1,6 @@
 /** Tells the keys, locks and watches of NitroState's own parts from those of its users. */
 import { latin1 } from '../../../../base/index.ts'
-import { decodeSyncKey, syncKinds } from '../../../../execution/codec.ts'
+import { decodeSyncKey, isProductKey, syncKinds } from '../../../../execution/codec.ts'
 import type { SyncResource } from '../../../../execution/codec.ts'
 import type { WatchInfo } from '../../../api/index.ts'
 import { groupOf } from '../../../sync/index.ts'
@@ -16,7 +16,7 @@ export function isInternalResource({ kind, namespace, name }: SyncResource): boo
 /** A user's lock is stored under a reserved key, but is not internal. */
 export function isInternalKey(key: Uint8Array): boolean {
   const resource = decodeSyncKey(key)
-  return resource === undefined ? key[0] === 0 : isInternalResource(resource)
+  return resource === undefined ? isProductKey(latin1(key)) : isInternalResource(resource)
 }
 
 /** A watch that begins among the reserved keys and goes beyond them is a user's watch of all keys. */

@@ -1,6 +1,6 @@
 /** Lists the events of a stream or the dead letters of a group, next to the selected one. */
 import type { VNode } from 'preact'
-import { useMemo } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'
 import type { StreamEvent } from '../../../api/index.ts'
 import { deadLettersName, fullName, pendingDeadLetters } from '../../service/codec.ts'
@@ -31,6 +31,11 @@ export function Events({ name }: { readonly name: string }): VNode {
   const stream = fullName(useSession(), dead ? deadLettersName(name, dead) : name)
   const sequence = sequenceOf(at.event)
   const jump = (typed: string): void => go(streamHref({ ...at, to: typed || undefined }), { replace: true })
+  // The links of groups change this part, which may be out of sight below them.
+  const part = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    if (dead || sequence !== undefined) part.current?.scrollIntoView({ block: 'nearest' })
+  }, [dead, sequence !== undefined])
   const actions = dead ? (
     <a class="button small" href={streamHref({ stream: name, from })}>
       All events
@@ -39,7 +44,7 @@ export function Events({ name }: { readonly name: string }): VNode {
     <Filter label="Go to sequence" value={to} onInput={jump} />
   )
   return (
-    <div class={sequence === undefined ? 'browser events' : 'browser events split'}>
+    <div class={sequence === undefined ? 'browser events' : 'browser events split'} ref={part}>
       <Card title={dead ? `Dead letters of ${nameText(dead)}` : 'Events'} actions={actions}>
         <EventList stream={stream} at={at} />
       </Card>

@@ -126,7 +126,7 @@ function Retry({ name, view: { status }, refresh, group }: GroupsProps & { reado
       </p>
       {others.length > 0 && (
         <Notice tone="warn">
-          {others.length > othersNamedMax ? counted(others.length, 'other group') : listed(others)} will get these events a second time.
+          {others.length > othersNamedMax ? counted(others.length, 'other group') : `The ${others.length === 1 ? 'group' : 'groups'} ${listed(others)}`} will get these events a second time.
         </Notice>
       )}
     </Action>
