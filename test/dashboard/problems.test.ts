@@ -93,6 +93,13 @@ describe('problems of a BFT cluster', () => {
     expect(whats(honest, honest, honest, lie)).toEqual(expected)
   })
 
+  test('the false reports of a Byzantine member are no further problems', () => {
+    const findings = clusterProblems(
+      round([against('n4'), against('n4'), honest, { ...against('n1'), stateHash: 'b' }]),
+    )
+    expect(told(findings)).toEqual([expect.stringMatching(/n4 is proven.*reports evidence.*reports another state/)])
+  })
+
   test('a shortage and a lag that enough members confirm are problems', () => {
     const [short, behind] = [
       { ...honest, space },

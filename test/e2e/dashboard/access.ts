@@ -119,6 +119,7 @@ async function more(report: Report, site: Site, fixture: Fixture, tab: Tab): Pro
 
   await report.check('root sees the watches of an encrypted cluster, with their users', async () => {
     await tab.go('#/data/watches')
+    await tab.page.getByLabel('Show internal watches').check()
     await tab.shows(/dashboard, 127\.0\.0\.1\s+chief\s+n1/)
     tab.expectQuiet()
   })

@@ -33,7 +33,7 @@ export async function bft(report: Report, fixture: Fixture): Promise<void> {
       await tab.shows('liar reports evidence that too few members confirm')
       await tab.shows(/A quorum is 3 of 4[^]*n3\s+[\d,]+\s+yes, 4 of 4\s+none/)
       const text = await tab.text()
-      expect(!/leader|n\d is (?:proven|behind)/.test(text), text)
+      expect(!/leader|n\d (?:is|are) (?:proven|behind)/.test(text), text)
       await tab.audit('overview of BFT')
     })
 

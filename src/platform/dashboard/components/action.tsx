@@ -15,6 +15,11 @@ export interface CommandProps {
 /** A longer command is shown without its middle, but copied in full. */
 const shownLengthMax = 1200
 
+/** Browsers would end a line after any dash of a flag. */
+function withWholeFlags(line: string): ComponentChildren {
+  return line.split(/(?<= )(--[a-z-]{1,16})/).map((part, at) => (at % 2 === 0 ? part : <span class="flag">{part}</span>))
+}
+
 /** A command line to copy. */
 export function Command({ words, input }: CommandProps): VNode {
   const line = `${input === undefined ? '' : `${commandLine(['printf', '%s', input])} | `}${commandLine(words)}`
@@ -28,7 +33,7 @@ export function Command({ words, input }: CommandProps): VNode {
   // Browsers give the clipboard only to pages that came over https, or from their own machine.
   return (
     <div class="command">
-      <code>{line.length > shownLengthMax ? `${line.slice(0, 300)} … ${line.slice(-60)}` : line}</code>
+      <code>{withWholeFlags(line.length > shownLengthMax ? `${line.slice(0, 300)} … ${line.slice(-60)}` : line)}</code>
       {isSecureContext && (
         <button type="button" class="quiet small" onClick={copy}>
           {copied === line ? 'Copied' : 'Copy'}
