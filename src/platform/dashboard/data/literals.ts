@@ -56,7 +56,7 @@ export function scalarOf(typed: string): unknown {
   if (/^-?\d+n$/.test(typed)) return BigInt(typed.slice(0, -1))
   if (String(Number(typed)) === typed) return Number(typed)
   if (/^Bytes\(.*\)$/.test(typed)) return fromHex(typed.slice('Bytes('.length, -1)) ?? typed
-  const date = newDate(Date.parse(typed))
+  const date = newDate(typed)
   if (date.toJSON() === typed) return date
   try {
     return /^(?:"|true$|false$|null$)/.test(typed) ? JSON.parse(typed) : typed
