@@ -116,7 +116,9 @@ describe('values as text', () => {
       constants,
     )
     fc.assert(
-      fc.property(values, (value) => expect(scalarOf(literalOf(value, Infinity))).toEqual(value)),
+      fc.property(values, (value) => {
+        expect(scalarOf(literalOf(value, Infinity))).toEqual(value)
+      }),
       { numRuns: 1000 },
     )
   })
