@@ -14,7 +14,7 @@ export {
   encodeGrantPermissionArgs,
 } from './format/auth-codec.ts'
 export type { AuthStatus, Permission, UserInfo } from './format/auth-codec.ts'
-export { programPermissionKey } from './format/permission-key.ts'
+export { programPermissionKey, streamPermissionKey } from './format/permission-key.ts'
 export { accessFrom } from './format/permission.ts'
 export type { Access } from './format/permission.ts'
 export { isProductKey } from './format/reserved.ts'

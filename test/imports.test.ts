@@ -50,11 +50,11 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
-    'src/tracing dns-packet protobufjs node:',
+    'src/tracing dns-packet smol-toml strip-json-comments yaml protobufjs node:',
   'src/platform/runner':
-    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore node:',
+    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore yaml node:',
   'src/platform/gateway/http':
-    'base src/waiting net src/api src/client src/platform/service src/platform/runner prom-client node:',
+    'base src/waiting net src/api src/client src/platform/service src/platform/runner net/grpc types:net/http2 prom-client node:',
   'src/platform/gateway/yjs':
     'base src/waiting types:execution net src/api types:src/client src/platform/gateway/http ws yjs node:',
   'src/platform/dashboard':
@@ -137,7 +137,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
     'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services streams records overview frame',
-  'src/platform/gateway/http': 'catalog sites dashboard',
+  'src/platform/gateway/http': 'catalog limits sites dashboard',
   'src/platform/gateway/etcd': 'schema rpc json node services copy',
 }
 

@@ -21,6 +21,9 @@ import { RpcError } from './rpc-error.ts'
 /** Handles an HTTP request that is not a gRPC call. */
 export type OtherHandler = (stream: Http2Stream, peer: Duplex) => StreamListener
 
+/** Sees each request first. It either answers the request and returns its listener, or returns undefined. */
+export type StreamInterceptor = (stream: Http2Stream, peer: Duplex) => StreamListener | undefined
+
 export interface GrpcServerOptions<Head> {
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -35,6 +38,7 @@ export interface GrpcServerOptions<Head> {
    * `http`.
    */
   readonly other?: OtherHandler | undefined
+  readonly interceptStream?: StreamInterceptor | undefined
   /** The largest request message, in bytes. */
   readonly messageBytesMax?: number
   /** Limits of each connection. Absent limits have their defaults. */
@@ -100,6 +104,8 @@ export class GrpcServer<Head> {
   }
 
   private begin(stream: Http2Stream, peer: Duplex): StreamListener {
+    const intercepted = this.options.interceptStream?.(stream, peer)
+    if (intercepted !== undefined) return intercepted
     const { headers } = stream
     headers.derived ??= this.read(headers)
     const parsed = headers.derived as ParsedRequest<Head>

@@ -57,6 +57,7 @@ const transportRules = new OptionRules<WsTransportOptions>({
   maxConnections: 'numeric',
   takesProvisionalLinks: 'truthy',
   connectionRefused: 'function',
+  admitConnection: 'function',
   logger: 'any',
   keepaliveMs: 'numeric',
   headersTimeoutMs: 'numeric',
@@ -119,6 +120,8 @@ export interface WsTransportOptions {
   readonly takesProvisionalLinks?: boolean | undefined
   /** Called for each connection that is refused because there are too many. */
   readonly connectionRefused?: (() => void) | undefined
+  /** Gets each new connection before anything is read from it. If it returns false, the connection is closed. */
+  readonly admitConnection?: ((socket: Socket) => boolean) | undefined
   /** Gets a warning, at most once a minute, while connections are refused. */
   readonly logger?: Pick<Logger, 'warn'> | undefined
   /** After this much silence a ping is sent; after three times this the link ends. Default 5,000. */
@@ -241,7 +244,8 @@ async function listen(
     detectProtocol(socket, { scheduler, timeoutMs, http1, http2: other, tls: takesTls ? begin : undefined })
   }
   const socketServer = createSocketServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    if (admission.accept(socket)) take(socket, false)
+    if (options.admitConnection?.(socket) === false) socket.destroy()
+    else if (admission.accept(socket)) take(socket, false)
   })
   handleUpgrades(server, settings, {
     link: (link, socket) => {

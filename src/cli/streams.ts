@@ -4,6 +4,7 @@
  */
 import { NitroError, isNitroError, text } from '../../base/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
+import { deadLettersName, pendingDeadLetters, retryDeadLetters } from '../platform/service/codec.ts'
 import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
 import type { AppScope } from './app.ts'
 import { bytesMember } from './bytes-text.ts'
@@ -23,12 +24,9 @@ export interface Retention {
   readonly retainTime?: number
 }
 
-/** The consumer group on a dead-letter stream whose offsets record which events have been retried. */
-const retriedGroup = 'retried'
 const waitMs = 10_000
 
 const fullName = ({ namespace }: AppScope, name: string): string => `${namespace}/${streamName(name)}`
-const deadLetters = (name: string, group: string): string => `${name}.dead.${group}`
 
 /** Throws `NotFound`. */
 async function statusOf(scope: AppScope, name: string): Promise<StreamStatus> {
@@ -110,26 +108,23 @@ export async function groupsOf(scope: AppScope, name: string): Promise<readonly 
   for (const { name: group, position, lag } of (await app.stream(name).status({ timeoutMs })).groups) {
     // A dead-letter stream can exist only for group names that apps may use.
     const dead = /^[\w-]{1,63}$/.test(group)
-      ? await app.stream(deadLetters(name, group)).status({ timeoutMs })
+      ? await pendingDeadLetters(scope.client.streams, fullName(scope, deadLettersName(name, group)), { timeoutMs })
       : undefined
-    const left = dead && (dead.groups.find((one) => one.name === retriedGroup)?.lag ?? dead.last + 1 - dead.first)
+    const left = dead && dead.next - dead.first
     rows.push({ group, position, lag, deadLetters: left })
   }
   return rows
 }
 
-/**
- * Appends a group's dead letters to the stream again, and returns their number. Each append commits together with the
- * offset, so concurrent retries never duplicate an event.
- */
+/** Appends a group's dead letters to the stream again, and returns their number. */
 export async function retry(scope: AppScope, name: string, group: string, isForAll: boolean): Promise<number> {
   const {
-    client: { streams, store },
+    client: { streams },
     timeoutMs,
   } = scope
   const status = await statusOf(scope, name)
   const others = status.groups.map((one) => one.name).filter((one) => one !== groupName(group))
-  const deadName = fullName(scope, deadLetters(name, groupName(group)))
+  const deadName = fullName(scope, deadLettersName(name, groupName(group)))
   if ((await streams.status(deadName, { timeoutMs })) === undefined) {
     if (others.length < status.groups.length) return 0
     throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
@@ -138,28 +133,7 @@ export async function retry(scope: AppScope, name: string, group: string, isForA
     const message = `other groups would get the events a second time: ${others.join(', ')}; --all-groups accepts that`
     throw new NitroError('InvalidArgument', message)
   }
-  await streams.begin(deadName, retriedGroup, 1, { timeoutMs })
-  const dead = await statusOf(scope, deadLetters(name, group))
-  const offsets = dead.groups.find((one) => one.name === retriedGroup)?.places.map(({ next }) => next) ?? [1]
-  let retried = 0
-  // Stop at the current end, because events that fail again return to this stream.
-  for await (const { sequence, partition, key, value } of readEvents(scope, dead, {
-    from: Math.min(...offsets),
-    end: dead.next,
-  })) {
-    if (sequence < (offsets[partition] ?? 1)) continue
-    try {
-      await store
-        .txn()
-        .then(streams.moved(deadName, retriedGroup, [{ partition, next: sequence + 1 }], { number: dead.number }))
-        .then(streams.appended(status.name, [{ value, key }]))
-        .commit({ timeoutMs })
-      retried++
-    } catch (error) {
-      if (!isNitroError(error, 'NotHeld')) throw error
-    }
-  }
-  return retried
+  return retryDeadLetters(scope.client, status.name, group, { timeoutMs })
 }
 
 /** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */

@@ -47,14 +47,17 @@ const scripts: Readonly<Record<string, string>> = {
   lottery: 'the example lottery in a browser; needs chromium',
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
+  jobs: '100,000 delayed and failing jobs, while consumers and the leader are killed',
+  grpc: "grpcurl and Connect's web client at an app and through the gateway; needs grpcurl",
   tracing: 'a request through the gateway, two services and a stream is one trace of OpenTelemetry',
   run: 'services under runners and behind the gateway, while any of them is killed',
+  apps: 'projects of Next.js, Express, Socket.IO, NestJS, pnpm and Yarn under a runner; needs chromium',
   dashboard: 'the pages of the dashboard in a browser; needs chromium',
   day: 'one day with all parts, by the lines of the installed manual; needs chromium and etcdctl',
 }
 
 /** The scripts that take `--consensus bft`. */
-const withBft = ['trust', 'documents', 'yjs', 'modules', 'draws', 'service', 'streams', 'run']
+const withBft = ['trust', 'documents', 'yjs', 'modules', 'draws', 'service', 'streams', 'jobs', 'run']
 
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {

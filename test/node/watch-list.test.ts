@@ -15,6 +15,11 @@ test('of many watches those are listed that are furthest behind, and all are cou
   expect([count, slow, watches.map(({ behind }) => behind)]).toEqual([100, 9, [99, 98, 97]])
 })
 
+test("internal watches do not crowd out a user's", () => {
+  const internal = Array.from({ length: 20 }, () => watchOf(0, ['\0nshop/', '\0nshop0']))
+  expect(watchList([...internal, watchOf(0)], 3).watches.map(({ start }) => text(start))).toContain('a')
+})
+
 test('documents are told by their names, and long keys are cut', () => {
   const { watches } = watchList([watchOf(1, documentBounds('notes/7')), watchOf(0, ['k'.repeat(600)])])
   expect(watches.map(({ of, start, end }) => [of, text(start), text(end)])).toEqual([

@@ -11,18 +11,23 @@ const listedMax = 200
 /** Keys are truncated to this length, which keeps the response below 250 kB. */
 const keyBytesMax = 512
 
+/** At the same lag, a user's watch comes before one of reserved keys. */
+function rankOf({ behind, spec: { start, end } }: OpenWatch): number {
+  return 2 * behind + Number(!start.startsWith('\0') || documentNames(start, end) !== undefined)
+}
+
 export function watchList(watches: Iterable<OpenWatch>, listed = listedMax): WatchList {
   let worst: OpenWatch[] = []
   let count = 0
   let slow = 0
   let least = -1
-  const cut = (): OpenWatch[] => worst.sort((one, other) => other.behind - one.behind).slice(0, listed)
+  const cut = (): OpenWatch[] => worst.sort((one, other) => rankOf(other) - rankOf(one)).slice(0, listed)
   for (const watch of watches) {
     count++
     if (watch.isSlow) slow++
-    if (watch.behind <= least || worst.push(watch) < 2 * listed) continue
+    if (rankOf(watch) <= least || worst.push(watch) < 2 * listed) continue
     worst = cut()
-    least = worst.at(-1)?.behind ?? least
+    least = Math.min(...worst.map(rankOf))
   }
   return { count, slow, watches: cut().map(infoOf) }
 }

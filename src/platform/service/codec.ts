@@ -1,6 +1,6 @@
 /**
- * Exports for code that manages services without running an app: call permissions, registry entries and the fields of
- * input schemas.
+ * Exports for code that manages services without running an app: call permissions, registry entries, the fields of
+ * input schemas, streams and records. All of them also run in a browser.
  */
 export { allowCalls, forbidCalls, withoutDiscoveryPermissions } from './auth/grants.ts'
 export { callPermission, callTargetOf } from './auth/permission.ts'
@@ -8,3 +8,19 @@ export { decodeEntry, servicesPrefix } from './discovery/entry.ts'
 export { fieldsOf, isSwitch, shapeOf } from './definition/shape.ts'
 export type { Field, Shape } from './definition/shape.ts'
 export type { Description, EndpointDescription } from './definition/describe.ts'
+export { isDate, newDate } from './codecs/dates.ts'
+export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
+export type { Found, RecordQuery, Stored } from './records/api.ts'
+export { tablePrefix, tablesPrefix } from './records/engine.ts'
+export { TableInspector } from './records/inspector.ts'
+export type { TableSummary } from './records/inspector.ts'
+export { fullName } from './streams/backend.ts'
+export { pendingDeadLetters, retryDeadLetters } from './streams/dead-letter-retry.ts'
+export {
+  assignmentName,
+  assignmentsPrefix,
+  deadLettersName,
+  isConsumerAssignment,
+  originOf,
+} from './streams/derived-names.ts'
+export { positionOf } from './streams/reader.ts'

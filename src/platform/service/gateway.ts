@@ -15,6 +15,7 @@ export { HttpError } from './http/errors.ts'
 export { forwardedCodecs, Forwarder } from './http/forwarder.ts'
 export { remoteOf, tokenOf } from './http/head.ts'
 export { headerOf, Http1Exchange, isEncrypted } from './http/http1.ts'
+export { Http2Exchange } from './http/http2.ts'
 export { type BuiltInRoute, pathAndQuery } from './http/router.ts'
 export {
   type RequestHeaders,

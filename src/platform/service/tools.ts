@@ -1,4 +1,5 @@
 /** Internal exports for command-line tools that build and display service messages without knowing their types. */
+export { newDate } from './codecs/dates.ts'
 export { json } from './codecs/json.ts'
 export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
 export { endpointName, serviceName } from './definition/names.ts'

@@ -30,7 +30,7 @@ export async function createAppData(client: Client, prefix: string): Promise<voi
 /** The routes that show what {@link createAppData} has made, with their texts. */
 export function appDataPlaces(prefix: string): Readonly<Record<string, RegExp>> {
   return {
-    '#/streams': new RegExp(String.raw`${prefix}-orders\s+2\s+\d+ B\s+1\s+0\s+2`),
+    '#/streams': new RegExp(String.raw`${prefix}-orders\s+2\s+0\s+\d+ B\s+1\s+0\s+2`),
     '#/records': new RegExp(String.raw`${prefix}-users\s+none\s+1`),
     [`#/records?table=${prefix}-users&id=ada`]: /ada\s+\{"city": "Bern"\}[^]*Expires\s+never/,
     [`#/streams?stream=${prefix}-orders&dead=billing&event=1`]: /2 dead letters[^]*no such account[^]*Attempts\s+1/,

@@ -11,15 +11,17 @@ export async function streams(report: Report, fixture: Fixture): Promise<void> {
   const { client } = site
   await using app = appOn(client)
   await createDeadLetters(app, 'orders', 30, `no account ${hostileMarkup}`)
+  await app.stream('orders').append({ order: 31 }, { delayMs: 3_600_000 })
   await client.streams.begin('default/orders', 'mail', 11)
   const tab = await fixture.open(site, '#/streams')
   const audit = async (name: string): Promise<void> => (fixture.isShort ? tab.expectQuiet() : tab.audit(name, true))
 
   await report.check('a stream shows the lag of its groups, and their dead letters with reason and value', async () => {
-    await tab.shows(/^orders\s+30\s+[\d.,]+ \w+\s+2\s+20\s+30/m)
+    await tab.shows(/^orders\s+30\s+1\s+[\d.,]+ \w+\s+2\s+20\s+30/m)
     await audit('streams')
     await link(tab, 'orders').click()
     await tab.shows(/billing\s+none\s+0[^]*mail\s+none\s+20\s+event 11\s+0[^]*customer-\d+\s+\{"order": \d+\}/)
+    await tab.shows('1 not due yet')
     await audit('stream')
     await link(tab, '30 dead letters').click()
     await expectText(tab)

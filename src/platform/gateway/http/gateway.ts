@@ -13,6 +13,7 @@ import { atMost, nextTurn } from '../../../waiting/index.ts'
 import { Calls } from './calls.ts'
 import { DashboardPort } from './dashboard-port.ts'
 import type { DashboardOptions, SharedGatewayState } from './dashboard-port.ts'
+import { GatewayGrpcCatalog } from './grpc-catalog.ts'
 import { Router } from './router.ts'
 import { Namespaces, namespaceName } from './catalog/namespaces.ts'
 import type { GatewayPorts } from './catalog/ports.ts'
@@ -181,6 +182,11 @@ class RunningGateway implements Gateway {
       isDraining,
       targets: calls,
       take: calls.take,
+      grpcCatalog: new GatewayGrpcCatalog(namespaces),
+      http1: {
+        handler: (request, response) => this.router.http(request, response),
+        requestsMax: limits.connectionsMax,
+      },
       codecs: forwardedCodecs,
       limits: defaultLimits,
     })
@@ -254,6 +260,7 @@ class RunningGateway implements Gateway {
       http: router.http,
       upgrade: router.upgrade,
       http2: callListener.http2,
+      prefersHttp2: true,
       webSocket: callListener.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: this.limits.connectionsMax,
@@ -276,7 +283,8 @@ class RunningGateway implements Gateway {
     this.dashboard?.stopAccepting()
     const drained = this.traffic.drain()
     this.callListener.drain()
-    await atMost(scheduler, graceMs, drained)
+    const sent = drained.then(() => nextTurn(scheduler)).then(() => this.callListener.flush(graceMs))
+    await atMost(scheduler, graceMs, sent)
     // The last HTTP/2 and WebSocket responses are flushed at the end of the turn.
     await nextTurn(scheduler)
     await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])

@@ -61,7 +61,8 @@ export class Router {
       if (prefix === undefined && verdict.passes) return next()
       const response = responseOn(request, socket)
       this.begin(request, response)(service)
-      if (!verdict.passes) refuse({ request, response }, new NitroError('PermissionDenied', verdict.message))
+      if (prefix === undefined && !verdict.passes)
+        refuse({ request, response }, new NitroError('PermissionDenied', verdict.message))
       else if (service !== undefined && prefix !== undefined) sites.take({ request, response, prefix, head }, service)
     })
   }

@@ -2,6 +2,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
+import { byWeight } from '../discovery/srv-choice.ts'
 import type { Callee, Callees } from './callees.ts'
 
 /**
@@ -76,6 +77,8 @@ export function choose(
   nowMs: number,
 ): Callee | undefined {
   if (from.length === 0) return undefined
+  const weighted = balance === undefined || balance === 'random' ? byWeight(from, random) : undefined
+  if (weighted !== undefined) return weighted
   if (balance === undefined || balance === 'load') return byLoad(from, random, nowMs)
   if (balance === 'random') return from[random.below(from.length)]
   if (balance === 'roundRobin') return from[callees.rotation++ % from.length]

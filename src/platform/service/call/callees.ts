@@ -176,5 +176,6 @@ export class Callees implements ChannelOwner {
 }
 
 function isSameDestination(one: Instance, other: Instance): boolean {
-  return one.address === other.address && one.user === other.user
+  const isSameRank = one.priority === other.priority && one.weight === other.weight
+  return one.address === other.address && one.user === other.user && isSameRank
 }

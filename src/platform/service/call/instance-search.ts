@@ -12,6 +12,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
+import { isRanked, ofFirstPriority } from '../discovery/srv-choice.ts'
 import type { RpcConnection } from '../wire/connection.ts'
 import type { AbortListeners } from './aborts.ts'
 import { byLoad, choose } from './balance.ts'
@@ -70,7 +71,7 @@ export abstract class InstanceSearch extends DeadlineEntry implements Connection
     const { where, balance } = this.options
     try {
       const ready = this.route.service.callees.ready(nowMs)
-      const isPlain = where === undefined && balance === undefined && this.avoided === undefined
+      const isPlain = where === undefined && balance === undefined && this.avoided === undefined && !isRanked(ready)
       const callee = isPlain ? byLoad(ready, this.ports.random, nowMs) : this.chooseFrom(ready, nowMs)
       if (callee === undefined) return this.seek(nowMs)
       const { connection } = callee.channel
@@ -87,13 +88,14 @@ export abstract class InstanceSearch extends DeadlineEntry implements Connection
     return choose(this.eligible(from), options.balance, route.service.callees, ports.random, nowMs)
   }
 
-  /** Returns the instances that match `where` and have not already failed this call. */
+  /** Returns the instances that match `where` and have not already failed this call, without their backups. */
   private eligible(from: readonly Callee[]): readonly Callee[] {
     const { avoided } = this
     const { where } = this.options
-    return from.filter(
+    const allowed = from.filter(
       (callee) => avoided?.includes(callee) !== true && (where === undefined || where(callee.instance)),
     )
+    return ofFirstPriority(allowed)
   }
 
   /**

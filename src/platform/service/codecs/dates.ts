@@ -1,10 +1,16 @@
 /** Creates and recognizes `Date` values for the message codecs. Nothing here reads the clock. */
-import { types } from 'node:util'
 
-export function newDate(ms: number): Date {
-  return new Date(ms)
+export function newDate(time: number | string): Date {
+  return new Date(time)
 }
 
 export function isDate(value: unknown): value is Date {
-  return types.isDate(value)
+  if (typeof (value as Partial<Date> | null | undefined)?.getTime !== 'function') return false
+  try {
+    // This accepts the dates of every realm, and throws for all else.
+    Date.prototype.getTime.call(value)
+    return true
+  } catch {
+    return false
+  }
 }

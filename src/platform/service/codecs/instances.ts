@@ -2,7 +2,6 @@
  * Decides how the message codecs encode class instances. An instance is sent as its own enumerable fields, and is
  * rejected if its content is stored elsewhere and would be lost.
  */
-import { types } from 'node:util'
 import { builtInTag, isError } from '../../../../base/index.ts'
 import { unsendable } from './errors.ts'
 
@@ -30,8 +29,10 @@ function isPending(value: { readonly then?: unknown; readonly pipe?: unknown }):
   return typeof value.then === 'function' || (typeof value.pipe === 'function' && Symbol.asyncIterator in value)
 }
 
+const boxTags = new Set(['String', 'Number', 'Boolean', 'BigInt', 'Symbol'])
+
 function isBuiltIn(value: object, tag: string): boolean {
-  if (ArrayBuffer.isView(value) || types.isBoxedPrimitive(value)) return true
+  if (ArrayBuffer.isView(value) || boxTags.has(tag)) return true
   const builtIn = (globalThis as Record<string, unknown>)[tag]
   return typeof builtIn === 'function' && value instanceof builtIn
 }

@@ -1,5 +1,5 @@
 /** Decodes the MessagePack of service calls, events and records, with the extensions for JavaScript's own types. */
-import { readMsgpack } from '../../../../base/index.ts'
+import { hex, readMsgpack } from '../../../../base/index.ts'
 import type { MsgpackExtension, MsgpackRules } from '../../../../base/index.ts'
 import { newDate } from './dates.ts'
 import { extension } from './msgpack-types.ts'
@@ -35,7 +35,7 @@ function mapOf(items: readonly unknown[], refusal: Refusal): Map<unknown, unknow
 
 function bigintOf(bytes: Uint8Array, refusal: Refusal): bigint {
   if (bytes.length === 0) throw refusal('a bigint is empty')
-  return BigInt.asIntN(8 * bytes.length, BigInt(`0x${Buffer.from(bytes).toString('hex')}`))
+  return BigInt.asIntN(8 * bytes.length, BigInt(`0x${hex(bytes)}`))
 }
 
 /** Reads the three timestamp formats of the specification, of 32, 64 and 96 bits. */

@@ -9,6 +9,7 @@ import type { HeaderList } from '../../../../net/http2/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { Http2Handler, HttpHandler, PageRules, TextSocketHandler } from '../../../../net/node.ts'
 import { GrpcServer } from '../../../../net/grpc/index.ts'
+import type { StreamInterceptor } from '../../../../net/grpc/index.ts'
 import type { ServiceLimits } from '../api.ts'
 import type { CallListener } from '../wire/inbound-call.ts'
 import { Http1Connections } from './connections.ts'
@@ -97,6 +98,7 @@ export interface BareListenerOptions extends Omit<HttpListenerOptions, 'director
   readonly pages: PageRules
   readonly paths: ReadonlyMap<string, BuiltInRoute>
   readonly targets: TargetFinder
+  readonly interceptStream?: StreamInterceptor | undefined
   /**
    * The server's handler for HTTP/1, which then also gets the encrypted HTTP/2 requests that are not gRPC. In TLS the
    * server chooses the protocol before it knows the request, so all its routes must work in both.
@@ -128,6 +130,7 @@ export function createBareListener(options: BareListenerOptions): HttpListener {
     take: rpc.take,
     messageBytesMax: limits.messageBytesMax,
     limits: { streamUnsentBytes: limits.creditBytes },
+    interceptStream: options.interceptStream,
     other: (stream, peer) => {
       const exchange = new Http2Exchange(stream, peer, scheduler)
       if (bridge !== undefined && exchange.isEncrypted) bridge.answer(exchange)

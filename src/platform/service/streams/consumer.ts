@@ -12,6 +12,7 @@ import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
+import { assignmentName } from './derived-names.ts'
 import type { ConsumerSettings } from './input.ts'
 import { Partition, finalCommitMs } from './partition.ts'
 import type { ConsumerContext } from './consumer-context.ts'
@@ -183,7 +184,7 @@ export class GroupConsumer implements Consumer {
     }
     const places = new OffsetCommitter({ ...params, retrier, state, stream, number, signal: left.signal, broken })
     const pageBytes = Math.min(256 * 1024, Math.ceil(aheadBytes / partitions))
-    const resource = `streams/${params.name}/${params.group}/${number}/`
+    const resource = assignmentName(params.name, params.group, number)
     const work: ConsumerContext = {
       ...params,
       owner: this,

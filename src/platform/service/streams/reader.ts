@@ -3,7 +3,14 @@
  * each group.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { EventStreams, RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../../api/index.ts'
+import type {
+  EventStreams,
+  RequestOptions,
+  StreamPage,
+  StreamPlace,
+  StreamSettings,
+  StreamStatus,
+} from '../../../api/index.ts'
 import { onAbort, pause } from '../../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
@@ -113,15 +120,26 @@ export async function summaryOf(
   checkPartitions(name, settings, partitions)
   const groups: GroupStatus[] = []
   for (const group of status.groups) {
-    let position = next
-    // The offset of an idle partition lags, so only an actual event shows that work remains.
-    for (const [from, partitionsThere] of byPlace(group.places)) {
-      if (from >= position) break
-      position = Math.min(position, await firstFrom(streams, stream, { ...options, from, partitions: partitionsThere }))
-    }
+    const position = await positionOf(streams, status, group.places, options)
     groups.push({ name: group.name, position, lag: next - position })
   }
   return { first, last: next - 1, bytes, partitions, delayed, groups }
+}
+
+/** Returns the sequence number of the oldest event at or after these offsets, or the stream's `next` if there is none. */
+export async function positionOf(
+  streams: EventStreams,
+  { name, next }: Pick<StreamStatus, 'name' | 'next'>,
+  places: readonly StreamPlace[],
+  options: RequestOptions,
+): Promise<number> {
+  let position = next
+  // The offset of an idle partition lags, so only an actual event shows that work remains.
+  for (const [from, partitions] of byPlace(places)) {
+    if (from >= position) break
+    position = Math.min(position, await firstFrom(streams, name, { ...options, from, partitions }))
+  }
+  return position
 }
 
 /** Groups the partitions by offset, lowest first. */
