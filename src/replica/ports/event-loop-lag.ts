@@ -4,13 +4,14 @@
  */
 import type { Clock } from '../../../base/index.ts'
 
-const windowMs = 60_000
+const windowMs = 5_000
+const windowsOfMinute = 60_000 / windowMs
 
 /** Keeps the last and the worst lateness of about a minute. */
 export class EventLoopLag {
   private readonly clock: Clock
   private windowStartMs: number
-  private worstBeforeMs = 0
+  private worstBeforeMs: readonly number[] = []
   private worstNowMs = 0
   /** Lateness of the last tick. */
   lastMs = 0
@@ -23,7 +24,7 @@ export class EventLoopLag {
   add(lateMs: number): void {
     const nowMs = this.clock.monotonicMs()
     if (nowMs - this.windowStartMs > windowMs) {
-      this.worstBeforeMs = this.worstNowMs
+      this.worstBeforeMs = [...this.worstBeforeMs, this.worstNowMs].slice(-windowsOfMinute)
       this.worstNowMs = 0
       this.windowStartMs = nowMs
     }
@@ -31,8 +32,8 @@ export class EventLoopLag {
     this.worstNowMs = Math.max(this.worstNowMs, lateMs)
   }
 
-  /** The worst lateness in this window and the one before. */
+  /** The worst lateness in this window and the minute before. */
   get worstMs(): number {
-    return Math.max(this.worstBeforeMs, this.worstNowMs)
+    return Math.max(...this.worstBeforeMs, this.worstNowMs)
   }
 }
