@@ -25,17 +25,13 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
 const streamSweepMs = 1000
 
 /**
- * Drops lapsed reports of shortages, and once a second the expired events of all streams from flag 13 on. Before that
- * flag it does so only while growth is limited, since the append that would drop them could be refused because of them.
+ * Drops lapsed reports of shortages, and once a second the expired events of streams. While growth is limited, that
+ * includes streams from before flag 13, since the append that would drop their events could be refused because of them.
  */
-export function expireForSpace(
-  { space, state, streams }: MachineParts,
-  previousLogTime: number,
-  logTime: number,
-): void {
+export function expireForSpace({ space, streams }: MachineParts, previousLogTime: number, logTime: number): void {
   space.shortages.expire(logTime)
   space.renewAllowance()
-  if (logTime >= sweepAfter(previousLogTime) && (space.isLimited || state.hasJobsFlag())) streams.expire(logTime)
+  if (logTime >= sweepAfter(previousLogTime)) streams.expire(logTime, space.isLimited)
 }
 
 function sweepAfter(logTime: number): number {

@@ -188,6 +188,7 @@ export class StreamCommands {
     this.growth?.check()
     if (stream === undefined) this.streams.make(name, settings)
     else this.streams.set(stream, settings, this.times)
+    if (stream !== undefined && this.hasJobs) this.streams.enableIdleExpiry(stream)
     const writer = new ByteWriter(32)
     writeStreamSettings(writer, settings)
     return writer.view()
@@ -241,7 +242,9 @@ export class StreamCommands {
 
   private appendTo(name: string, events: NewEvents): readonly SequenceRun[] {
     const { streams } = this
-    return streams.append(streams.find(name) ?? streams.make(name, streamDefaults), events, this.times)
+    const stream = streams.find(name) ?? streams.make(name, streamDefaults)
+    if (this.hasJobs) streams.enableIdleExpiry(stream)
+    return streams.append(stream, events, this.times)
   }
 
   private checkStreamLimit(name: string): void {

@@ -8,9 +8,10 @@ export function isTailOld({ end, settings }: Stream, logTime: number): boolean {
   return end.length > 0 && logTime - end.sinceMs > settings.retainMs * tailAgeFraction
 }
 
-/** The log time after which the oldest events of a stream are too old. */
+/** The log time after which the oldest events of an idle stream are dropped. */
 export function expiryOf(stream: Stream): number {
-  return stream.bytes === 0 ? Infinity : (stream.blocks[0] ?? stream).lastLogMs + stream.settings.retainMs
+  if (stream.bytes === 0 || !stream.expiresWhileIdle) return Infinity
+  return (stream.blocks[0] ?? stream).lastLogMs + stream.settings.retainMs
 }
 
 /** Counts the oldest blocks whose events are all older than `retainMs`, or without which at least `retainBytes` remain. */

@@ -3,7 +3,7 @@
  *
  *   head    u8 format, latin1 name, settings, uint next, uint touched, uint last time, uint last log time,
  *           the tail: uint first sequence, uint first log time, 4 x u32 hash,
- *           once an event was delayed: uint time of the last delayed append, uint last released sequence
+ *           once written under flag 13: uint time of the last delayed append, uint last released sequence
  */
 import { ByteWriter, NitroError } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
@@ -37,6 +37,8 @@ export class Stream {
   /** Undefined until an event has an id. */
   ids: RecentIds | undefined
   readonly groups: Map<string, Group> = new Map()
+  /** Set by the first append or change of settings under flag 13, so that an upgrade alone drops no events. */
+  expiresWhileIdle = false
   /** The time from which the last delay was counted, in ms since 1970. */
   delayedAtMs = 0
   /** The sequence of the last event that had been delayed. */
@@ -62,7 +64,7 @@ export function encodeHead(stream: Stream): ByteWriter {
   writeStreamSettings(writer, settings)
   for (const number of [next, touched, lastAtMs, lastLogMs, end.first, end.sinceMs]) writer.uint(number)
   for (const lane of end.hash) writer.u32(lane)
-  if (delayedAtMs > 0 || lastReleased > 0) for (const number of [delayedAtMs, lastReleased]) writer.uint(number)
+  if (stream.expiresWhileIdle) for (const number of [delayedAtMs, lastReleased]) writer.uint(number)
   return writer
 }
 
@@ -79,6 +81,7 @@ export function decodeHead(number: number, reader: ByteReader): Stream {
   stream.end.sinceMs = reader.uint()
   stream.end.hash.set([reader.u32(), reader.u32(), reader.u32(), reader.u32()])
   if (reader.remaining > 0) {
+    stream.expiresWhileIdle = true
     stream.delayedAtMs = reader.uint()
     stream.lastReleased = reader.uint()
   }

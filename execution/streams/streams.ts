@@ -226,9 +226,15 @@ export class Streams {
     return bytes.length + Math.min(runs + 2 * delayed, count) * runHeadBytesMax + delayed * delayedEventBytes
   }
 
-  /** Applies the retention of all streams. */
-  expire(logTime: number): void {
-    for (const stream of this.all()) this.retain(stream, logTime)
+  enableIdleExpiry(stream: Stream): void {
+    if (stream.expiresWhileIdle) return
+    stream.expiresWhileIdle = true
+    this.heads.changed(stream)
+  }
+
+  /** Applies the retention of the streams that expire while idle, and of all if growth is limited. */
+  expire(logTime: number, isGrowthLimited: boolean): void {
+    for (const stream of this.all()) if (isGrowthLimited || stream.expiresWhileIdle) this.retain(stream, logTime)
   }
 
   /** Returns the database writes for all changes since the last call. */

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { decodeStreamFacts, encodeStreamStatus, waitingIdOf } from '../../execution/index.ts'
 import { put } from '../../src/store/index.ts'
+import { activateCommand } from '../support/activation.ts'
 import { payloadOf } from './harness.ts'
 import { StreamHarness } from './streams-harness.ts'
 
@@ -212,4 +213,17 @@ test('an idle stream asks for one entry to drop its events, but not before flag 
   for (const each of [box, older]) pass(each, 7 * dayMs + 1_000)
   expect([await box.values(name), await older.values(name)]).toEqual([[], ['x']])
   expect(box.machine.nextDeadline).toBeUndefined()
+})
+
+test('an upgrade drops no events of an idle stream, until that stream is written again', async () => {
+  const box = new StreamHarness()
+  await box.streams.append(name, [{ value: 'old' }])
+  box.run(activateCommand({ programs: [], flags: [1, 2, 3, 4, 5, 11, 13] }))
+  restart(box)
+  pass(box, 30 * dayMs)
+  expect([await box.values(name), box.machine.nextDeadline]).toEqual([['old'], undefined])
+  await box.streams.append(name, [{ value: 'new' }])
+  restart(box)
+  pass(box, 8 * dayMs)
+  expect(await box.values(name)).toEqual([])
 })
