@@ -17,7 +17,9 @@ const shownLengthMax = 1200
 
 /** Browsers would end a line after any dash of a flag. */
 function withWholeFlags(line: string): ComponentChildren {
-  return line.split(/(?<= )(--[a-z-]{1,16})/).map((part, at) => (at % 2 === 0 ? part : <span class="flag">{part}</span>))
+  return line
+    .split(/(?<= )(--[a-z-]{1,16})/)
+    .map((part, at) => (at % 2 === 0 ? part : <span class="flag">{part}</span>))
 }
 
 /** A command line to copy. */

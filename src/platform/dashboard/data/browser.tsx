@@ -19,7 +19,17 @@ import { commandFor, commit, cliCommand } from './changes.ts'
 import { Filter, Icon } from './controls.tsx'
 import { useWatched } from './refresh.ts'
 import { KeyCard } from './key.tsx'
-import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, keyArgument, productPrefix } from './keys.ts'
+import {
+  allowedSpans,
+  folderOf,
+  homeOf,
+  keyOf,
+  keyText,
+  mayChange,
+  overlap,
+  keyArgument,
+  productPrefix,
+} from './keys.ts'
 import { readListing, readPreviews } from './listing.ts'
 import type { Listing, Preview, Row } from './listing.ts'
 import { ShowInternal, useShowsInternal } from './show-internal.tsx'
@@ -95,10 +105,10 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
           <NewKey prefix={prefix} />
         </div>
       </div>
-<div class="row">
-<PrefixFilter prefix={prefix} />
-{internal.length > 0 && <ShowInternal what="keys" />}
-</div>
+      <div class="row">
+        <PrefixFilter prefix={prefix} />
+        {internal.length > 0 && <ShowInternal what="keys" />}
+      </div>
       <Loaded live={live}>
         {(shown) => (
           <>
@@ -109,12 +119,14 @@ function Folder({ where }: { readonly where: BrowserLocation }): VNode {
               keyOf={(row) => row.key}
               empty={empty}
             />
-<Pager links={{
-'First page': from !== '' && hrefAt({ ...where, from: undefined }),
-[`Next ${rowsPerPage}`]: shown.next !== undefined && hrefAt({ ...where, from: shown.next }),
-}}>
-{shown.count > 0 && `${counted(shown.count, 'key')} in all`}
-</Pager>
+            <Pager
+              links={{
+                'First page': from !== '' && hrefAt({ ...where, from: undefined }),
+                [`Next ${rowsPerPage}`]: shown.next !== undefined && hrefAt({ ...where, from: shown.next }),
+              }}
+            >
+              {shown.count > 0 && `${counted(shown.count, 'key')} in all`}
+            </Pager>
           </>
         )}
       </Loaded>
@@ -132,7 +144,7 @@ function columnsOf(where: BrowserLocation, { previews }: FolderView): readonly C
     >
       <Icon of={count === undefined ? 'key' : 'folder'} />
       <span>{keyText(key.slice(folder.length) || key)}</span>
-{folder === '' && key.startsWith(productPrefix) && <Badge>internal</Badge>}
+      {folder === '' && key.startsWith(productPrefix) && <Badge>internal</Badge>}
     </a>
   )
   const value = ({ key, count }: Row): VNode => {

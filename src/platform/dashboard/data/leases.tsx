@@ -34,9 +34,7 @@ export function Leases(): VNode {
       run={() => client.leases.revoke(id)}
     >
       <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
-      {hasInternalKeys && (
-        <p>An app or a runner uses this lease, and will be missing until it registers again.</p>
-      )}
+      {hasInternalKeys && <p>An app or a runner uses this lease, and will be missing until it registers again.</p>}
     </Action>
   )
   const columns: Column<LeaseRow>[] = [
@@ -48,13 +46,19 @@ export function Leases(): VNode {
   return (
     <section class="card" aria-label="Leases">
       <div class="row">
-<Filter label="Ids that begin with" value={typed} onInput={setTyped} />
-<ShowInternal what="leases" />
-</div>
+        <Filter label="Ids that begin with" value={typed} onInput={setTyped} />
+        <ShowInternal what="leases" />
+      </div>
       <Loaded live={live}>
         {({ rows }) => (
           <>
-            <Table label="Leases" columns={columns} rows={rows.slice(0, rowsPerPage)} keyOf={({ id }) => id} empty={`There are no leases${showsInternal ? '' : ', apart from internal ones'}.`} />
+            <Table
+              label="Leases"
+              columns={columns}
+              rows={rows.slice(0, rowsPerPage)}
+              keyOf={({ id }) => id}
+              empty={`There are no leases${showsInternal ? '' : ', apart from internal ones'}.`}
+            />
             <TruncationHint count={rows.length} />
           </>
         )}

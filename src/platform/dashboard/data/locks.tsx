@@ -5,11 +5,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'
-import {
-  decodeInspectResult,
-  encodeInspectArgs,
-  syncKinds,
-} from '../../../../execution/codec.ts'
+import { decodeInspectResult, encodeInspectArgs, syncKinds } from '../../../../execution/codec.ts'
 import type { SyncHolding, SyncListItem } from '../../../../execution/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Age } from '../components/age.tsx'
@@ -46,11 +42,18 @@ export function Locks(): VNode {
   const [typed, setTyped] = useState('')
   const [chosen, setChosen] = useState<SyncListItem | undefined>(undefined)
   const live = usePoll(
-    (signal) => readLocks(session.client.engine, readablePrefixes(session, keyOf(typed)), { rowsMax: rowsPerPage, showsInternal, signal }),
+    (signal) =>
+      readLocks(session.client.engine, readablePrefixes(session, keyOf(typed)), {
+        rowsMax: rowsPerPage,
+        showsInternal,
+        signal,
+      }),
     [session, typed, showsInternal],
   )
   const holder = ({ kind, holder: first, holding }: SyncListItem): string =>
-    first === undefined ? 'nobody' : `${holderText(kind, first)}${holding > 1 ? ` and ${countText(holding - 1)} more` : ''}`
+    first === undefined
+      ? 'nobody'
+      : `${holderText(kind, first)}${holding > 1 ? ` and ${countText(holding - 1)} more` : ''}`
   const columns: Column<SyncListItem>[] = [
     { title: 'Name', cell: (one) => <KeyName of={resourceName(one)} isInternal={isInternalResource(one)} /> },
     { title: 'Kind', cell: ({ kind }) => <Badge>{titles[kind] ?? 'other'}</Badge> },
@@ -70,9 +73,9 @@ export function Locks(): VNode {
   return (
     <section class="card" aria-label="Locks">
       <div class="row">
-<Filter label="Names that begin with" value={typed} onInput={setTyped} />
-<ShowInternal what="locks" />
-</div>
+        <Filter label="Names that begin with" value={typed} onInput={setTyped} />
+        <ShowInternal what="locks" />
+      </div>
       <Loaded live={live}>
         {(rows) => (
           <>

@@ -65,7 +65,8 @@ function Range({ watch }: { readonly watch: WatchInfo }): VNode {
     end === `${start}\0` ? '' : end === prefixEnd(start) ? '…' : end === '' ? ' and on' : ` to ${keyText(end)}`
   return (
     <>
-      {isAll ? 'all' : <KeyName of={start} rest={rest} isInternal={isInternalWatch(watch)} />} {watch.of === 'documents' && <Badge>documents</Badge>}
+      {isAll ? 'all' : <KeyName of={start} rest={rest} isInternal={isInternalWatch(watch)} />}{' '}
+      {watch.of === 'documents' && <Badge>documents</Badge>}
     </>
   )
 }
@@ -99,7 +100,12 @@ export function Watches(): VNode {
       .filter((one) =>
         [keyText(latin1(one.start)), one.client, one.address, one.user].some((text) => text.includes(typed)),
       )
-      .toSorted((a, b) => Number(b.slow) - Number(a.slow) || b.behind - a.behind || Number(isInternalWatch(a)) - Number(isInternalWatch(b)))
+      .toSorted(
+        (a, b) =>
+          Number(b.slow) - Number(a.slow) ||
+          b.behind - a.behind ||
+          Number(isInternalWatch(a)) - Number(isInternalWatch(b)),
+      )
     const count = sum((list) => list.count)
     return (
       <>
@@ -111,10 +117,16 @@ export function Watches(): VNode {
               </Notice>
             ),
         )}
-        <Table label="Watches" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no watches to show." />
+        <Table
+          label="Watches"
+          columns={columns}
+          rows={rows}
+          keyOf={({ id }) => id}
+          empty="There are no watches to show."
+        />
         <p class="muted">
           {counted(count, 'watch', 'watches')}, {countText(sum((list) => list.slow))} slow.
-{hidden > 0 && ` ${counted(hidden, 'internal one is', 'internal ones are')} hidden.`}
+          {hidden > 0 && ` ${counted(hidden, 'internal one is', 'internal ones are')} hidden.`}
           {count > all.length && ' Each member lists those that are furthest behind.'} A slow reader misses nothing
           until history is compacted.
         </p>
@@ -124,9 +136,9 @@ export function Watches(): VNode {
   return (
     <section class="card" aria-label="Watches">
       <div class="row">
-<Filter label="Key, client or user" value={typed} onInput={setTyped} />
-<ShowInternal what="watches" />
-</div>
+        <Filter label="Key, client or user" value={typed} onInput={setTyped} />
+        <ShowInternal what="watches" />
+      </div>
       <Loaded live={live}>{content}</Loaded>
     </section>
   )

@@ -89,7 +89,9 @@ async function search(session: Session, typed: string, signal: AbortSignal): Pro
       name: nameText(key),
       href: documentHref(key),
     })),
-    ...[...withDeadLetters(streams).keys()].slice(0, resultsPerKind).map((stream): SearchResult => ({ kind: 'stream', name: nameText(stream), href: streamHref({ stream }) })),
+    ...[...withDeadLetters(streams).keys()]
+      .slice(0, resultsPerKind)
+      .map((stream): SearchResult => ({ kind: 'stream', name: nameText(stream), href: streamHref({ stream }) })),
     ...tables.names.map((table): SearchResult => ({ kind: 'table', name: table, href: tableHref({ table }) })),
     ...matching(people, typed).map((name): SearchResult => ({ kind: 'user', name, href: userHref(name) })),
     ...matching(roles, typed).map((name): SearchResult => ({ kind: 'role', name, href: roleHref(name) })),
@@ -136,7 +138,11 @@ function SearchDialog({ onClose }: { readonly onClose: () => void }): VNode {
   return (
     <Dialog title="Search" onClose={onClose}>
       <form class="stack" ref={form} onSubmit={submit} onKeyDown={move}>
-        <Field label="A service, a user, or the beginning of a key, document, stream or table" value={typed} onInput={setTyped} />
+        <Field
+          label="A service, a user, or the beginning of a key, document, stream or table"
+          value={typed}
+          onInput={setTyped}
+        />
         <ul class="found">
           {found.map(({ kind, name, href }) => (
             <li key={href}>

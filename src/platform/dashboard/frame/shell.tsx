@@ -28,8 +28,22 @@ import { StreamsPage } from '../streams/page.tsx'
 import { Search } from './search.tsx'
 import { readUsedNamespaces } from './used-namespaces.ts'
 
-const views = { overview: OverviewPage, data: DataPage, streams: StreamsPage, records: RecordsPage, services: ServicesPage, access: AccessPage }
-const titles = { overview: 'Overview', data: 'Data', streams: 'Streams', records: 'Records', services: 'Services', access: 'Access' }
+const views = {
+  overview: OverviewPage,
+  data: DataPage,
+  streams: StreamsPage,
+  records: RecordsPage,
+  services: ServicesPage,
+  access: AccessPage,
+}
+const titles = {
+  overview: 'Overview',
+  data: 'Data',
+  streams: 'Streams',
+  records: 'Records',
+  services: 'Services',
+  access: 'Access',
+}
 
 export interface ShellProps {
   readonly settings: DashboardSettings
@@ -98,7 +112,8 @@ const namespacesEveryMs = 30_000
 /** For root, the namespaces that are added or in use. Until they have loaded, the one chosen before is among them. */
 function useNamespaces(client: Client, isRoot: boolean, chosen: string | undefined): readonly string[] {
   const added = useFollow(client.store, isRoot ? namespacesPrefix : undefined).value
-  const read = async (signal: AbortSignal): Promise<readonly string[]> => (isRoot ? readUsedNamespaces(client, signal) : [])
+  const read = async (signal: AbortSignal): Promise<readonly string[]> =>
+    isRoot ? readUsedNamespaces(client, signal) : []
   const used = usePoll(read, [client, isRoot], namespacesEveryMs).value
   const pending = chosen === undefined ? [] : [chosen]
   return [...(added?.keys() ?? pending), ...(used ?? pending)]

@@ -64,20 +64,20 @@ export function Chart({ title, unit, points: all, least }: ChartProps): VNode {
         <strong>{textOf(points.at(-1)?.value)}</strong> <span class="muted">{unit}</span>
       </p>
       <div class="plot">
-<Axis name="y" labels={valueLabels(top)} />
-      <svg
-        viewBox={`0 0 ${width} ${height}`}
-        preserveAspectRatio="none"
-        role="img"
-        aria-label={`${title}: ${summary} ${unit}`}
-      >
-        <path class="grid" d={`M0,0H${width}M0,${height / 2}H${width}`} />
-<path class="frame" d={`M0,0V${height}H${width}v3M${width / 2},${height}v3M0,${height}v3`} />
-        <path class="area" d={stretches.map((one) => `${line(one)}V${height}H${one[0]?.[0]}Z`).join('')} />
-        <path class="line" d={stretches.map(line).join('')} />
-      </svg>
-<Axis name="x" labels={timeLabels(spanMs)} />
-</div>
+        <Axis name="y" labels={valueLabels(top)} />
+        <svg
+          viewBox={`0 0 ${width} ${height}`}
+          preserveAspectRatio="none"
+          role="img"
+          aria-label={`${title}: ${summary} ${unit}`}
+        >
+          <path class="grid" d={`M0,0H${width}M0,${height / 2}H${width}`} />
+          <path class="frame" d={`M0,0V${height}H${width}v3M${width / 2},${height}v3M0,${height}v3`} />
+          <path class="area" d={stretches.map((one) => `${line(one)}V${height}H${one[0]?.[0]}Z`).join('')} />
+          <path class="line" d={stretches.map(line).join('')} />
+        </svg>
+        <Axis name="x" labels={timeLabels(spanMs)} />
+      </div>
       <details onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary class="hint">Table of the {summary}</summary>
         <div class="values" tabIndex={0} role="group" aria-label={`${title}, newest first`}>

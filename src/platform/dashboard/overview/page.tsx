@@ -84,7 +84,8 @@ function useKeyCount(): number | undefined {
   const { client, may } = useSession()
   const mayCount = may('read', { prefix: '' })
   const all = { ...rangeOf(spanOf('')), ...committed, countOnly: true }
-  return usePoll(async (signal) => (mayCount ? client.store.range({ ...all, signal }) : undefined), [client, mayCount]).value?.count
+  return usePoll(async (signal) => (mayCount ? client.store.range({ ...all, signal }) : undefined), [client, mayCount])
+    .value?.count
 }
 
 function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {

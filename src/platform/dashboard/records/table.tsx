@@ -61,14 +61,20 @@ function QueryForm({ indexes }: { readonly indexes: readonly string[] }): VNode 
   // A parent's copy of the URL can be a keystroke behind.
   const at: TableLocation = Object.fromEntries(useRoute().query)
   const { field = '', text = '', order = '', reverse } = at
-  const change = (changed: TableLocation): void => go(tableHref({ ...at, ...changed, after: undefined }), { replace: true })
+  const change = (changed: TableLocation): void =>
+    go(tableHref({ ...at, ...changed, after: undefined }), { replace: true })
   const options = [['', 'Id'] as const, ...indexes.map((one) => [one, one] as const)]
   return (
     <div class="query">
       {indexes.length > 0 && (
         <Select label="Find by" options={options} value={field} onChoose={(one) => change({ field: one })} />
       )}
-      <Field label={field === '' ? 'Id begins with' : 'Equal to'} type="search" value={text} onInput={(one) => change({ text: one })} />
+      <Field
+        label={field === '' ? 'Id begins with' : 'Equal to'}
+        type="search"
+        value={text}
+        onInput={(one) => change({ text: one })}
+      />
       {indexes.length > 0 && (
         <Select label="Sort by" options={options} value={order} onChoose={(one) => change({ order: one })} />
       )}
@@ -116,7 +122,13 @@ function Results({ name, at }: TableProps): VNode {
               {unreadable.length > 5 && ', and more'}.
             </Notice>
           )}
-          <Table label="Records" columns={columns} rows={records} keyOf={({ cursor }) => cursor} empty={noMatchText(at)} />
+          <Table
+            label="Records"
+            columns={columns}
+            rows={records}
+            keyOf={({ cursor }) => cursor}
+            empty={noMatchText(at)}
+          />
           <Pager
             links={{
               'First page': at.after !== undefined && tableHref({ ...at, after: undefined }),

@@ -61,7 +61,10 @@ interface EventsProps {
 
 function columnsAt(at: StreamLocation): readonly Column<EventRow>[] {
   const link = ({ sequence }: EventRow): VNode => (
-    <a href={streamHref({ ...at, event: `${sequence}` })} aria-current={at.event === `${sequence}` ? 'true' : undefined}>
+    <a
+      href={streamHref({ ...at, event: `${sequence}` })}
+      aria-current={at.event === `${sequence}` ? 'true' : undefined}
+    >
       {sequence}
     </a>
   )
@@ -140,7 +143,14 @@ function EventView({ event }: { readonly event: StreamEvent }): VNode {
     : { Appended: time, Partition: partition }
   return (
     <>
-      <Facts of={{ ...origin, Key: key && keyText(latin1(key)), Id: id && keyText(latin1(id)), Size: bytesText(value.length) }} />
+      <Facts
+        of={{
+          ...origin,
+          Key: key && keyText(latin1(key)),
+          Id: id && keyText(latin1(id)),
+          Size: bytesText(value.length),
+        }}
+      />
       {burial && (
         <pre class="value reason" role="region" aria-label="Reason" tabIndex={0}>
           {burial.reason}

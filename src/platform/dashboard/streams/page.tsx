@@ -66,7 +66,10 @@ const columns: readonly Column<StreamRow>[] = [
 function Streams({ from }: { readonly from: string }): VNode {
   const session = useSession()
   const [prefix, setPrefix] = useState('')
-  const live = usePoll((signal) => readStreams(session, prefix, { from, rowsMax: streamsPerPage, signal }), [session, prefix, from])
+  const live = usePoll(
+    (signal) => readStreams(session, prefix, { from, rowsMax: streamsPerPage, signal }),
+    [session, prefix, from],
+  )
   const filter = (typed: string): void => {
     setPrefix(typed)
     go(streamHref({}), { replace: true })

@@ -75,7 +75,11 @@ function Groups(props: GroupsProps): VNode {
   const { status, groups } = view
   const here = { stream, from: at.from }
   const oldest = ({ position = Infinity }: GroupRow): VNode | string =>
-    position < status.next ? <a href={streamHref({ ...here, to: `${position}`, event: `${position}` })}>event {position}</a> : '–'
+    position < status.next ? (
+      <a href={streamHref({ ...here, to: `${position}`, event: `${position}` })}>event {position}</a>
+    ) : (
+      '–'
+    )
   const deadLetters = ({ name, deadLetters: count }: GroupRow): VNode | string | number =>
     count ? <a href={streamHref({ ...here, dead: name })}>{counted(count, 'dead letter')}</a> : (count ?? 'no access')
   const columns: readonly Column<GroupRow>[] = [
@@ -88,7 +92,13 @@ function Groups(props: GroupsProps): VNode {
   ]
   return (
     <Card title="Groups">
-      <Table label="Groups" columns={columns} rows={groups.rows} keyOf={({ name }) => name} empty="No group consumes this stream." />
+      <Table
+        label="Groups"
+        columns={columns}
+        rows={groups.rows}
+        keyOf={({ name }) => name}
+        empty="No group consumes this stream."
+      />
       <Pager
         links={{
           'First groups': at.from !== undefined && streamHref({ ...at, from: undefined }),
@@ -97,7 +107,8 @@ function Groups(props: GroupsProps): VNode {
       />
       {groups.count > 0 && (
         <p class="hint">
-          Lag counts the events from the oldest unhandled one to the end. A dead letter is an event that the group has given up.
+          Lag counts the events from the oldest unhandled one to the end. A dead letter is an event that the group has
+          given up.
         </p>
       )}
     </Card>
@@ -123,11 +134,15 @@ function Retry({ name, view: { status }, refresh, group }: GroupsProps & { reado
       onDone={refresh}
     >
       <p>
-        This appends <strong>{counted(deadLetters, 'event')}</strong> to the stream again, each once. If you cancel midway, the rest remain dead letters.
+        This appends <strong>{counted(deadLetters, 'event')}</strong> to the stream again, each once. If you cancel
+        midway, the rest remain dead letters.
       </p>
       {others.length > 0 && (
         <Notice tone="warn">
-          {others.length > othersNamedMax ? counted(others.length, 'other group') : `The ${others.length === 1 ? 'group' : 'groups'} ${listed(others)}`} will get these events a second time.
+          {others.length > othersNamedMax
+            ? counted(others.length, 'other group')
+            : `The ${others.length === 1 ? 'group' : 'groups'} ${listed(others)}`}{' '}
+          will get these events a second time.
         </Notice>
       )}
     </Action>
