@@ -127,3 +127,16 @@ test('any value in single quotes is read as it stands, and leaves the next varia
     }),
   )
 })
+
+test('a value that the schema refuses is named with the file that has set it', async () => {
+  const fixture = new ConfigFixture(new HastyTime())
+  fixture.write('a.yaml', 'name: 7\ndb:\n  poolSize: 1\n  tls: true')
+  fixture.write('b.toml', '[db]\npoolSize = "many"')
+  const sources = [file('a.yaml'), file('b.toml')]
+  const { details } = await fixture.configs.follow({ schema, sources }).catch((error) => error)
+  expect(details.issues).toEqual([
+    'name: expected string, received number (file a.yaml)',
+    'db.poolSize: expected number, received string (file b.toml)',
+    'db.id: expected bigint, received undefined',
+  ])
+})

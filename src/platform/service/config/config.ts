@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
+import { isBranch, valueAt } from './merge.ts'
 import { misreadTexts } from './misread-texts.ts'
 import { validateConfig } from './validate.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
@@ -133,7 +134,10 @@ class LiveConfig<T> implements Config<T> {
         this.refused = undefined
         if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
         try {
-          this.accept({ merged, value: await validateConfig(this.options.schema, merged, this.secrets.flat()) })
+          const value = await validateConfig(this.options.schema, merged, this.secrets.flat(), (path) =>
+            this.placeOf(trees, path),
+          )
+          this.accept({ merged, value })
           this.warnOfTexts(trees)
         } catch (error) {
           this.refused = merged
@@ -153,6 +157,14 @@ class LiveConfig<T> implements Config<T> {
     const trees: unknown[] = [{}]
     for (const layer of this.layers) trees.push(layer?.(trees.at(-1)) ?? trees.at(-1))
     return trees
+  }
+
+  /** Names the source that changed a value last. An object has none, since it can be merged from several. */
+  private placeOf(trees: readonly unknown[], path: readonly PropertyKey[]): string | undefined {
+    const value = valueAt(trees.at(-1), path)
+    if (value === undefined || isBranch(value)) return undefined
+    const at = trees.findLastIndex((tree) => !Object.is(valueAt(tree, path), value))
+    return this.options.sources?.[at]?.place
   }
 
   private warnOfTexts(trees: readonly unknown[]): void {

@@ -33,6 +33,7 @@ const fileRules = new OptionRules<FileOptions>({ format: 'string', prefix: 'stri
 export function file(path: string, options: FileOptions | number = {}): ConfigSource {
   const configFile = checkFile(path, typeof options === 'number' ? {} : options)
   return {
+    place: `file ${path}`,
     async follow(take, ports) {
       const poller = new FilePoller(configFile, ports, take)
       await poller.first()

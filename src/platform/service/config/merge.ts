@@ -18,7 +18,7 @@ export function childOf(tree: unknown, name: PropertyKey): unknown {
     : undefined
 }
 
-export function valueAt(tree: unknown, path: readonly string[]): unknown {
+export function valueAt(tree: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce(childOf, tree)
 }
 

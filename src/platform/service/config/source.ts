@@ -60,6 +60,8 @@ export interface SourcePorts {
 
 /** A source of values for `app.config`: made by `defaults`, `file`, `env` and `stored`. */
 export interface ConfigSource {
+  /** Names the source in errors about its values, such as `file shop.yaml`. */
+  readonly place?: string
   /**
    * Passes the source's values to `take`, initially and after each change. Resolves after the first time, or rejects if
    * the values can't be loaded. Later errors are logged, and the last values are kept.

@@ -13,6 +13,9 @@ import type { LooseText, Secrets } from './source.ts'
 /** A string that the schema rejects is read in these ways in turn. It ends as a string, so that both issues can be reported. */
 type Reading = 'json' | 'boolean' | 'text'
 
+/** Names the source of the value at a path, if it is known. */
+type PlaceOf = (path: readonly PropertyKey[]) => string | undefined
+
 interface Attempt {
   readonly reading: Reading
   /** The schema's issue for the JSON interpretation. */
@@ -21,12 +24,13 @@ interface Attempt {
 
 /**
  * Returns the schema's output for a tree. For example, `PORT=8080` is first offered as `'8080'`, and as `8080` if that
- * is rejected. Throws `InvalidArgument` with all issues and the origin of each rejected string.
+ * is rejected. Throws `InvalidArgument` with all issues and the origin of each rejected value.
  */
 export async function validateConfig<T>(
   schema: Schema<unknown, T> | undefined,
   tree: unknown,
   secrets: Secrets,
+  placeOf: PlaceOf,
 ): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
   const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text)
@@ -41,11 +45,12 @@ export async function validateConfig<T>(
     for (const [text, issue] of untried) attempts.set(text, nextAttempt(attempts.get(text), text, issue))
     if (untried.length > 0) continue
     const link = [...refused.keys()].find((text) => text instanceof ServiceLink)
-    if (link !== undefined) return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets)
+    if (link !== undefined) return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf)
     throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,
       attempts,
+      placeOf,
     )
   }
 }
@@ -94,12 +99,15 @@ function validationError(
   issues: readonly SchemaIssue[],
   tree: unknown,
   attempts: ReadonlyMap<LooseText, Attempt>,
+  placeOf: PlaceOf,
 ): NitroError {
   const texts = formatIssues(issues).map((issueText, at) => {
-    const [text, ...others] = textsAt(tree, pathOf(issues[at] as SchemaIssue))
-    if (text === undefined || others.length > 0) return issueText
-    const asJson = attempts.get(text)?.asJson
-    return `${issueText} (${text.place}${asJson === undefined ? '' : `; as JSON: ${asJson}`})`
+    const path = pathOf(issues[at] as SchemaIssue)
+    const [text, ...others] = textsAt(tree, path)
+    const place = text?.place ?? placeOf(path)
+    if (place === undefined || others.length > 0) return issueText
+    const asJson = text && attempts.get(text)?.asJson
+    return `${issueText} (${place}${asJson === undefined ? '' : `; as JSON: ${asJson}`})`
   })
   return new NitroError('InvalidArgument', `the configuration is wrong: ${texts.join('; ')}`, {
     details: { issues: texts },
