@@ -3,6 +3,7 @@
  * would.
  */
 import { describe, expect, test } from 'vitest'
+import { causeOf } from '../../../src/platform/runner/deploy/index.ts'
 import { NitroError, silentLogger, silentMetrics } from '../../../base/index.ts'
 import * as run from '../../../src/platform/runner/index.ts'
 import type { Placement, Preparer, Release, Report } from '../../../src/platform/runner/index.ts'
@@ -432,6 +433,16 @@ describe('liveness', () => {
     expect(process.got).toEqual(['SIGTERM', 'SIGKILL'])
     expect(await report()).toMatchObject({ state: 'starting', restarts: 1, hasLiveness: true })
     expect(machine.said).toContain('/alive has not answered 2xx 3 times in a row, so it is restarted')
+  })
+
+  test('the last exit names a failed probe only if that has ended the process', async () => {
+    const { one, process, report, newest } = await listening()
+    process.listens = false
+    await one.run(19_000)
+    expect(causeOf((await report()).last)).toBe('SIGKILL after failed liveness probes')
+    newest().end(1)
+    await one.run(500)
+    expect(causeOf((await report()).last)).toBe('exit code 1')
   })
 
   test('an adopted process is probed, too', async () => {

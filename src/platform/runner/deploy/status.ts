@@ -35,6 +35,7 @@ export function sourceText(source: Source): string {
   return `${source.git}#${source.commit.slice(0, 12)}${source.path === '' ? '' : `:${source.path}`}`
 }
 
-export function causeOf({ code, signal }: ExitStatus): string {
-  return signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
+export function causeOf({ code, signal, failedLiveness }: ExitStatus): string {
+  const how = signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
+  return failedLiveness === true ? `${how} after failed liveness probes` : how
 }

@@ -34,6 +34,8 @@ const slowPollMs = 500
 const slowMs = 30_000
 const startIdBytes = 6
 
+type RestartCause = 'memory' | 'liveness'
+
 /** The timeouts for stopping a process. */
 export interface StopTimeouts {
   /** The delay from the `ending` report to SIGTERM, which lets gateways stop sending requests to the port. */
@@ -82,7 +84,8 @@ export class Instance {
   private placedAt: number
   private ending: StopTimeouts | undefined
   private isLeft = false
-  private mustRestart = false
+  /** Set while the runner ends the process in order to restart it. */
+  private restartCause: RestartCause | undefined
   private restarts: number
   private last: ExitStatus | undefined
   /** The log lines of the last failure. They are reported until a process is ready. */
@@ -152,9 +155,9 @@ export class Instance {
     this.restart('memory', reason)
   }
 
-  private restart(cause: 'memory' | 'liveness', reason: string): void {
-    if (this.mustRestart || this.isEnding) return
-    this.mustRestart = true
+  private restart(cause: RestartCause, reason: string): void {
+    if (this.restartCause !== undefined || this.isEnding) return
+    this.restartCause = cause
     this.log.say(`${reason}, so it is restarted`)
     this.context.ports.metrics.add(
       cause === 'memory' ? 'nitrostate_runner_memory_restarts_total' : 'nitrostate_runner_liveness_restarts_total',
@@ -244,7 +247,8 @@ export class Instance {
   private async supervise(group: ProcessGroup, record: InstanceRecord): Promise<void> {
     const { clock, metrics } = this.context.ports
     const sinceMs = clock.monotonicMs()
-    const isOn = (): boolean => !this.stop.signal.aborted && !this.mustRestart && group.end() === undefined
+    const isOn = (): boolean =>
+      !this.stop.signal.aborted && this.restartCause === undefined && group.end() === undefined
     const ready = record.ready ?? (await this.untilReady(group, record, isOn))
     const probing = new AbortController()
     if (ready !== undefined && isOn()) {
@@ -262,8 +266,8 @@ export class Instance {
     if (this.isLeft || end === undefined) return
     this.group = undefined
     this.startId = undefined
-    this.mustRestart = false
-    this.last = end
+    this.last = this.restartCause === 'liveness' ? { ...end, failedLiveness: true } : end
+    this.restartCause = undefined
     this.log.flush()
     this.log.say(`process ${group.pid} ${endText(end)}`)
     if (this.isEnding) return
@@ -308,7 +312,7 @@ export class Instance {
   /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
   private async finish(group: ProcessGroup, address: string): Promise<void> {
     const { clock } = this.context.ports
-    const how = (): StopTimeouts => (this.mustRestart ? forcedStop : (this.ending ?? gracefulStop))
+    const how = (): StopTimeouts => (this.restartCause === undefined ? (this.ending ?? gracefulStop) : forcedStop)
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
       const sinceMs = clock.monotonicMs()
       while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(pollMs)

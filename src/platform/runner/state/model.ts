@@ -100,6 +100,8 @@ export interface ExitStatus {
   readonly code: number | null
   readonly signal: string | null
   readonly at: number
+  /** Set if the runner ended the process because its liveness path did not answer. */
+  readonly failedLiveness?: boolean | undefined
 }
 
 /**

@@ -123,7 +123,14 @@ export const readReport = reader<Report>('the report', {
   address: text,
   restarts: count,
   adopted: truth,
-  last: optional(shaped({ code: either(oneOf(null), Number.isInteger), signal: either(oneOf(null), text), at: time })),
+  last: optional(
+    shaped({
+      code: either(oneOf(null), Number.isInteger),
+      signal: either(oneOf(null), text),
+      at: time,
+      failedLiveness: optional(truth),
+    }),
+  ),
   lines: optional(texts),
   placedAt: optional(time),
   hasLiveness: optional(truth),
