@@ -26,6 +26,7 @@ export async function streams(report: Report, fixture: Fixture): Promise<void> {
     await link(tab, '30 dead letters').click()
     await expectText(tab)
     expect(await tab.page.evaluate<boolean>('scrollY > 0'), 'the dead letters are not scrolled into view')
+    await tab.shows(/Number\s+Given up[^]*Event \d+: no account/)
     await link(tab, 'Older').click()
     await link(tab, '1').click()
     await tab.shows(/Attempts\s+1[^]*no account <img[^]*"order": \d/)

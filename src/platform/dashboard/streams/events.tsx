@@ -69,10 +69,13 @@ function columnsAt(at: StreamLocation): readonly Column<EventRow>[] {
     </a>
   )
   return [
-    { title: 'Sequence', cell: link },
+    { title: at.dead ? 'Number' : 'Sequence', cell: link },
     { title: at.dead ? 'Given up' : 'Appended', cell: ({ atMs }) => <Age at={atMs} /> },
     at.dead
-      ? { title: 'Reason', cell: ({ burial }) => <span class="preview">{burial?.reason}</span> }
+      ? {
+          title: 'Reason',
+          cell: ({ burial }) => <span class="preview">{burial && `Event ${burial.sequence}: ${burial.reason}`}</span>,
+        }
       : { title: 'Key', cell: ({ key }) => key && <code class="preview">{key}</code> },
     { title: 'Value', cell: ({ preview }) => <code class="preview">{preview}</code> },
   ]
