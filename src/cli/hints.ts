@@ -182,5 +182,6 @@ export const listCommands: Readonly<Record<string, string>> = {
   'service namespace': 'service namespace list',
   'service stream': 'service stream list',
   'service stream retry': 'service stream groups STREAM',
+  'service stream rewind': 'service stream groups STREAM',
   'trust revoke': 'trust invites',
 }

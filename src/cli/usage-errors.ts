@@ -8,6 +8,7 @@ import { shellLine } from '../server/index.ts'
 import { permissionHint } from './permission-hint.ts'
 import { etcdFlagHints } from './etcd-flags.ts'
 import { errorText, hintLine } from './failure.ts'
+import { runFlagHints } from './run/mistakes.ts'
 import { suggestionFor } from './suggestions.ts'
 import { wordsOf } from './help.ts'
 import { commandOf } from './command-path.ts'
@@ -42,13 +43,18 @@ export function failureText(args: readonly string[], root: Command, error: unkno
       namespace: command.opts<{ readonly namespace?: string }>().namespace,
     })
   }
-  const ofEtcd = ['server', 'dev', 'restore'].includes(command.name()) ? etcdFlagHints(args) : []
-  if (ofEtcd.length > 0) return ofEtcd.map((hint) => hintLine(hint, invocation)).join('')
+  const hints = foreignFlagHints(command, args)
+  if (hints.length > 0) return hints.map((hint) => hintLine(hint, invocation)).join('')
   if (meant !== undefined) return `hint: ${meant}\n`
   // A group without a command has printed its help.
   return error.code === 'commander.help'
     ? ''
     : hintLine(`see "nitrostate ${[...words, '--help'].join(' ')}"`, invocation)
+}
+
+function foreignFlagHints(command: Command, args: readonly string[]): readonly string[] {
+  if (['run', 'service update'].includes(wordsOf(command).join(' '))) return runFlagHints(args)
+  return ['server', 'dev', 'restore'].includes(command.name()) ? etcdFlagHints(args) : []
 }
 
 /**

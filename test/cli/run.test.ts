@@ -170,6 +170,13 @@ test('the settings of a website stay until they are removed, and those of the ga
 })
 
 test.each([
+  ['--env A=1 B=2', /repeat the flag/],
+  ['--sticky true', /takes no value/],
+  ['--env-file=.env', /hint: .*"env" of nitrostate.json/],
+  ['-e A=1', /hint: .*--env NAME=value/],
+  ['--replicas 2', /hint: .*--instances/],
+  ['--port 3000', /hint: .*variable PORT/],
+  ['--stiky -- node app.js --port 3000', /hint: see/],
   ['--cross-site', /needs --domain/],
   ['--sticky --kind worker', /listens on PORT/],
   ['--liveness alive', /liveness is a path/],

@@ -130,7 +130,7 @@ describe('service stream', () => {
     })
     expect(await run('stream rewind again h --to 1')).toMatchObject({
       code: 3,
-      err: expect.stringContaining('no group h'),
+      err: expect.stringMatching(/no group h\nhint: .*stream groups/),
     })
     expect((await run('stream list')).out).toMatch(/DELAYED\nagain .* 1\n/)
   })

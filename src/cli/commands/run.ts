@@ -12,6 +12,7 @@ import { announce, serviceNameParser, addNamespaceOptions } from '../namespace.t
 import { runAtEachSave, runOnce } from '../run/deploy.ts'
 import { addSettingOptions } from '../run/settings.ts'
 import type { SettingFlags } from '../run/settings.ts'
+import { extraWordRemedy } from '../run/mistakes.ts'
 import { withDeployScope } from '../run/scope.ts'
 
 interface RunFlags extends SettingFlags {
@@ -50,10 +51,7 @@ export function runCommand(context: CliContext, childWords: number): Command {
     .action(async (_source: unknown, _words: unknown, flags: RunFlags) => {
       const [[source = '.', extra], words] = splitOperands(command, childWords)
       if (extra !== undefined) {
-        throw new NitroError(
-          'InvalidArgument',
-          `"${extra}" is one word too many: a command goes after --, a name after --name`,
-        )
+        throw new NitroError('InvalidArgument', `"${extra}" is one word too many: ${extraWordRemedy(extra)}`)
       }
       const request = {
         source: homePath(source),
