@@ -8,13 +8,15 @@ export interface ClientHello {
   readonly host: string | undefined
   /** The names that it offers by ALPN (RFC 7301). */
   readonly protocols: readonly string[]
+  /** Set if it takes delegated credentials (RFC 9345), as Firefox does, and the libraries of gRPC clients do not. */
+  readonly isFirefox?: true | undefined
 }
 
 const handshakeRecord = 0x16
 const recordHeaderBytes = 5
 const messageHeaderBytes = 4
 const versionAndRandomBytes = 34
-const extensionTypes = { serverName: 0, protocols: 16 } as const
+const extensionTypes = { serverName: 0, protocols: 16, delegatedCredentials: 34 } as const
 const unreadable: ClientHello = { host: undefined, protocols: [] }
 
 /** Returns undefined if more bytes are needed. A malformed hello names nothing; the handshake will refuse it. */
@@ -48,15 +50,17 @@ function readBody(body: Buffer): ClientHello {
   let [extensions] = split(afterCompression, 2)
   let host: string | undefined
   let protocols: string[] = []
+  let isFirefox: true | undefined
   while (extensions.length > 0) {
     const type = extensions.readUInt16BE(0)
     const [content, rest] = split(extensions.subarray(2), 2)
     // The list of names has one entry, after its length and the entry's type.
     if (type === extensionTypes.serverName) host = split(content.subarray(3), 2)[0].toString('latin1')
     if (type === extensionTypes.protocols) protocols = namesOf(content.subarray(2))
+    if (type === extensionTypes.delegatedCredentials) isFirefox = true
     extensions = rest
   }
-  return host?.includes('\0') === true ? unreadable : { host, protocols }
+  return host?.includes('\0') === true ? unreadable : { host, protocols, isFirefox }
 }
 
 function namesOf(list: Buffer): string[] {

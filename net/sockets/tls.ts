@@ -145,7 +145,9 @@ export class TlsListener {
       socket.off('readable', read).off('error', destroy).off('end', destroy)
       socket.unshift(held)
       const shown = (hello && this.chosenFor(hello, socket)) ?? encryption.listener?.()
-      this.serverFor(shown, isBrowserHello(held)).emit('connection', socket)
+      // Firefox can log in with a client certificate, so it counts as a browser only where none is requested.
+      const isBrowser = isBrowserHello(held) || (encryption.isPublic === true && hello?.isFirefox === true)
+      this.serverFor(shown, isBrowser).emit('connection', socket)
       return true
     }
     let isQueued = false

@@ -41,3 +41,10 @@ test('damage never throws, and never gives a name with a zero byte, which certif
       expect(readClientHello(Buffer.from(named.with(at, byte)))?.host ?? '').not.toContain('\0')
   }
 })
+
+test('Firefox is recognised by its extension for delegated credentials', async () => {
+  const hello = Buffer.from(await helloOf({}))
+  // Node's empty extension `extended_master_secret` is given the other type.
+  hello.writeUInt16BE(34, hello.indexOf(Uint8Array.of(0, 23, 0, 0)))
+  expect(readClientHello(hello)?.isFirefox).toBe(true)
+})
