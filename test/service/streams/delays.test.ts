@@ -108,3 +108,11 @@ test('a wrong option is named', async () => {
   ])
     expect(() => jobs.consume('g', () => undefined, { from: 1, ...options })).toThrow(message)
 })
+
+test('the limit of delayed events fails no append without a delay', async () => {
+  const fixture = await StreamFixture.begin(1, 1, { sizes: { streamSizes: { delayedEvents: 2 } } })
+  const jobs = (await fixture.startApp()).app.stream('jobs')
+  await fixture.answer(jobs.append(upTo(2), { delayMs: monthMs }))
+  const appends = [0, monthMs, 0].map((delayMs) => jobs.append('x', { key: 'k', delayMs }).catch(({ code }) => code))
+  expect(await fixture.answer(Promise.all(appends))).toEqual([{ sequence: 1 }, 'LimitExceeded', { sequence: 2 }])
+})

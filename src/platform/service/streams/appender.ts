@@ -6,7 +6,7 @@
  * Commands have no deadline, because a key may be reused only when its command can no longer enter the log. An append
  * that times out just stops waiting for its command.
  */
-import { NitroError, timerMsMax } from '../../../../base/index.ts'
+import { NitroError, isNitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
 import type { NewStreamEvent, RequestOptions } from '../../../api/index.ts'
 import { AbortListeners } from '../call/aborts.ts'
@@ -156,14 +156,21 @@ export class Appender {
   }
 
   private async send(batch: readonly Append[]): Promise<void> {
-    const events: NewStreamEvent[] = []
     for (const append of batch) {
       append.isSent = true
       this.waiting.delete(append)
       if (append.request.key !== undefined) this.busy.add(append.request.key)
-      for (const event of append.request.events) events.push(event)
     }
     this.commands++
+    await this.commit(batch)
+    for (const { request } of batch) if (request.key !== undefined) this.busy.delete(request.key)
+    this.commands--
+    this.plan()
+  }
+
+  private async commit(batch: readonly Append[]): Promise<void> {
+    const events: NewStreamEvent[] = []
+    for (const { request } of batch) for (const event of request.events) events.push(event)
     try {
       const sequences = await this.ports.send(events, { timeoutMs: commandMs, signal: this.ending.signal })
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
@@ -174,11 +181,15 @@ export class Appender {
         if (this.settle(append)) append.resolve({ sequence: sequences[count - 1] as number })
       }
     } catch (error) {
-      for (const append of batch) this.fail(append, error)
+      // The limit of delayed events refuses a whole command, but does not concern its other appends.
+      const sparesPlain =
+        isNitroError(error, 'LimitExceeded') &&
+        error.executed === 'no' &&
+        batch.some(({ request }) => request.isDelayed === true)
+      for (const append of batch) if (!sparesPlain || append.request.isDelayed === true) this.fail(append, error)
+      const rest = batch.filter((append) => this.open.has(append))
+      if (rest.length > 0) await this.commit(rest)
     }
-    for (const { request } of batch) if (request.key !== undefined) this.busy.delete(request.key)
-    this.commands--
-    this.plan()
   }
 
   private fail(append: Append, reason: unknown): void {
