@@ -180,3 +180,15 @@ test('without room for a waiting key an event is retried in place', async () => 
   await fixture.world.run(5_000)
   expect([calls, await lag()]).toEqual([4, 0])
 })
+
+test.each(['partition', 'key'])('an event that has expired no longer holds up its %s', async (order) => {
+  const { fixture, jobs, client } = await scene()
+  await fixture.answer(client.streams.set('shop/jobs', { partitions: 1, retainMs: 8_000 }))
+  const seen: unknown[] = []
+  jobs.consume('g', ({ value }) => (value === 'x' ? fail() : seen.push(value)), { ...byKey, order })
+  await fixture.answer(jobs.append('x', { key: 'k' }))
+  await fixture.world.run(6_000)
+  await fixture.answer(jobs.append('y', { key: 'k' }))
+  await fixture.world.run(10_000)
+  expect([seen, fixture.metrics.get('nitrostate_stream_gaps_total')]).toEqual([['y'], 1])
+})

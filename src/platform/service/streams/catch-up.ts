@@ -45,6 +45,11 @@ export class CatchUp {
     this.ports = ports
   }
 
+  /** Forgets a page that retention has reached, or an expired event would hold up its key until later ones expire too. */
+  dropBefore(first: number): void {
+    if (this.page !== undefined && this.page.from < first) this.page = undefined
+  }
+
   /** Works on the keys that are due for one turn, and stores their progress. */
   async turn(): Promise<void> {
     const { work, keys, isEnding } = this.ports

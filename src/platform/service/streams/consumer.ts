@@ -245,7 +245,7 @@ export class GroupConsumer implements Consumer {
         return isBusy ? rejoin(new NitroError('NotFound', 'the stream was removed')) : undefined
       const rewoundAt = status.groups[0]?.rewoundAt ?? 0
       for (const partition of this.partitions) {
-        partition.grown(status.next)
+        partition.updateBounds(status.first, status.next)
         if (partition.token <= rewoundAt) rejoin(new NitroError('NotHeld', 'the group was rewound'))
       }
     }

@@ -98,8 +98,9 @@ export class Partition {
     return Math.max(0, this.end - this.keys.lowest)
   }
 
-  /** Updates the known end of the stream, which a busy partition does not learn from reads. */
-  grown(end: number): void {
+  /** Updates the known bounds of the stream, which a busy partition does not learn from reads. */
+  updateBounds(first: number, end: number): void {
+    this.catchUp.dropBefore(first)
     if (this.lag > 0) this.end = Math.max(this.end, end)
   }
 
