@@ -22,8 +22,6 @@ export class Http2Stream implements PendingStream {
   unsentBytes = 0
   /** Whether the stream is closed, so that nothing can be sent or received. */
   isGone = false
-  /** Called once when the stream closes, for whatever reason. */
-  onClose: (() => void) | undefined = undefined
   /** The send window in bytes. It can be negative after the client has reduced its initial window size. */
   window: number
   /** The request half of the stream. Only for the connection. */
@@ -38,6 +36,7 @@ export class Http2Stream implements PendingStream {
   /** Whether the stream is in the connection's send queue. */
   private isQueued = false
   private wantsMore = false
+  private closeListeners: (() => void)[] | undefined
 
   constructor(id: number, headers: HeaderList, owner: StreamOwner, contentBytes = Infinity) {
     this.id = id
@@ -66,6 +65,17 @@ export class Http2Stream implements PendingStream {
   whenRoom(): void {
     if (this.unsentBytes > 0) this.wantsMore = true
     else this.room()
+  }
+
+  /** Calls `run` once when the stream closes, for whatever reason. */
+  whenClosed(run: () => void): void {
+    if (this.isGone) run()
+    else (this.closeListeners ??= []).push(run)
+  }
+
+  /** Sends an interim answer, with a status of 1xx. */
+  inform(head: HeaderBlock): void {
+    if (!this.isAnswered && !this.isFinished) this.owner.sender.headers(this.id, head, false)
   }
 
   /** Begins the answer. */
@@ -249,6 +259,6 @@ export class Http2Stream implements PendingStream {
     this.tail = undefined
     this.request.close()
     owner.leave(this, isReset)
-    this.onClose?.()
+    this.closeListeners?.forEach((run) => run())
   }
 }

@@ -110,3 +110,52 @@ test('a gateway that stops sends the rest of an answer', async () => {
   const [chunks] = await Promise.all([stream.toArray(), gateway.close(60_000)])
   expect(Buffer.concat(chunks)).toHaveLength(1_000_000)
 })
+
+test('headers keep bytes above 127 in both directions', async () => {
+  const cookie = Buffer.from('name=Zoë€').toString('latin1')
+  const { send } = await start(({ headers }, response) => {
+    response.setHeader('set-cookie', headers.cookie).write(Buffer.of(1))
+    response.end()
+  })
+  expect((await answerOf(send('POST', '/site/', { cookie }).end('a'))).headers['set-cookie']).toEqual([cookie])
+})
+
+test('a download keeps a file name in UTF-8', async () => {
+  const disposition = 'attachment; filename="报告.pdf"'
+  const { send } = await start(({ socket }) =>
+    socket.end(`HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Disposition: ${disposition}\r\n\r\na`),
+  )
+  const { status, headers } = await answerOf(send('GET', '/site/'))
+  expect(status).toBe(200)
+  expect(String(Buffer.from(headers['content-disposition'], 'latin1'))).toBe(disposition)
+})
+
+test('a client that expects 100 Continue gets it', async () => {
+  const { send } = await start((request, response) => request.pipe(response))
+  const stream = send('PUT', '/site/', { expect: '100-continue' })
+  await once(stream, 'continue')
+  expect(String((await answerOf(stream.end('body'))).body)).toBe('body')
+})
+
+test('a 204 with a length and an unknown method get a status instead of a reset', async () => {
+  const { send } = await start((_request, response) => response.writeHead(204, { 'content-length': 2 }).end())
+  expect((await answerOf(send('GET', '/site/'))).status).toBe(204)
+  expect((await answerOf(send('FETCH', '/site/').end())).status).toBe(400)
+})
+
+test('an answer that waits for its reader counts as a request in flight', async () => {
+  const { send } = await start((_request, response) => response.end(Buffer.alloc(200_000)), {
+    limits: { connectionsMax: 1 },
+  })
+  await once(send('GET', '/site/'), 'readable')
+  for (let left = 5; left > 0; left--) expect((await answerOf(send('GET', '/livez'))).status).toBe(429)
+})
+
+test.each([200_000, 5_000_000])('an answer of %i bytes that is not read is reset', async (length) => {
+  const { send } = await start((_request, response) => response.end(Buffer.alloc(length)), {
+    limits: { patienceMs: 1_000 },
+  })
+  const stream = send('GET', '/site/')
+  await once(stream, 'error')
+  expect(stream.rstCode).toBe(constants.NGHTTP2_INTERNAL_ERROR)
+})

@@ -78,7 +78,7 @@ export class CallerGuard {
     // Some proxies add a header of their own in place of appending to the caller's.
     const forwarded = stream.headers.fields.filter(({ name }) => name === 'x-forwarded-for')
     const { refusal, release } = limiter.admitRequest(peer, forwarded.map(({ value }) => value).join())
-    stream.onClose = release
+    if (release !== undefined) stream.whenClosed(release)
     if (refusal === undefined) return undefined
     if (isRpc(stream.headers)) return refuseGrpc(stream, refusal)
     const exchange = new Http2Exchange(stream, peer, scheduler)

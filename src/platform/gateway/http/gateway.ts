@@ -186,6 +186,7 @@ class RunningGateway implements Gateway {
       http1: {
         handler: (request, response) => this.router.http(request, response),
         requestsMax: limits.connectionsMax,
+        patienceMs: limits.patienceMs,
       },
       codecs: forwardedCodecs,
       limits: defaultLimits,

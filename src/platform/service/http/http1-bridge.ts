@@ -17,6 +17,8 @@ export interface Http1BridgeOptions {
   readonly handler: HttpHandler
   /** The most requests in flight, over all connections. */
   readonly requestsMax: number
+  /** How long a caller may go without reading a pending response. */
+  readonly patienceMs: number
 }
 
 const hopByHop = /^(?:connection|keep-alive|proxy-connection|transfer-encoding|upgrade|te|trailer|expect)$/
@@ -26,16 +28,20 @@ const responseHeadBytesMax = 128 << 10
 export class Http1Bridge {
   private readonly scheduler: Scheduler
   private readonly requestsMax: number
+  private readonly patienceMs: number
   private readonly server: Server
   private open = 0
 
-  constructor({ handler, requestsMax }: Http1BridgeOptions, scheduler: Scheduler) {
+  constructor({ handler, requestsMax, patienceMs }: Http1BridgeOptions, scheduler: Scheduler) {
     this.scheduler = scheduler
     this.requestsMax = requestsMax
+    this.patienceMs = patienceMs
     this.server = createServer({ requireHostHeader: false }, handler)
     // Node's own listener destroys the connection before its answer is read.
     this.server.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
       if (code === 'HPE_HEADER_OVERFLOW') socket.end('HTTP/1.1 431 Request Header Fields Too Large\r\n\r\n')
+      else if (code === 'HPE_INVALID_METHOD' || code === 'HPE_INVALID_URL')
+        socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')
       else socket.destroy()
     })
   }
@@ -53,10 +59,13 @@ export class Http1Bridge {
       return sendError(exchange, {}, invalid(messageOf(error)))
     }
     this.open++
-    near.once('close', () => {
+    // The stream holds the end of an answer after the handler has finished.
+    exchange.whenClosed(() => {
       this.open--
-      far.destroy()
+      request.destroy()
     })
+    exchange.resetWhenStalled(this.patienceMs)
+    near.once('close', () => far.destroy())
     const { remoteAddress, remotePort } = exchange.connection as Socket
     this.server.emit('connection', Object.assign(far, { remoteAddress, remotePort, encrypted: exchange.isEncrypted }))
     request.on('error', () => exchange.break())
@@ -74,7 +83,8 @@ export class Http1Bridge {
     const begin = (): void => {
       if (request.headersSent || request.destroyed) return
       if (!request.hasHeader('content-length')) request.setHeader('transfer-encoding', 'chunked')
-      request.flushHeaders()
+      // `flushHeaders` would encode the bytes of the headers as UTF-8 once more.
+      request.write('', 'latin1')
     }
     this.scheduler.endOfTurn(begin)
     request.on('drain', () => exchange.resume())
@@ -94,6 +104,8 @@ function requestOn(socket: MemorySocket, exchange: Http2Exchange): ClientRequest
   const headers = exchange.headers((name) => !name.startsWith(':') && !hopByHop.test(name))
   for (const name of ['host', 'content-length']) {
     const value = exchange.header(name)
+    // The length comes last, because Node re-encodes a `Content-Disposition` that follows it.
+    headers.delete(name)
     if (value !== undefined) headers.set(name, value)
   }
   return httpRequest({
@@ -107,8 +119,11 @@ function requestOn(socket: MemorySocket, exchange: Http2Exchange): ClientRequest
 }
 
 function passResponse(response: IncomingMessage, exchange: Http2Exchange): void {
+  // Clients of HTTP/1 ignore a length with status 204, but those of HTTP/2 fail.
+  const isLeftOut = (name: string): boolean =>
+    hopByHop.test(name) || (name === 'content-length' && response.statusCode === 204)
   const headers = Object.entries(response.headersDistinct).flatMap(([name, values = []]) =>
-    hopByHop.test(name) ? [] : values.map((value) => [name, value] as const),
+    isLeftOut(name) ? [] : values.map((value) => [name, value] as const),
   )
   exchange.respond(response.statusCode ?? 502, headers)
   response.on('data', (bytes: Buffer) => {

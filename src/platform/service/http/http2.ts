@@ -19,6 +19,7 @@ import type { Exchange, Fields, BodyHandler } from './exchange.ts'
 const internalError: ErrorCode = 2
 /** How long the client may keep sending a request that has already been rejected. */
 const restMs = 1_000
+const continueHead = headerBlock([[':status', '100']])
 
 export class Http2Exchange implements Exchange {
   readonly method: string
@@ -34,6 +35,7 @@ export class Http2Exchange implements Exchange {
   /** Whether the whole request has come. */
   private isWhole = false
   private status = 0
+  private writtenBytes = 0
   private rest: Timer | undefined
 
   constructor(stream: Http2Stream, connection: Duplex, scheduler: Scheduler) {
@@ -97,6 +99,30 @@ export class Http2Exchange implements Exchange {
     this.stream.resume()
   }
 
+  /** Calls `run` when the answer has been sent, or the stream is reset. */
+  whenClosed(run: () => void): void {
+    this.stream.whenClosed(run)
+  }
+
+  /** Resets the stream if the client takes nothing of a waiting answer during one of these intervals. */
+  resetWhenStalled(intervalMs: number): void {
+    const { stream, scheduler } = this
+    let stalledAt: number | undefined
+    const check = (): void => {
+      const sentBytes = this.writtenBytes - stream.unsentBytes
+      if (sentBytes === stalledAt) return stream.reset(internalError)
+      stalledAt = stream.unsentBytes > 0 ? sentBytes : undefined
+      timer = scheduler.after(intervalMs, check)
+    }
+    let timer = scheduler.after(intervalMs, check)
+    stream.whenClosed(() => timer.cancel())
+  }
+
+  /** Asks for the body, if the client waits for that (RFC 9110, section 10.1.1). */
+  continueIfExpected(): void {
+    if (this.header('expect')?.toLowerCase() === '100-continue') this.stream.inform(continueHead)
+  }
+
   begin(status: number, fields: Fields): void {
     this.respond(status, Object.entries(fields))
   }
@@ -109,7 +135,9 @@ export class Http2Exchange implements Exchange {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.isOver && this.method !== 'HEAD') this.stream.send(bytes)
+    if (this.isOver || this.method === 'HEAD') return
+    this.writtenBytes += bytes.length
+    this.stream.send(bytes)
   }
 
   end(): void {

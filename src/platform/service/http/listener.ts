@@ -133,6 +133,7 @@ export function createBareListener(options: BareListenerOptions): HttpListener {
     interceptStream: options.interceptStream,
     other: (stream, peer) => {
       const exchange = new Http2Exchange(stream, peer, scheduler)
+      exchange.continueIfExpected()
       if (bridge !== undefined && exchange.isEncrypted) bridge.answer(exchange)
       else requests.answer(exchange)
       return exchange.listener

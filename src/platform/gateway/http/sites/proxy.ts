@@ -99,13 +99,18 @@ function passBack(
 ): boolean {
   const { statusCode = 0 } = answer
   if (statusCode < 200) return false
-  const headers = keepingOwnOrigin(request, endToEnd(answer))
+  const length = answer.headers['content-length']
+  const passed = endToEnd(answer, (name) => name === 'content-length')
+  // Node decodes a `Content-Disposition` that follows the length as UTF-8, and then refuses most of its characters.
+  if (length !== undefined) passed.push('Content-Length', length)
+  const headers = keepingOwnOrigin(request, passed)
   try {
     response.writeHead(statusCode, [...headers, ...added, ...(isLast ? ['Connection', 'close'] : [])])
   } catch {
     return false
   }
-  if (answer.headers['content-length'] === undefined) response.flushHeaders()
+  // `flushHeaders` would encode the bytes of the headers as UTF-8 once more.
+  if (length === undefined) response.write('', 'latin1')
   // The caller must not mistake a truncated response for a complete one.
   answer.on('error', () => response.destroy())
   answer.pipe(response)
