@@ -1,5 +1,6 @@
 /** Builds the `InvalidArgument` error for an invalid option of the service framework. */
 import { NitroError } from '../../../base/index.ts'
+import { isDate } from './codecs/dates.ts'
 
 /** The message names the option, its value and the expected value. */
 export function wrongOption(name: string, value: unknown, must: string): NitroError {
@@ -11,7 +12,8 @@ export function wrongOption(name: string, value: unknown, must: string): NitroEr
 /** A value in a message: short, on one line. */
 function shown(value: unknown): string {
   const kind = typeof value
-  const text =
-    kind === 'string' || kind === 'number' ? JSON.stringify(value) : `${kind === 'object' ? 'an' : 'a'} ${kind}`
+  if (typeof value === 'number') return String(value)
+  if (isDate(value)) return Number.isNaN(value.getTime()) ? 'an invalid Date' : 'a Date'
+  const text = kind === 'string' ? JSON.stringify(value) : `${kind === 'object' ? 'an' : 'a'} ${kind}`
   return text.length > 80 ? `${text.slice(0, 80)}...` : text
 }

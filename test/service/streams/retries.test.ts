@@ -192,3 +192,26 @@ test.each(['partition', 'key'])('an event that has expired no longer holds up it
   await fixture.world.run(10_000)
   expect([seen, fixture.metrics.get('nitrostate_stream_gaps_total')]).toEqual([['y'], 1])
 })
+
+test('the log has the causes of an error, and a dead letter the fields of a thrown object', async () => {
+  const lines = []
+  const logger = { ...silentLogger, error: (fields) => lines.push(fields), child: () => logger }
+  const { fixture, jobs, dead } = await scene({}, { logger })
+  const cause = Object.assign(new AggregateError([], ''), { code: 'ECONNREFUSED' })
+  const thrown = [new Error('fetch failed', { cause }), { status: 500 }, Object.create(null)]
+  jobs.consume('g', ({ value }) => Promise.reject(thrown[value]), { from: 1, attempts: 1 })
+  await fixture.answer(jobs.append([0, 1, 2]))
+  await fixture.world.run(2_000)
+  expect(lines[0]).toMatchObject({ reason: 'fetch failed', cause: 'ECONNREFUSED' })
+  const reasons = (await dead()).map(({ burial }) => burial.reason)
+  expect(reasons).toEqual(['fetch failed', '{ status: 500 }', expect.stringContaining('{}')])
+})
+
+test('the options of other job queues are refused with what to use instead', async () => {
+  const { jobs } = await scene()
+  await expect(jobs.append('x', { jobId: 'a' })).rejects.toThrow('did you mean id?')
+  await expect(jobs.append('x', { attempts: 3 })).rejects.toThrow('consume()')
+  await expect(jobs.append('x', { at: new Date('soon') })).rejects.toThrow('an invalid Date')
+  expect(() => jobs.consume('g', fail, { from: 1, concurrency: 4 })).toThrow('more partitions')
+  expect(() => jobs.consume('g', fail, { from: 1, retryForMs: Infinity })).toThrow('is Infinity')
+})

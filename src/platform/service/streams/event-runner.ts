@@ -1,5 +1,5 @@
 /** Runs the handler for the events of one partition, within its time limit, and dead-letters events. */
-import { NitroError, isNativePromise, messageOf, stackOf } from '../../../../base/index.ts'
+import { NitroError, isNativePromise, stackOf } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
 import { onAbort } from '../../../waiting/index.ts'
 import { noSpaceIn } from '../no-space.ts'
@@ -11,6 +11,7 @@ import { Attempt } from './attempt.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
+import { describeCauses, describeThrown } from './thrown.ts'
 
 /** Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. */
 export interface Failure {
@@ -153,7 +154,7 @@ export class EventRunner {
 
   private failed({ sequence }: StreamEvent, attempt: number, error: unknown): Failure {
     const { logger, metrics, retrier } = this.work
-    const reason = messageOf(error)
+    const reason = describeThrown(error)
     if (error instanceof UnreadableEvent) return { kind: 'unreadable', reason }
     const noSpace = noSpaceIn(error)
     if (noSpace !== undefined) {
@@ -163,7 +164,10 @@ export class EventRunner {
     // After an abort, an error is just the handler stopping.
     if (!this.scope.signal.aborted) {
       metrics?.add('nitrostate_stream_handlers_failed_total')
-      logger.error({ sequence, attempt, reason, stack: stackOf(error) }, 'the handler of an event failed')
+      logger.error(
+        { sequence, attempt, reason, cause: describeCauses(error), stack: stackOf(error) },
+        'the handler of an event failed',
+      )
     }
     return { kind: 'failed', reason }
   }

@@ -27,7 +27,12 @@ const consumeRules = new OptionRules<ConsumeOptions>(
     ttlMs: 'any',
     ttl: 'any',
   },
-  { strict: true },
+  {
+    strict: true,
+    unsupported: [
+      { names: ['concurrency'], advice: 'each partition runs one handler, so give stream() more partitions' },
+    ],
+  },
 )
 
 const backoffRules = new OptionRules<BackoffOptions>(

@@ -36,14 +36,21 @@ import { fullName, setStream } from './backend.ts'
 import type { StreamBackend, StreamPorts } from './backend.ts'
 import { inCreateSpan, inSendSpan } from './producer-spans.ts'
 
+/** What other job queues take with each job. */
+const unsupported = [
+  { names: ['jobId'], advice: 'did you mean id?' },
+  { names: ['attempts', 'backoff', 'retryForMs'], advice: 'give it to consume()' },
+  { names: ['priority'], advice: 'use a stream for each priority' },
+]
+
 const appendRules = new OptionRules<AppendOptions>(
   { key: 'any', id: 'any', delayMs: 'any', at: 'any', signal: 'any', timeoutMs: 'any' },
-  { strict: true },
+  { strict: true, unsupported },
 )
 
 const appendedRules = new OptionRules<AppendedOptions>(
   { key: 'any', id: 'any', delayMs: 'any', at: 'any' },
-  { strict: true },
+  { strict: true, unsupported },
 )
 
 const rewindRules = new OptionRules<RequestOptions>({ signal: 'any', timeoutMs: 'any' }, { strict: true })
