@@ -385,7 +385,7 @@ test('a program that is not in force yet is refused to clients, but not to membe
 
 test('a leader that is elected again lets leases expire, although its last time entry was truncated', () => {
   const { intake, log } = setUp(1)
-  const machine = { nextDeadline: 0, appliedIndex: 0 } as Machine
+  const machine = { needsEntry: () => true, appliedIndex: 0 } as Machine
   intake.proposeTime(machine)
   intake.proposeTime(machine)
   expect(log).toHaveLength(1)

@@ -285,7 +285,7 @@ test('everybody who waits for a change hears of the next one', async () => {
   expect(heard).toEqual([1, 2])
 })
 
-test('the worst lateness is that of the last minute or two', () => {
+test('the worst lateness is forgotten also when ticks are rare', () => {
   const time = new ManualClock()
   const lateness = new EventLoopLag(time)
   lateness.add(900)

@@ -5,35 +5,32 @@
 import type { Clock } from '../../../base/index.ts'
 
 const windowMs = 5_000
-const windowsOfMinute = 60_000 / windowMs
+const memoryMs = 60_000
 
 /** Keeps the last and the worst lateness of about a minute. */
 export class EventLoopLag {
   private readonly clock: Clock
-  private windowStartMs: number
-  private worstBeforeMs: readonly number[] = []
-  private worstNowMs = 0
+  /** The newest comes first. */
+  private windows: readonly { readonly endMs: number; worstMs: number }[] = []
   /** Lateness of the last tick. */
   lastMs = 0
 
   constructor(clock: Clock) {
     this.clock = clock
-    this.windowStartMs = clock.monotonicMs()
   }
 
   add(lateMs: number): void {
     const nowMs = this.clock.monotonicMs()
-    if (nowMs - this.windowStartMs > windowMs) {
-      this.worstBeforeMs = [...this.worstBeforeMs, this.worstNowMs].slice(-windowsOfMinute)
-      this.worstNowMs = 0
-      this.windowStartMs = nowMs
-    }
+    const newest = this.windows[0]
     this.lastMs = lateMs
-    this.worstNowMs = Math.max(this.worstNowMs, lateMs)
+    if (newest !== undefined && nowMs < newest.endMs) newest.worstMs = Math.max(newest.worstMs, lateMs)
+    else {
+      const recent = this.windows.filter(({ endMs }) => nowMs - endMs < memoryMs)
+      this.windows = [{ endMs: nowMs + windowMs, worstMs: lateMs }, ...recent]
+    }
   }
 
-  /** The worst lateness in this window and the minute before. */
   get worstMs(): number {
-    return Math.max(...this.worstBeforeMs, this.worstNowMs)
+    return Math.max(0, ...this.windows.map(({ worstMs }) => worstMs))
   }
 }
