@@ -46,6 +46,8 @@ export function layOutHelp(command: Command, wantsAll: boolean): void {
   }
   if (command.commands.length > 0) command.helpCommand('help [command]', 'print help for a command')
   command.configureHelp({
+    // By default, descriptions are not wrapped at all beside a flag that leaves them fewer than 40 columns.
+    minWidthToWrap: 30,
     subcommandTerm: (one) => one.name(),
     groupItems(_unsorted, visible, headingOf) {
       const inOrder = visible.toSorted((a, b) => Number(isCommon(headingOf(a))) - Number(isCommon(headingOf(b))))

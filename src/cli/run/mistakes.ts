@@ -2,18 +2,19 @@
 
 const portHint = 'the runner chooses the port: listen on that of the variable PORT, and call through the gateway'
 
+/** By the flags of other tools, without their dashes. */
 const flagHints: ReadonlyMap<string, string> = new Map([
-  ['--env-file', 'set each variable with --env NAME=value, or list them in "env" of nitrostate.json'],
-  ['-e', 'set a variable with --env NAME=value'],
-  ['--replicas', 'set their number with --instances'],
-  ['--port', portHint],
-  ['-p', portHint],
+  ['env-file', 'set each variable with --env NAME=value, or list them in "env" of nitrostate.json'],
+  ['e', 'set a variable with --env NAME=value'],
+  ['replicas', 'set their number with --instances'],
+  ['port', portHint],
+  ['p', portHint],
 ])
 
 /** Returns a hint for each flag of another tool. The words after `--` belong to the service's command. */
 export function runFlagHints(args: readonly string[]): readonly string[] {
   const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args
-  return [...new Set(own.flatMap((word) => flagHints.get(word.replace(/=.*/s, '')) ?? []))]
+  return [...new Set(own.flatMap((word) => flagHints.get(/^--?([^=]+)/.exec(word)?.[1] ?? '') ?? []))]
 }
 
 /** Says what to do with a word that follows the source. */
