@@ -182,7 +182,7 @@ export interface StreamInfo {
   readonly bytes: number
   readonly groups: number
   /** How many events are not due yet. They have no sequence numbers, and are not part of `bytes`. */
-  readonly delayed: number
+  readonly delayed?: number | undefined
 }
 
 /** The settings, size and consumer groups of a stream. */

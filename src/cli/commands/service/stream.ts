@@ -51,7 +51,7 @@ function listCommand(context: CliContext): Command {
         const prefix = `${namespace}/`
         const streams = []
         for await (const stream of client.streams.list({ prefix, timeoutMs })) streams.push(stream)
-        const showsDelayed = output !== 'table' || streams.some(({ delayed }) => delayed > 0)
+        const showsDelayed = streams.some(({ delayed = 0 }) => delayed > 0)
         const rows = streams.map(({ name, first, next, bytes, groups, delayed }) => {
           const row = {
             name: name.slice(prefix.length),

@@ -52,7 +52,7 @@ export function StreamsPage(): VNode {
 const columns: readonly Column<StreamRow>[] = [
   { title: 'Stream', cell: ({ name }) => <a href={streamHref({ stream: name })}>{nameText(name)}</a> },
   { title: 'Events', kind: 'number', cell: ({ status }) => countText(status.next - status.first) },
-  { title: 'Delayed', kind: 'number', cell: ({ status }) => countText(status.delayed) },
+  { title: 'Delayed', kind: 'number', cell: ({ status }) => countText(status.delayed ?? 0) },
   { title: 'Size', kind: 'number', cell: ({ status }) => bytesText(status.bytes) },
   { title: 'Groups', kind: 'number', cell: ({ status }) => countText(status.groups.length) },
   { title: 'Highest lag', kind: 'number', cell: ({ lag }) => (lag === undefined ? '–' : countText(lag)) },

@@ -48,7 +48,8 @@ export function OneStream({ name, at }: StreamProps): VNode {
 function Summary({ status }: { readonly status: StreamStatus }): VNode {
   const facts = {
     Events: countText(status.next - status.first),
-    Delayed: status.delayed > 0 ? `${countText(status.delayed)} not due yet` : undefined,
+    Delayed:
+      status.delayed !== undefined && status.delayed > 0 ? `${countText(status.delayed)} not due yet` : undefined,
     Size: bytesText(status.bytes),
     Partitions: status.partitions,
     Retention: `${durationText(status.retainMs)} or ${bytesText(status.retainBytes)}`,

@@ -143,7 +143,7 @@ export interface StreamSummary {
   readonly bytes: number
   readonly partitions: number
   /** How many events are not due yet. */
-  readonly delayed: number
+  readonly delayed?: number | undefined
   readonly groups: readonly GroupStatus[]
 }
 
