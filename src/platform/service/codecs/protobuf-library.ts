@@ -11,8 +11,10 @@ interface Modules {
   readonly 'protobufjs/google/protobuf/type.json': INamespace
 }
 
+type Loaders = Readonly<Record<keyof Modules, () => unknown>>
+
 /** A bundler includes what a plain `require` names. */
-const bundled: Readonly<Record<keyof Modules, () => unknown>> = {
+const bundled: Loaders = {
   protobufjs: (): unknown => require('protobufjs'),
   'protobufjs/ext/protojson.js': (): unknown => require('protobufjs/ext/protojson.js'),
   'protobufjs/google/protobuf/api.json': (): unknown => require('protobufjs/google/protobuf/api.json'),
@@ -22,10 +24,24 @@ const bundled: Readonly<Record<keyof Modules, () => unknown>> = {
   'protobufjs/google/protobuf/type.json': (): unknown => require('protobufjs/google/protobuf/type.json'),
 }
 
+/** Turbopack comes here too, and includes only modules whose names are written out. */
+function installed(): Loaders {
+  const load = createRequire(import.meta.url)
+  return {
+    protobufjs: (): unknown => load('protobufjs'),
+    'protobufjs/ext/protojson.js': (): unknown => load('protobufjs/ext/protojson.js'),
+    'protobufjs/google/protobuf/api.json': (): unknown => load('protobufjs/google/protobuf/api.json'),
+    'protobufjs/google/protobuf/descriptor.json': (): unknown => load('protobufjs/google/protobuf/descriptor.json'),
+    'protobufjs/google/protobuf/source_context.json': (): unknown =>
+      load('protobufjs/google/protobuf/source_context.json'),
+    'protobufjs/google/protobuf/type.json': (): unknown => load('protobufjs/google/protobuf/type.json'),
+  }
+}
+
 export function loadModule<Name extends keyof Modules>(name: Name): Modules[Name] {
   // In a CommonJS bundle, `import.meta` is empty.
   const isBundle = typeof require === 'function' && !/\/codecs\/protobuf-library\.[jt]s$/.test(import.meta.url)
-  return (isBundle ? bundled[name]() : createRequire(import.meta.url)(name)) as Modules[Name]
+  return (isBundle ? bundled : installed())[name]() as Modules[Name]
 }
 
 /** One of the files in `google/protobuf/` that come with every compiler. */
