@@ -15,6 +15,7 @@ const scripts: Readonly<Record<string, string>> = {
   membership: 'members join, leave, restart in turn and stall, and a founder comes back with an empty disk',
   replicas: 'identical replicas found a cluster, are scaled and rolled, and lose disks and addresses',
   damage: 'every file of a node is damaged',
+  recover: 'lost majorities, new addresses, backups, deleted keys, hidden damage, and a new authority',
   input: 'bad input of every kind',
   durability: 'nothing is promised before it is on disk; needs strace',
   state: 'transactions, watches, leases and sessions',

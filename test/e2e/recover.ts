@@ -1,0 +1,18 @@
+/**
+ * Tests the ways back from the worst days, with real servers. Each part starts its own clusters.
+ *
+ * Name parts to run only those. `--short` is the quick run for every change, with fewer rounds.
+ */
+import { join } from 'node:path'
+import { main } from './harness/index.ts'
+import type { Report } from './harness/index.ts'
+import { chosenParts } from './harness/parts.ts'
+
+type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
+
+const parts: Readonly<Record<string, Part>> = {}
+
+const { chosen, isShort } = chosenParts('recover', parts)
+await main('recover', async ({ report, directory }) => {
+  for (const [name, run] of chosen) await run(report, join(directory, name), isShort)
+})
