@@ -111,7 +111,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   }
 }
 
-function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
+export function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
   if (callTimeoutMs === 0 || programs.every((program) => program?.isDeployed === true)) return undefined
   const { interrupter, scheduler = systemScheduler } = ports
   return interrupter ?? (scheduler === systemScheduler ? withOutputRepair(processInterrupter()) : undefined)

@@ -3,7 +3,7 @@ import { NitroError, OptionRules, checkObject, hex, systemRandom } from '../../b
 import type { Crypto, Files, Random } from '../../base/index.ts'
 import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
-import { foundingBytes, seedName } from '../replica/index.ts'
+import { foundingBytes, recoveryName, seedName } from '../replica/index.ts'
 import {
   isEtcdSnapshot,
   lockName,
@@ -83,7 +83,7 @@ type Ports = { readonly files: Files; readonly crypto: Crypto }
 
 const incarnationBytes = 16
 /** What a new volume has, and what an interrupted restore and a refused start leave. */
-const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`, lockName])
+const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`, recoveryName, lockName])
 
 /**
  * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the
@@ -97,15 +97,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const files = options.files ?? nodeFiles
   const crypto = options.crypto ?? nodeCrypto
   const { file, dataDir, name = 'restored', listen, peers } = options
-  const isForDiscovery = options.name === undefined && listen === undefined && peers === undefined
-  if (!isForDiscovery && (options.name === undefined || listen === undefined)) {
-    const message = 'give both name and listen; for a replica with discover, omit name, listen and peers'
-    throw new NitroError('InvalidArgument', message)
-  }
-  if (listen !== undefined) parseAddress(listen)
-  if (peers !== undefined && !Object.hasOwn(peers, name)) {
-    throw new NitroError('InvalidArgument', `peers: ${name} itself is missing`)
-  }
+  checkNewMember(options)
   const save = (await isEtcdSnapshot(files, file)) ? saveSeedOfEtcd : saveSeed
   const seed = await save(options, { files, crypto })
   const incarnation = (options.random ?? systemRandom).bytes(incarnationBytes)
@@ -120,6 +112,26 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const alone = listen !== undefined && Object.keys(peers ?? {}).length <= 1
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   return { clusterId, ...seed }
+}
+
+type NewMember = Pick<RestoreOptions, 'dataDir' | 'name' | 'listen' | 'peers'>
+
+/** Throws `InvalidArgument` if a restore would refuse this member or its directory. */
+export async function checkRestoreTarget(member: NewMember, files: Files): Promise<void> {
+  checkNewMember(member)
+  await checkEmpty(files, member.dataDir)
+}
+
+function checkNewMember({ name, listen, peers }: NewMember): void {
+  const isForDiscovery = name === undefined && listen === undefined && peers === undefined
+  if (!isForDiscovery && (name === undefined || listen === undefined)) {
+    const message = 'give both name and listen; for a replica with discover, omit name, listen and peers'
+    throw new NitroError('InvalidArgument', message)
+  }
+  if (listen !== undefined) parseAddress(listen)
+  if (peers !== undefined && !Object.hasOwn(peers, name as string)) {
+    throw new NitroError('InvalidArgument', `peers: ${name} itself is missing`)
+  }
 }
 
 async function saveSeed({ file, dataDir, keys, random }: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {

@@ -206,6 +206,7 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
       plainSync: [],
       openNode: [],
       restoreSnapshot: [],
+      recoverCluster: [],
     }),
     connect: needing({ endpoints: ['nowhere:1'], ports }, nitro.connect),
     ...methods('Node', node, { ready: [], close: [], session: [] }),

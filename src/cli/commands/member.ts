@@ -1,4 +1,4 @@
-/** `nitrostate member list|add|promote|update|remove|replace|choose-state`: shows and changes the cluster's membership. */
+/** `nitrostate member list|add|promote|update|remove|replace|choose-state|recover`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { runsBft } from '../../api/codec.ts'
@@ -20,6 +20,7 @@ import {
   type NewMember,
 } from '../signed-membership.ts'
 import { fuelCommand } from './member-fuel.ts'
+import { recoverCommand } from './member-recover.ts'
 import { survey } from './status-survey.ts'
 
 const examples = `
@@ -35,6 +36,7 @@ Examples:
   nitrostate member remove n4                  # take n4 out of the cluster
   nitrostate member replace n2                 # n2 has lost its data: let an empty node replace it
   nitrostate member choose-state n1            # the states differ: keep that of n1
+  nitrostate member recover old/n1             # a majority is lost for good: see what is left
 
 With BFT, start the new node first, and give the operator's key:
   nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
@@ -52,6 +54,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
     .addCommand(chooseStateCommand(context))
+    .addCommand(recoverCommand(context))
     .addCommand(fuelCommand(context))
 }
 

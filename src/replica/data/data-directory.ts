@@ -13,8 +13,8 @@
  */
 import { NitroError, equalBytes, hex, isNitroError, present } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { Machine, manifestOf } from '../../../execution/index.ts'
-import type { BlockReader } from '../../../execution/index.ts'
+import { manifestOf } from '../../../execution/index.ts'
+import type { BlockReader, Machine } from '../../../execution/index.ts'
 import {
   DiskSpace,
   lockDirectory,
@@ -31,7 +31,6 @@ import {
   decodeConfiguration,
   emptyConfiguration,
   encodeConfiguration,
-  firstRevisionOf,
   foundingBytes,
   foundingConfiguration,
   memberByName,
@@ -41,13 +40,14 @@ import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
 import type { GroupParts } from './group-parts.ts'
 import { MemberKeys } from './member-keys.ts'
+import { newMachine, replayFounding, startRevisions } from './new-machine.ts'
 import { OldFiles } from './old-files.ts'
 import { MembershipFile, writeMembership } from '../members/membership-file.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from '../replay/call-journal.ts'
-import { checkProtocol, leaseGraceMs } from './protocol.ts'
+import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
@@ -157,23 +157,7 @@ export class DataDirectory {
 
   /** A machine with this node's programs. */
   newMachine(readBlock: BlockReader): Machine {
-    const { consensus, programs, flags, checkPrograms, limits, sizes } = this.options
-    const { capacity, streamSizes } = sizes
-    return new Machine({
-      programs,
-      flags,
-      limits,
-      checkPrograms,
-      capacity,
-      streamSizes,
-      guard: this.ports.guard,
-      print: this.ports.print,
-      readBlock,
-      lendsAnswers: true,
-      ...(consensus === 'bft'
-        ? { leaseGraceMs, opensOnce: true, membersOf: (bytes) => decodeConfiguration(bytes).members }
-        : {}),
-    })
+    return newMachine(this.options, this.ports, readBlock)
   }
 
   /** Describes the backup that this directory was made from; empty when there was none. All founders must have the same text. */
@@ -386,9 +370,7 @@ export class DataDirectory {
     const state = await this.freshState()
     const configuration = foundingConfiguration(clusterId, bootstrap)
     const machine = this.newMachine(blockReader(() => state.kv))
-    machine.finishLoad()
-    startRevisions(machine, bootstrap)
-    machine.applyConfiguration(1, 1, encodeConfiguration(configuration))
+    replayFounding(machine, bootstrap, configuration)
     const position = { index: 1, term: 1, revision: machine.revision, configuration }
     // This copy lists only the founders until replay reaches later changes. That is better than no copy if the state is
     // damaged again.
@@ -475,12 +457,6 @@ export class DataDirectory {
 function checkKeys(keys: MemberKeys, { name, incarnation }: Identity, members: readonly Founder[]): void {
   const self = members.find((one) => equalBytes(one.incarnation, incarnation))
   if (members.length > 1) keys.check(name, self?.keys)
-}
-
-/** Raises the revision to the first one that a founding list sets. */
-function startRevisions(machine: Machine, founders: readonly Founder[]): void {
-  const gap = firstRevisionOf(founders) - machine.revision
-  if (gap > 0) machine.raiseRevision(gap)
 }
 
 const noVoters = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }

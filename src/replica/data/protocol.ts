@@ -4,6 +4,7 @@ import type { Files } from '../../../base/index.ts'
 import { operatorOf } from '../members/configuration.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
+import type { Consensus } from '../ports/protocols.ts'
 import { epochsFile, votesFolder } from './vote-log-files.ts'
 
 /**
@@ -12,15 +13,20 @@ import { epochsFile, votesFolder } from './vote-log-files.ts'
  */
 export const leaseGraceMs = 1_500
 
+/** The protocol of the cluster that a data directory belongs to. */
+export async function protocolOf(files: Files, dataDir: string, founders: readonly Founder[] = []): Promise<Consensus> {
+  // A BFT member that has lost its votes must be reported as damaged, so the other signs count too.
+  const hasBftFiles = (await files.list(dataDir)).some((name) => name === votesFolder || name === epochsFile)
+  return hasBftFiles || operatorOf(founders) !== undefined ? 'bft' : 'raft'
+}
+
 /** Throws `ProtocolMismatch` if the directory belongs to a cluster with the other protocol. */
 export async function checkProtocol(
   { consensus, dataDir }: ReplicaOptions,
   files: Files,
   founders: readonly Founder[] = [],
 ): Promise<void> {
-  // A BFT member that has lost its votes must be reported as damaged, so the other signs count too.
-  const hasBftFiles = (await files.list(dataDir)).some((name) => name === votesFolder || name === epochsFile)
-  const found = hasBftFiles || operatorOf(founders) !== undefined ? 'bft' : 'raft'
+  const found = await protocolOf(files, dataDir, founders)
   if (found === consensus) return
   const message =
     `${dataDir} belongs to a cluster that runs ${found}, not ${consensus}: start it with --consensus ${found}. ` +

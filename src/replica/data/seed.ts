@@ -16,6 +16,8 @@ import { deactivatedName, readDeactivated, saveDeactivated, versionsToDeactivate
 
 /** Name of the seed in a data directory. */
 export const seedName = 'seed'
+/** The folder in which a recovery keeps its copies, until it has made the seed. */
+export const recoveryName = 'recovery.tmp'
 
 /** Throws `InvalidArgument` if a new, empty member in this directory would look like a loss of data to its operator. */
 export async function checkNotAwaitingRestore(
@@ -25,6 +27,9 @@ export async function checkNotAwaitingRestore(
 ): Promise<void> {
   if (names.includes(`${seedName}.tmp`)) {
     throw new NitroError('InvalidArgument', `the restore into ${directory} has not finished: run it again`)
+  }
+  if (names.includes(recoveryName)) {
+    throw new NitroError('InvalidArgument', `the recovery into ${directory} has not finished: run it again`)
   }
   if (!names.includes('member')) return
   if (!(await files.list(`${directory}/member/snap`).catch((): string[] => [])).includes('db')) return

@@ -11,6 +11,8 @@ export const votesFolder = 'votes'
 /** The file with the proofs of all changes of members. */
 export const epochsFile = 'epochs'
 
+export type VoteLogPorts = Pick<ReplicaPorts, 'clock' | 'crypto' | 'files' | 'hooks' | 'metrics' | 'scheduler'>
+
 /** The location of a vote log, and the incarnation that it belongs to. */
 export interface VoteLogLocation {
   readonly dataDir: string
@@ -28,7 +30,7 @@ export function voteLogLocation(
 
 /** Opens the vote log. Throws `LogDamaged`, unless `create` is set. */
 export async function openVoteLog(
-  { clock, crypto, files, hooks, metrics, scheduler }: ReplicaPorts,
+  { clock, crypto, files, hooks, metrics, scheduler }: VoteLogPorts,
   { dataDir, incarnation, segmentBytes }: VoteLogLocation,
   create: boolean,
 ): Promise<DurableLog> {

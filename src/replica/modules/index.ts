@@ -2,7 +2,6 @@
  * Runs deployed WebAssembly programs on a member: compiles the modules in its state ahead of their activation, and
  * measures their calls for throttling and metrics.
  */
-import { isNitroError } from '../../../base/index.ts'
 import type { Machine, ModuleWatcher } from '../../../execution/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { DeployValidator } from './deploy-validator.ts'
@@ -10,6 +9,8 @@ import type { ModulesOptions } from './options.ts'
 import { Throttle } from './throttle.ts'
 import { ProgramMetrics } from './program-metrics.ts'
 import { WasmCompiler } from './wasm-compiler.ts'
+
+export { WasmCompiler }
 
 /** Modules up to this size compile in a few time slices, and start without a staggered delay. */
 const atOnceBytes = 64 * 1024
@@ -74,7 +75,7 @@ export class ModuleRuntime implements ModuleWatcher {
     const { modules } = machine
     const [version] = modules.unprepared
     if (version === undefined) return
-    const { name: program, origin, bytes, fromMs, initializeFuel } = version
+    const { bytes, fromMs } = version
     // On BFT a member could use the pause for one module to make the next one late.
     if (bytes > atOnceBytes && !machine.makers.isBft) await this.stagger(fromMs)
     if (
@@ -83,13 +84,7 @@ export class ModuleRuntime implements ModuleWatcher {
       !modules.unprepared.includes(version)
     )
       return
-    const module = modules.versions.moduleOf(version)
-    const runnable = await this.compiler.compile(module, initializeFuel).catch((error: unknown) => {
-      if (!isNitroError(error, 'InvalidModule')) throw error
-      this.options.ports.logger.warn({ program, version: origin, reason: error.message }, 'a stored module is invalid')
-      return null
-    })
-    modules.provide(version, runnable)
+    await this.compiler.provide(machine, version)
   }
 
   /**

@@ -2,12 +2,13 @@
  * Compiles deployed WebAssembly modules without blocking the member. Validation and instantiation run in time slices,
  * and the JavaScript engine compiles in the background.
  */
-import { NitroError, equalBytes, systemWasm } from '../../../base/index.ts'
+import { NitroError, equalBytes, isNitroError, systemWasm } from '../../../base/index.ts'
+import type { Machine } from '../../../execution/index.ts'
 import { checked, hostFailed, started } from '../../../execution/wasm/index.ts'
 import type { CheckedModule, Runnable, Sliced } from '../../../execution/wasm/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
 import { KnownTypes } from './known-types.ts'
-import type { ModulesOptions } from './options.ts'
 
 const sliceMs = 5
 
@@ -19,15 +20,20 @@ export type ValidModule = {
   readonly warnings?: readonly string[]
 }
 
+export interface CompilerOptions {
+  readonly ports: Pick<ReplicaPorts, 'clock' | 'logger' | 'scheduler' | 'wasm'>
+  readonly memberStatus: { readonly halted: boolean }
+}
+
 export class WasmCompiler {
-  private readonly options: ModulesOptions
+  private readonly options: CompilerOptions
   private readonly types = new KnownTypes()
   /** Caches the module that was validated last, since it will most likely be the next one committed. */
   private cached:
     | { readonly module: Uint8Array; readonly initializeFuel: number | undefined; readonly runnable: Runnable }
     | undefined
 
-  constructor(options: ModulesOptions) {
+  constructor(options: CompilerOptions) {
     this.options = options
   }
 
@@ -40,6 +46,17 @@ export class WasmCompiler {
     const module = found.module.stripped()
     this.cached = { module, initializeFuel, runnable }
     return { module, methods: found.methods, ...(warnings.length === 0 ? {} : { warnings }) }
+  }
+
+  /** Compiles a module of the state, and hands it to the machine. Throws `HostFailed`, `Closed`. */
+  async provide({ modules }: Machine, version: Machine['modules']['unprepared'][number]): Promise<void> {
+    const { name: program, origin, initializeFuel } = version
+    const runnable = await this.compile(modules.versions.moduleOf(version), initializeFuel).catch((error: unknown) => {
+      if (!isNitroError(error, 'InvalidModule')) throw error
+      this.options.ports.logger.warn({ program, version: origin, reason: error.message }, 'a stored module is invalid')
+      return null
+    })
+    modules.provide(version, runnable)
   }
 
   /** Throws `InvalidModule`, `HostFailed`, `Closed`. */

@@ -15,8 +15,7 @@ import type { Base, Note } from '../../../consensus/simplex/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import type { GroupParts } from '../data/group-parts.ts'
 import { openVoteLog } from '../data/vote-log-files.ts'
-import type { VoteLogLocation } from '../data/vote-log-files.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
+import type { VoteLogLocation, VoteLogPorts } from '../data/vote-log-files.ts'
 
 const kinds = { note: 0, batch: 1, base: 2 } as const
 
@@ -64,7 +63,7 @@ export class Notes {
    * `LogDamaged`.
    */
   static async open(
-    ports: ReplicaPorts,
+    ports: VoteLogPorts,
     place: VoteLogLocation,
     founding: Base | undefined,
   ): Promise<{ readonly notes: Notes; readonly remembered: RecoveredVoteLog }> {

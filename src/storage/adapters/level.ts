@@ -119,6 +119,11 @@ class LevelKv implements Kv {
  */
 const inUse = ((globalThis as Record<symbol, Set<string>>)[Symbol.for('nitrostate.openDatabases')] ??= new Set())
 
+/** Whether this process has the database at a path open. */
+export async function isOpenHere(path: string): Promise<boolean> {
+  return inUse.has(await canonicalPath(path))
+}
+
 /** Loaded lazily, so that an in-memory node avoids thirty files and a native library. */
 async function loadLevel(): Promise<typeof ClassicLevel> {
   try {
