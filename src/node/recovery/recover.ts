@@ -3,6 +3,7 @@
  * log. The best one becomes a backup, which is restored as any other.
  */
 import { tmpdir } from 'node:os'
+import { basename, dirname } from 'node:path'
 import {
   NitroError,
   hex,
@@ -63,6 +64,7 @@ export async function recoverCluster(options: RecoverOptions): Promise<RecoverRe
     [dataDir, save].filter((target) => target !== undefined),
   )
   if (dataDir !== undefined) await checkRestoreTarget({ dataDir, name, listen }, nodeFiles)
+  const isNew = dataDir !== undefined && !(await nodeFiles.list(dirname(dataDir))).includes(basename(dataDir))
   const recovery = new Recovery(options)
   try {
     await recovery.lock(directories)
@@ -70,6 +72,7 @@ export async function recoverCluster(options: RecoverOptions): Promise<RecoverRe
     return await recovery.finish()
   } finally {
     await recovery.close()
+    if (isNew && (await nodeFiles.list(dataDir)).length === 0) await nodeFiles.remove(dataDir)
   }
 }
 

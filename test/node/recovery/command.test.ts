@@ -1,0 +1,111 @@
+/** `member recover` on real directories: what it reports and makes, and that a refusal changes nothing. */
+import { createHash } from 'node:crypto'
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openNode, recoverCluster } from '../../../src/index.ts'
+import { runInHarness } from '../../cli/harness.ts'
+
+let root
+const at = (path) => join(root, path)
+const recover = (...words) => runInHarness(['member', 'recover', ...words])
+
+async function write(directory, ...keys) {
+  const node = await openNode({ name: 'n1', dataDir: at(directory), sizes: { logSegmentBytes: 1 << 16 } })
+  await node.ready()
+  for (const key of keys) await node.store.put(key, 'v')
+  await node.close()
+}
+
+/** Every file with its content and the time of its last change. */
+function imageOf(directory) {
+  return readdirSync(directory, { recursive: true }).map((name) => {
+    const path = join(directory, name)
+    const stats = statSync(path)
+    return [name, stats.mtimeMs, stats.isFile() && createHash('sha256').update(readFileSync(path)).digest('hex')]
+  })
+}
+
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), 'recover-'))
+  await write('old/ahead', 'a')
+  cpSync(at('old/ahead'), at('old/behind'), { recursive: true })
+  await write('old/ahead', 'b')
+  await write('other', 'c')
+})
+afterAll(() => rm(root, { recursive: true, force: true }))
+
+test('without a target it says what each directory holds and which is best, and writes nothing', async () => {
+  const before = imageOf(root)
+  const { code, out, err } = await recover(at('old/behind'), at('old/ahead'), '-o', 'json')
+  expect(code).toBe(0)
+  expect(JSON.parse(out)).toMatchObject([
+    { directory: at('old/behind'), member: 'n1', keys: 1, revision: 1, best: false },
+    { directory: at('old/ahead'), keys: 2, revision: 2, best: true },
+  ])
+  expect(err).toContain('Writes that only the lost members had are gone')
+  expect(imageOf(root)).toEqual(before)
+})
+
+test('the best directory becomes a new cluster on a fresh volume, after an interrupted attempt too', async () => {
+  const before = imageOf(at('old'))
+  mkdirSync(at('new/lost+found'), { recursive: true })
+  mkdirSync(at('new/recovery.tmp/1/state'), { recursive: true })
+  await expect(openNode({ dataDir: at('new') })).rejects.toThrow('has not finished: run it again')
+  const member = ['--data-dir', at('new'), '--name', 'n1', '--listen', '127.0.0.1:1']
+  const { code, err } = await recover(at('old/ahead'), at('old/behind'), ...member, '--save', at('saved.snap'))
+  expect(code, err).toBe(0)
+  expect(err).toContain(`server --name n1 --data-dir ${at('new')} --listen 127.0.0.1:1`)
+  expect(imageOf(at('old'))).toEqual(before)
+  expect((await runInHarness(['snapshot', 'verify', at('saved.snap')])).out).toMatch(/revision +2\n/)
+  const node = await openNode({ name: 'n1', dataDir: at('new') })
+  try {
+    expect((await node.store.get('b'))?.modRevision).toBe(2)
+    expect((await node.store.put('c', 'v')).revision).toBeGreaterThan(1e9)
+  } finally {
+    await node.close()
+  }
+})
+
+test.each([
+  [['old/ahead', 'other'], 'target', /WrongCluster.*different clusters/],
+  [['old/ahead', 'missing'], 'target', /missing does not exist/],
+  [['old'], 'target', /not the data directory.*name .*ahead and .*behind instead/],
+  [['old/ahead'], 'old/ahead', /must stay as it is/],
+  [['old/ahead'], 'old/ahead/new', /must stay as it is/],
+  [['old/ahead'], 'other', /other is not empty/],
+])('recovering %j into %s is refused, and changes nothing', async (directories, target, message) => {
+  const before = imageOf(root)
+  const { code, err } = await recover(...directories.map(at), '--data-dir', at(target))
+  expect(err).toMatch(message)
+  expect(code).not.toBe(0)
+  expect(imageOf(root)).toEqual(before)
+})
+
+test('a directory on which a node of this process runs is refused, and the node keeps its lock', async () => {
+  const node = await openNode({ name: 'n1', dataDir: at('running') })
+  try {
+    await node.ready()
+    const recovering = recoverCluster({ directories: [at('running')], dataDir: at('target') })
+    await expect(recovering).rejects.toMatchObject({ code: 'DirectoryLocked' })
+    expect(existsSync(at('target'))).toBe(false)
+    await expect(openNode({ name: 'n1', dataDir: at('running') })).rejects.toMatchObject({ code: 'DirectoryLocked' })
+  } finally {
+    await node.close()
+  }
+})
+
+test('a directory without a usable state is named, and the other one is used', async () => {
+  cpSync(at('old/ahead'), at('broken'), { recursive: true })
+  writeFileSync(at('broken/state/current'), 'damaged')
+  rmSync(at('broken/log'), { recursive: true })
+  const { code, err } = await recover(at('broken'), at('old/behind'))
+  expect(code).toBe(0)
+  expect(err).toContain(`${at('broken')} cannot be used, and may have had later writes`)
+  expect(err).toContain(`The best directory is ${at('old/behind')}`)
+  const alone = await recover(at('broken'), '--data-dir', at('nothing'))
+  expect(alone.err).toMatch(/no directory has a usable state, so restore a backup/)
+  expect(existsSync(at('nothing'))).toBe(false)
+})
