@@ -28,7 +28,8 @@ const allowed: Readonly<Record<string, string>> = {
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/client':
     'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage types:execution',
-  'src/storage': 'base src/waiting consensus execution types:src/documents classic-level @noble/hashes node:',
+  'src/storage':
+    'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage',
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
