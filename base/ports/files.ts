@@ -30,6 +30,8 @@ export interface FileHandle {
 export interface OpenFileOptions {
   /** Create the file; fails if it exists. Without it a missing file is `NotFound`. */
   readonly create?: boolean
+  /** The caller only reads, so the file may be write-protected. */
+  readonly readOnly?: boolean
   /**
    * Makes every write durable when it resolves, if the system can do that in one step. `sync` must still be called, but then has
    * nothing left to do. For files in which each write is synced anyway.

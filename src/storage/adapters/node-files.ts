@@ -212,9 +212,10 @@ function syncWriteFlag(): number {
 /** The machine's file system. Relative paths are relative to the working directory. */
 export const nodeFiles: Files = {
   async open(path: string, options: OpenFileOptions = {}): Promise<FileHandle> {
-    const { O_RDWR, O_CREAT, O_EXCL } = fs.constants
+    const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants
     const durably = options.durableWrites === true ? syncWriteFlag() : 0
-    const flags = O_RDWR | durably | (options.create === true ? O_CREAT | O_EXCL : 0)
+    const access = options.readOnly === true ? O_RDONLY : O_RDWR
+    const flags = access | durably | (options.create === true ? O_CREAT | O_EXCL : 0)
     const descriptor = await call<number>('open', path, (settle) => fs.open(path, flags, 0o600, settle))
     return new NodeFileHandle(descriptor, path, durably !== 0)
   },
