@@ -1,10 +1,10 @@
 /**
- * Saves, reads and verifies snapshot files (backups). A file consists of the snapshot's chunks, each preceded by its
- * u32 length. A file saved by an etcd client continues after the chunks with a length of 0, zeros up to a multiple of
- * 512 bytes, and the SHA-256 of all preceding bytes.
+ * Saves, reads and verifies plain snapshot files, and has the parts that encrypted backups share with them. A file
+ * consists of the snapshot's chunks, each preceded by its u32 length. A file saved by an etcd client continues after the
+ * chunks with a length of 0, zeros up to a multiple of 512 bytes, and the SHA-256 of all preceding bytes.
  */
 import type { Crypto, Files } from '../../../base/index.ts'
-import { ByteReader, ByteWriter } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, concatBytes } from '../../../base/index.ts'
 import { nodeCrypto } from '../adapters/node-crypto.ts'
 import { chunkBytesMax, invalid } from './format.ts'
 import type { SnapshotHead } from './format.ts'
@@ -21,8 +21,39 @@ export interface SnapshotFileInfo {
   readonly bytes: number
 }
 
+/** Sees each record of a snapshot. */
+export type RecordVisitor = (key: Uint8Array, value: Uint8Array) => void
+
 const sectorBytes = 512
 const trailerHashBytes = 32
+
+/** Checks that a sequence of chunks is exactly one snapshot. Its methods throw `SnapshotInvalid`, `UnsupportedFormat`. */
+export class SnapshotCheck {
+  isDone = false
+  private readonly receiver: SnapshotReceiver
+
+  constructor(crypto: Crypto, visit?: RecordVisitor) {
+    this.receiver = new SnapshotReceiver(crypto, {
+      records(batch) {
+        for (const { key, value } of batch) if (value !== undefined) visit?.(key, value)
+      },
+    })
+  }
+
+  async accept(chunk: Uint8Array): Promise<void> {
+    if (this.isDone) throw invalid('there is more after its end')
+    const number = this.receiver.wanted
+    this.isDone = (await this.receiver.accept(chunk)) === 'done'
+    if (this.receiver.wanted === number) throw invalid('chunks are not in order')
+  }
+
+  finish(): SnapshotFileInfo {
+    if (!this.isDone) throw invalid('the last chunk is missing')
+    const { head, records, bytes } = this.receiver
+    const { clusterId, index, term, revision } = head as SnapshotHead
+    return { clusterId, index, term, revision, records, bytes }
+  }
+}
 
 /**
  * Writes chunks to `path` and verifies them on the way: the file appears only when the snapshot is complete, valid and durable.
@@ -34,31 +65,40 @@ export async function saveSnapshotFile(
   chunks: AsyncIterable<Uint8Array>,
   crypto: Crypto = nodeCrypto,
 ): Promise<SnapshotFileInfo> {
+  const check = new SnapshotCheck(crypto)
+  async function* pieces(): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      await check.accept(chunk)
+      yield framed(chunk)
+      if (check.isDone) return
+    }
+  }
+  return writeWhole(files, path, pieces(), () => check.finish())
+}
+
+/** Writes and syncs a temporary file, and gives it its name if `approve` returns. After a failure it is removed. */
+export async function writeWhole<T>(
+  files: Files,
+  path: string,
+  pieces: AsyncIterable<Uint8Array>,
+  approve: (temporary: string) => T | Promise<T>,
+): Promise<T> {
   const temporary = `${path}.tmp`
   await files.remove(temporary)
   const file = await files.open(temporary, { create: true })
   try {
-    const receiver = new SnapshotReceiver(crypto, ignored)
-    let done = false
     let at = 0
-    for await (const chunk of chunks) {
-      const number = receiver.wanted
-      done = (await receiver.accept(chunk)) === 'done'
-      if (receiver.wanted === number) throw invalid('chunks are not in order')
-      const framed = new ByteWriter(chunk.length + 4)
-      framed.u32(chunk.length)
-      framed.raw(chunk)
-      await file.write(at, framed.view())
-      at += framed.length
-      if (done) break
+    for await (const piece of pieces) {
+      await file.write(at, piece)
+      at += piece.length
     }
-    if (!done) throw invalid('the last chunk is missing')
     await file.sync()
     await file.close()
+    const result = await approve(temporary)
     await files.rename(temporary, path)
     const slash = path.lastIndexOf('/')
     await files.syncDirectory(slash < 0 ? '.' : path.slice(0, slash) || '/')
-    return infoOf(receiver)
+    return result
   } catch (error) {
     await file.close().catch(() => undefined)
     await files.remove(temporary)
@@ -66,71 +106,71 @@ export async function saveSnapshotFile(
   }
 }
 
+/** A chunk as it stands in a file. */
+export function framed(chunk: Uint8Array): Uint8Array {
+  const writer = new ByteWriter(chunk.length + 4)
+  writer.u32(chunk.length)
+  writer.raw(chunk)
+  return writer.view()
+}
+
 /**
- * The chunks of a snapshot file, which is read `readBytes` at a time. The chunks are not yet verified: pass them to a
+ * The chunks of a plain snapshot file, which is read `readBytes` at a time. The chunks are not yet verified: pass them to a
  * {@link SnapshotReceiver}. Throws `NotFound`, `SnapshotInvalid`.
  */
-export async function* readSnapshotFile(files: Files, path: string, readBytes = 1 << 20): AsyncIterable<Uint8Array> {
-  const file = await files.open(path)
+export function readSnapshotFile(files: Files, path: string, readBytes = 1 << 20): AsyncIterable<Uint8Array> {
+  return chunksIn(piecesOf(files, path, readBytes))
+}
+
+/** The bytes of a file, `readBytes` at a time. */
+export async function* piecesOf(files: Files, path: string, readBytes: number): AsyncIterable<Uint8Array> {
+  const file = await files.open(path, { readOnly: true })
   try {
     const size = await file.size()
-    let buffer = new Uint8Array(0)
-    let at = 0
     for (let offset = 0; offset < size;) {
-      const more = await file.read(offset, readBytes)
-      if (more.length === 0) break
-      offset += more.length
-      const joined = new Uint8Array(buffer.length - at + more.length)
-      joined.set(buffer.subarray(at))
-      joined.set(more, buffer.length - at)
-      buffer = joined
-      at = 0
-      while (buffer.length - at >= 4) {
-        const length = new ByteReader(buffer, at).u32()
-        if (length === 0 && isTrailer(size, offset - (buffer.length - at))) return
-        if (length > chunkBytesMax) throw invalid('a chunk is too long')
-        if (buffer.length - at < 4 + length) break
-        yield buffer.subarray(at + 4, at + 4 + length)
-        at += 4 + length
-      }
+      const piece = await file.read(offset, readBytes)
+      if (piece.length === 0) return
+      offset += piece.length
+      yield piece
     }
-    if (at !== buffer.length) throw invalid('the file is cut')
   } finally {
     await file.close()
   }
 }
 
-/** Whether the bytes at `at` are the ending that files saved by clients of etcd have. */
-function isTrailer(size: number, at: number): boolean {
-  return size % sectorBytes === trailerHashBytes && size - at < 2 * sectorBytes + trailerHashBytes
+/** Splits the bytes of a plain file into chunks. Throws `SnapshotInvalid`. */
+export async function* chunksIn(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  let rest: Uint8Array = new Uint8Array(0)
+  let size = 0
+  for await (const piece of pieces) {
+    size += piece.length
+    rest = concatBytes([rest, piece])
+    while (rest.length >= 4) {
+      const length = new ByteReader(rest).u32()
+      if (mayBeTrailer(rest)) break
+      if (length > chunkBytesMax) throw invalid('a chunk is too long')
+      if (rest.length < 4 + length) break
+      yield rest.subarray(4, 4 + length)
+      rest = rest.subarray(4 + length)
+    }
+  }
+  const hasTrailer = mayBeTrailer(rest) && size % sectorBytes === trailerHashBytes
+  if (rest.length > 0 && !hasTrailer) throw invalid('the file is cut')
 }
 
-/** Reads a whole snapshot file and checks everything. `visit` sees each record. Throws `NotFound`, `SnapshotInvalid`, `UnsupportedFormat`. */
+/** Whether bytes may be the ending that files saved by clients of etcd have. */
+function mayBeTrailer(rest: Uint8Array): boolean {
+  return rest.length >= 4 && rest.length < 2 * sectorBytes + trailerHashBytes && new ByteReader(rest).u32() === 0
+}
+
+/** Reads a whole plain snapshot file and checks everything. Throws `NotFound`, `SnapshotInvalid`, `UnsupportedFormat`. */
 export async function verifySnapshotFile(
   files: Files,
   path: string,
   crypto: Crypto = nodeCrypto,
-  visit?: (key: Uint8Array, value: Uint8Array) => void,
+  visit?: RecordVisitor,
 ): Promise<SnapshotFileInfo> {
-  const receiver = new SnapshotReceiver(crypto, {
-    records(batch) {
-      for (const { key, value } of batch) if (value !== undefined) visit?.(key, value)
-    },
-  })
-  let done = false
-  for await (const chunk of readSnapshotFile(files, path)) {
-    if (done) throw invalid('there is more after its end')
-    const number = receiver.wanted
-    done = (await receiver.accept(chunk)) === 'done'
-    if (receiver.wanted === number) throw invalid('chunks are not in order')
-  }
-  if (!done) throw invalid('the last chunk is missing')
-  return infoOf(receiver)
-}
-
-const ignored = { records: (): void => undefined }
-
-function infoOf(receiver: SnapshotReceiver): SnapshotFileInfo {
-  const { clusterId, index, term, revision } = receiver.head as SnapshotHead
-  return { clusterId, index, term, revision, records: receiver.records, bytes: receiver.bytes }
+  const check = new SnapshotCheck(crypto, visit)
+  for await (const chunk of readSnapshotFile(files, path)) await check.accept(chunk)
+  return check.finish()
 }
