@@ -197,19 +197,31 @@ function tlsOptionsOf(known: Identity | undefined, trust: string | undefined): S
   return known === undefined ? {} : { identity: known }
 }
 
-/** Connects, runs `run`, and closes the connection in any case. */
+/** Connects, runs `run`, and closes the connection in any case. For `silenceMs` it keeps trying nodes that are silent. */
 export async function withClient<T>(
   context: CliContext,
   command: Command,
   run: (client: Client, shared: SharedOptions) => Promise<T>,
+  { silenceMs = 0 }: { readonly silenceMs?: number } = {},
 ): Promise<T> {
   const shared = sharedOptions(context, command)
-  const client = await openClient(context, shared, shared.endpoints)
+  const client = await openPatiently(context, shared, silenceMs)
   try {
     await followMove(context, command, client, shared.login?.identity)
     return await run(client, shared)
   } finally {
     await client.close()
+  }
+}
+
+/** Nodes that refuse the connection are reported as soon as with {@link openClient}. */
+async function openPatiently(context: CliContext, shared: SharedOptions, silenceMs: number): Promise<Client> {
+  for (let leftMs = silenceMs - connectTimeoutMs; ; leftMs -= connectTimeoutMs) {
+    try {
+      return await openClient(context, shared, shared.endpoints)
+    } catch (error) {
+      if (leftMs <= 0 || !isNitroError(error, 'Unavailable') || error.details['isSilent'] !== true) throw error
+    }
   }
 }
 

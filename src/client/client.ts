@@ -48,7 +48,7 @@ import type { ClientSettings, ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
-import { readStream } from './stream.ts'
+import { readStream, silenceMs } from './stream.ts'
 import { createTrust } from './trust.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
@@ -354,7 +354,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     signal.throwIfAborted()
     const connection = this.connector.current
     if (connection === undefined) throw this.connector.unavailable()
-    const session = await this.connector.openSession(connection.address, signal).catch((error: unknown) => {
+    const dialMs = Math.min(timeoutMs ?? silenceMs, silenceMs)
+    const session = await this.connector.openSession(connection.address, dialMs, signal).catch((error: unknown) => {
       throw signal.aborted ? signal.reason : error
     })
     // The stream has a session of its own, on which nobody is logged in, so the token goes with the call.

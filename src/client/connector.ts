@@ -109,10 +109,15 @@ export class Connector {
       const reason = this.reasons.get(address)
       return `${address}: ${reason === undefined ? 'no answer yet' : `${reason.code}, ${reason.message}`}`
     })
+    const isSilent = endpoints.some((address) => (this.reasons.get(address)?.code ?? 'Timeout') === 'Timeout')
     return new NitroError('Unavailable', `no endpoint can be reached; ${lines.join('; ') || 'this device has none'}`, {
       executed: 'no',
       retryable: endpoints.length > 0,
-      details: { endpoints: lines, ...(this.isCertificateRefused && { isCertificateRefused: true }) },
+      details: {
+        endpoints: lines,
+        ...(isSilent && { isSilent }),
+        ...(this.isCertificateRefused && { isCertificateRefused: true }),
+      },
     })
   }
 
@@ -221,8 +226,8 @@ export class Connector {
   }
 
   /** Opens an additional session to an address, for one stream. Throws what dialing throws. */
-  openSession(address: string, signal: AbortSignal): Promise<Session> {
-    return dialOne(this.plan([address]), address, signal)
+  openSession(address: string, timeoutMs: number, signal: AbortSignal): Promise<Session> {
+    return dialOne({ ...this.plan([address]), timeoutMs }, address, signal)
   }
 
   private connectionOf({ address, name, session, tookMs }: DialResult): Connection {

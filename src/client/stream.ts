@@ -9,7 +9,7 @@ import { decodeReply, decodeStreamChunk, encodeCall, frameKinds } from '../wire/
 import type { CallParams } from '../wire/index.ts'
 
 /** A stream that is silent for this long is given up. */
-const silenceMs = 30_000
+export const silenceMs = 30_000
 /** How many bytes are held for a slow reader. Above this, the node is made to wait. */
 const heldBytesMax = 4 * 1024 * 1024
 
