@@ -1,6 +1,6 @@
 /** Validation rules for the options of the public API, shared by the node and client implementations. */
 import { NitroError, OptionRules, expiryNames } from '../../base/index.ts'
-import type { AddMemberOptions, ChooseStateOptions, NewDrawKeyOptions } from './admin.ts'
+import type { AddMemberOptions, ChooseStateOptions, NewDrawKeyOptions, SnapshotOptions } from './admin.ts'
 import type { PermissionInput, UserAddOptions } from './auth.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { InviteOptions } from './trust.ts'
@@ -15,6 +15,7 @@ export const addMemberRules = new OptionRules<AddMemberOptions>({ learner: 'bool
 
 export const newDrawKeyRules = new OptionRules<NewDrawKeyOptions>({ signed: 'object', ...requestRules.types })
 export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object', ...requestRules.types })
+export const snapshotRules = new OptionRules<SnapshotOptions>({ secretFor: 'object', ...requestRules.types })
 
 export const userAddRules = new OptionRules<UserAddOptions>({
   password: 'string',

@@ -3,7 +3,7 @@
  * a client may be older or newer than the node.
  */
 import { NitroError, isBytes } from '../../base/index.ts'
-import { addMemberRules, chooseStateRules, newDrawKeyRules } from '../api/codec.ts'
+import { addMemberRules, chooseStateRules, newDrawKeyRules, snapshotRules } from '../api/codec.ts'
 import type {
   Admin,
   Engine,
@@ -100,7 +100,11 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
     async watches(options) {
       return checked<WatchList>(await calls.read('watches', {}, options), { watches: 'object' })
     },
-    snapshot: (options) => openStream('snapshot', {}, options),
+    async *snapshot(options) {
+      snapshotRules.check(options, 'snapshot')
+      const { secretFor, timeoutMs, signal } = options ?? {}
+      yield* openStream('snapshot', secretFor === undefined ? {} : { secretFor }, { timeoutMs, signal })
+    },
   }
 }
 

@@ -32,6 +32,7 @@ import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import type { ProxiedPage } from './auth/proxied-pages.ts'
 import { SharedLogins, isSharedCall } from './auth/shared-logins.ts'
+import { allowSecret, secretIsForOwner } from './backups/with-secret.ts'
 import { Results } from './client-results.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
@@ -270,7 +271,7 @@ export class ClientPort {
       this.login.mustBeOpenTo(call.method)
       this.login.check(call.method, call.params)
       if (this.streams > streamsMax) throw new NitroError('Overloaded', `${streamsMax} streams are already open`)
-      for await (const data of this.options.admin.snapshot()) {
+      for await (const data of this.options.admin.snapshot(await this.secretFor(call.params))) {
         while (!this.isClosed && this.session.bufferedBytes > streamUnsentMax) {
           await pause(this.options.scheduler, drainPollMs)
         }
@@ -285,6 +286,19 @@ export class ClientPort {
     } finally {
       this.streams--
     }
+  }
+
+  /** The public keys for which a call of root asks for the cluster secret. Throws `PermissionDenied`, `InvalidArgument`. */
+  private async secretFor(params: CallParams): Promise<readonly string[] | undefined> {
+    const { admin, auditRecorder, auth } = this.options
+    const actor = this.login.actorOf(params)
+    return allowSecret(
+      params['secretFor'],
+      (operation, work) => auditRecorder.during(actor, operation, work),
+      () => {
+        if (admin.isBft && auth.enabled && actor.by !== 'owner') throw secretIsForOwner()
+      },
+    )
   }
 
   /** Sends one message. If too many bytes are unsent, the node reads nothing from this client for a while. */

@@ -5,18 +5,19 @@ import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, seedName } from '../replica/index.ts'
 import {
+  decryptSecret,
   isEtcdSnapshot,
   lockName,
   nodeCrypto,
   nodeFiles,
-  readSnapshotFile,
+  readBackup,
   saveSnapshotFile,
-  verifySnapshotFile,
+  verifyBackup,
   withEtcdSnapshot,
   writeIdentity,
 } from '../storage/index.ts'
 import type { EtcdSnapshotInfo } from '../storage/index.ts'
-import { saveSecret, secretOf, trustIn } from './trust/restoring.ts'
+import { BackupTrust, saveSecret, secretOf } from './trust/restoring.ts'
 
 const restoreRules = new OptionRules<RestoreOptions>({
   file: 'any',
@@ -25,6 +26,7 @@ const restoreRules = new OptionRules<RestoreOptions>({
   listen: 'string',
   peers: 'object',
   keys: 'string',
+  keyFile: 'string',
   skipHashCheck: 'boolean',
   onProgress: 'function',
   files: 'object',
@@ -34,8 +36,10 @@ const restoreRules = new OptionRules<RestoreOptions>({
 
 /** The snapshot to restore, and the member to restore it for. */
 export interface RestoreOptions {
-  /** A snapshot file of NitroState, or of etcd from 3.4 on. */
+  /** A snapshot file of NitroState, which may be encrypted, or of etcd from 3.4 on. */
   readonly file: string
+  /** The file with the private key of an encrypted backup. If the backup holds the cluster secret, `keys` is not needed. */
+  readonly keyFile?: string | undefined
   /** The data directory to make. If it exists, it must be empty. */
   readonly dataDir: string
   /** The member's name and address. Omit both for a replica that will start with `discover`. */
@@ -67,13 +71,15 @@ export interface RestoreResult {
   readonly revision: number
   /** The number of stored records in the backup. */
   readonly records: number
-  /** Users and services that must be invited again, because no keys of an old member were given. */
+  /** Users and services that must be invited again, because neither the backup nor `keys` gave the cluster secret. */
   readonly inviteAnew: readonly string[]
   /**
    * Whether the backup has a key for draws. Backups do not contain its shares, so the new cluster generates another
    * key.
    */
   readonly hadDrawKey: boolean
+  /** Set if the backup was decrypted by other means and holds the cluster secret, which stayed unused without `keyFile`. */
+  readonly hasUnusedSecret?: true
   /** What the file held, if it was a snapshot of etcd. */
   readonly etcd?: EtcdSnapshotInfo
 }
@@ -88,8 +94,8 @@ const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tm
 /**
  * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the
  * same `peers`. They form a new cluster, with new incarnations, a new cluster id, and revisions that were never used before.
- * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty), `DiskFull`; for a snapshot of etcd also
- * `UnsupportedFormat` and `LimitExceeded`.
+ * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty, or a key is missing or wrong), `DiskFull`;
+ * for a snapshot of etcd also `UnsupportedFormat` and `LimitExceeded`.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreResult> {
   checkObject(options, 'what restoreSnapshot is given', "{ file: 'backup.snap', dataDir: 'data/n1', ... }")
@@ -122,20 +128,27 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   return { clusterId, ...seed }
 }
 
-async function saveSeed({ file, dataDir, keys, random }: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
-  const { revision, records } = await verifySnapshotFile(files, file, crypto)
-  await checkEmpty(files, dataDir)
+async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
+  const { file, keyFile, dataDir, keys, random } = options
   let hadDrawKey = false
-  const trust = await trustIn(files, file, crypto, (key, value) => {
+  const trust = new BackupTrust()
+  const visit = (key: Uint8Array, value: Uint8Array): void => {
+    trust.add(key, value)
     hadDrawKey ||= holdsDrawKey(key, value)
-  })
+  }
+  const { revision, records, encryptedSecret } = await verifyBackup(files, file, { keyFile, crypto, visit })
+  await checkEmpty(files, dataDir)
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
-  const secret = keys === undefined ? undefined : await secretOf(trust, keys, files)
+  let secret: Uint8Array | undefined
+  if (keys !== undefined) secret = await secretOf(trust, keys, files)
+  else if (encryptedSecret && keyFile !== undefined) secret = await decryptSecret(files, encryptedSecret, keyFile)
   await files.makeDirectory(dataDir)
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
   if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
-  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readSnapshotFile(files, file), crypto)
-  return { revision, records, inviteAnew: keys === undefined ? trust.holders : [], hadDrawKey }
+  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(files, file, keyFile), crypto)
+  const inviteAnew = secret === undefined ? trust.holders : []
+  const hasUnusedSecret = secret === undefined && encryptedSecret !== undefined
+  return { revision, records, inviteAnew, hadDrawKey, ...(hasUnusedSecret && { hasUnusedSecret }) }
 }
 
 async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {

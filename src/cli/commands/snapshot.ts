@@ -4,24 +4,35 @@ import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
 import { StoredPrograms } from '../../../execution/index.ts'
+import type { Client } from '../../client/index.ts'
 import { restoreSnapshot } from '../../node/index.ts'
 import { homePath, readPeers, shellLine } from '../../server/index.ts'
 import {
+  checkPublicKeys,
+  decryptSecret,
   isEtcdSnapshot,
   nodeCrypto,
   nodeFiles,
-  saveSnapshotFile,
-  verifySnapshotFile,
+  saveBackup,
+  verifyBackup,
   withEtcdSnapshot,
 } from '../../storage/index.ts'
-import type { EtcdSnapshotInfo, SnapshotFileInfo } from '../../storage/index.ts'
+import type { BackupInfo, EtcdSnapshotInfo } from '../../storage/index.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
+import { keyFileOption } from '../key-file.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress, withPercentage } from '../progress.ts'
-import { sharedOptions, addSharedOptions, withClient } from '../shared-options.ts'
+import { sharedOptions, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
 import { copyToEtcdCommand } from './copy-to-etcd.ts'
+import { snapshotKeyCommand } from './snapshot-key.ts'
+
+interface SaveFlags {
+  readonly encryptTo?: readonly string[]
+  readonly secret: boolean
+  readonly timeout?: number
+}
 
 interface RestoreFlags {
   readonly name?: string
@@ -29,13 +40,24 @@ interface RestoreFlags {
   readonly listen?: string
   readonly peers?: Readonly<Record<string, string>>
   readonly keys?: string
+  readonly keyFile?: string
   readonly skipHashCheck?: boolean
 }
+
+type VerifyFlags = Pick<RestoreFlags, 'keyFile' | 'skipHashCheck'>
+
+/** How long `save` waits for a node that is silent, as one is during a long pause. */
+const silenceMs = 30_000
 
 const examples = `
 Examples:
   nitrostate snapshot save backup.snap
   nitrostate snapshot verify backup.snap
+
+  # encrypted, and with the cluster secret
+  nitrostate snapshot key backup.key
+  nitrostate snapshot save backup.snap.age --encrypt-to age1...
+  nitrostate snapshot verify backup.snap.age --key-file backup.key
 
   # a new cluster of one node
   nitrostate snapshot restore backup.snap --name n1 --data-dir data/n1 --listen 127.0.0.1:7401
@@ -53,6 +75,7 @@ export function snapshotCommand(context: CliContext): Command {
     .addCommand(saveCommand(context))
     .addCommand(verifyCommand(context))
     .addCommand(restoreCommand(context))
+    .addCommand(snapshotKeyCommand(context))
     .addCommand(copyToEtcdCommand(context))
 }
 
@@ -60,45 +83,58 @@ function saveCommand(context: CliContext): Command {
   return addSharedOptions(new Command('save'))
     .description('save the whole state to a file')
     .argument('<file>', 'file to write')
+    .option(
+      '--encrypt-to <key,...>',
+      'encrypt to these public keys of age, and include the cluster secret; may be repeated',
+      (value: string, before: readonly string[] = []) => [...before, ...value.split(',').map((key) => key.trim())],
+    )
+    .option('--no-secret', 'with --encrypt-to: leave the cluster secret out')
     .addHelpText('after', '\nThe state is that of the node that answers. Without --timeout, there is no time limit.')
-    .action((file: string, _options: unknown, command: Command) => {
+    .action(async (file: string, _options: unknown, command: Command) => {
+      const { encryptTo, secret, timeout: timeoutMs } = command.optsWithGlobals<SaveFlags>()
       refuseDirectory(file)
-      return withClient(context, command, async ({ admin }, { output }) => {
-        const { timeout: timeoutMs } = command.optsWithGlobals<{ readonly timeout?: number }>()
+      if (encryptTo !== undefined) await checkPublicKeys(encryptTo, '--encrypt-to')
+      const secretFor = secret ? encryptTo : undefined
+      const save = async ({ admin }: Client, { output }: SharedOptions): Promise<void> => {
         let received = 0
         const progress = showProgress(context, 'bytes saved', () => received)
-        const chunks = countBytes(admin.snapshot({ timeoutMs }), (bytes) => (received += bytes))
-        try {
-          const info = await saveSnapshotFile(nodeFiles, file, chunks).catch(
-            explainFileError(file, `the directory of ${file}`),
-          )
-          await progress.stop()
-          await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
-        } finally {
-          await progress.stop()
-        }
-      })
+        const chunks = countBytes(admin.snapshot({ timeoutMs, secretFor }), (bytes) => (received += bytes))
+        const info = await saveBackup(nodeFiles, file, chunks, { encryptTo })
+          .catch(explainFileError(file, `the directory of ${file}`))
+          .finally(() => progress.stop())
+        await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
+        if (secretFor === undefined) return
+        await note(context, info.encryptedSecret === undefined ? noSecretNote : secretNote)
+      }
+      await withClient(context, command, save, { silenceMs: timeoutMs ?? silenceMs })
     })
 }
+
+const secretNote =
+  'The backup holds the cluster secret: whoever has it and its key can read the secrets of apps, and make identities.'
+const noSecretNote =
+  'The backup holds no cluster secret: the cluster has none, or the node runs an older release and a restore needs --keys.'
 
 function verifyCommand(context: CliContext): Command {
   return addSharedOptions(new Command('verify'), ['output'])
     .description('check that a snapshot file is not damaged, and list its programs')
     .argument('<file>', 'snapshot file of NitroState or etcd')
+    .addOption(keyFileOption())
     .addOption(skipHashCheckOption())
-    .action(async (file: string, { skipHashCheck }: Pick<RestoreFlags, 'skipHashCheck'>, command: Command) => {
-      const row = await verify(file, skipHashCheck).catch(explainFileError(file))
+    .action(async (file: string, flags: VerifyFlags, command: Command) => {
+      const row = await verify(file, flags).catch(explainFileError(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', row, 'file')
     })
 }
 
-async function verify(file: string, skipHashCheck: boolean | undefined): Promise<Row> {
+async function verify(file: string, { keyFile, skipHashCheck }: VerifyFlags): Promise<Row> {
   if (await isEtcdSnapshot(nodeFiles, file)) {
     const options = { files: nodeFiles, crypto: nodeCrypto, skipHashCheck }
     return withEtcdSnapshot(file, options, async ({ info }) => ({ file, format: 'etcd', ...info }))
   }
   const stored = new StoredPrograms()
-  const info = await verifySnapshotFile(nodeFiles, file, nodeCrypto, (key, value) => stored.add(key, value))
+  const info = await verifyBackup(nodeFiles, file, { keyFile, visit: (key, value) => stored.add(key, value) })
+  if (info.encryptedSecret && keyFile !== undefined) await decryptSecret(nodeFiles, info.encryptedSecret, keyFile)
   return { ...infoRow(file, info), programs: versionList(stored.inCode), modules: versionList(stored.deployed) }
 }
 
@@ -120,10 +156,13 @@ function restoreCommand(context: CliContext): Command {
       ).argParser(peerList),
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
+    .addOption(keyFileOption())
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
-      const { inviteAnew, hadDrawKey, etcd, ...own } = await withPercentage(context, 'converting', (onProgress) =>
-        restoreSnapshot({ file, ...flags, onProgress }),
+      const { inviteAnew, hadDrawKey, hasUnusedSecret, etcd, ...own } = await withPercentage(
+        context,
+        'converting',
+        (onProgress) => restoreSnapshot({ file, ...flags, onProgress }),
       ).catch(explainFileError(file))
       const result = etcd === undefined ? own : { clusterId: own.clusterId, ...etcd }
       await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
@@ -133,10 +172,14 @@ function restoreCommand(context: CliContext): Command {
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
+      if (hasUnusedSecret) await note(context, unusedSecretNote)
       if (hadDrawKey) await note(context, drawsNote(context))
       await note(context, startNote(context, flags, etcd))
     })
 }
+
+const unusedSecretNote =
+  'The backup holds the cluster secret, still encrypted. To keep identities and secrets, restore it with --key-file.'
 
 /** Turns an error about a file into a message that names the path as the user typed it. */
 function explainFileError(file: string, missing = file): (error: unknown) => never {
@@ -158,8 +201,10 @@ function refuseDirectory(file: string): void {
   throw new NitroError('DiskFailed', `${file} is a directory; name a file in it, such as ${join(file, 'backup.snap')}`)
 }
 
-function infoRow(file: string, info: SnapshotFileInfo): Row {
-  return { file, ...info, clusterId: hex(info.clusterId) }
+function infoRow(file: string, { isEncrypted, encryptedSecret, ...info }: BackupInfo): Row {
+  const holdsSecret = encryptedSecret !== undefined
+  const encryption = isEncrypted || holdsSecret ? { encrypted: isEncrypted, holdsSecret } : {}
+  return { file, ...info, clusterId: hex(info.clusterId), ...encryption }
 }
 
 function versionList(programs: StoredPrograms['deployed']): readonly string[] | undefined {

@@ -1,8 +1,9 @@
 /** Implements `node.admin` for a node in this process, by calling its admin service directly. */
 import { NitroError } from '../../../base/index.ts'
-import { addMemberRules, checkLocalRequest, chooseStateRules, newDrawKeyRules } from '../../api/codec.ts'
+import { addMemberRules, checkLocalRequest, chooseStateRules, newDrawKeyRules, snapshotRules } from '../../api/codec.ts'
 import type { Admin, Deployments, Draws, RequestOptions, SettingsAdmin } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
+import { allowSecret } from '../backups/with-secret.ts'
 import { auditedCall, changesNamed, rateNamed, runUnaudited } from './audit-recorder.ts'
 import type { RunAudited } from './audit-recorder.ts'
 import type { AdminService } from './admin-service.ts'
@@ -88,8 +89,10 @@ export function localAdmin(
     },
     skipCall: async (index, position, options) => (await change('skipCall', { index, position }, options)) === true,
     async *snapshot(options) {
-      checkLocalRequest(options, 'snapshot')
-      for await (const chunk of service.snapshot()) {
+      snapshotRules.check(options, 'snapshot')
+      options?.signal?.throwIfAborted()
+      const secretFor = await allowSecret(options?.secretFor, runAudited)
+      for await (const chunk of service.snapshot(secretFor)) {
         options?.signal?.throwIfAborted()
         yield chunk
       }

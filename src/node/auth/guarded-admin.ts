@@ -2,6 +2,7 @@
  * Defines the privilege that each administrative call requires, mostly root, and wraps the admin interface with these
  * checks.
  */
+import { NitroError } from '../../../base/index.ts'
 import type { ClusterAdmin } from '../admin/local-admin.ts'
 
 /** The privilege that a call requires while authentication is enabled: none, any logged-in user, or root. */
@@ -56,6 +57,9 @@ export function guardedAdmin(admin: ClusterAdmin, check: (needed: Privilege) => 
     watches: (options) => guarded(() => admin.watches(options)),
     async *snapshot(options) {
       check('root')
+      if (options?.secretFor !== undefined) {
+        throw new NitroError('PermissionDenied', "secretFor needs the node's own admin, or a client")
+      }
       yield* admin.snapshot(options)
     },
   }

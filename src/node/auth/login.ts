@@ -126,6 +126,14 @@ export class ConnectionLogin {
       : { user: certified.user, by: 'certificate', address }
   }
 
+  /** The caller of a call that has passed {@link check}. A stream has a connection of its own, and brings its token along. */
+  actorOf({ token }: CallParams): Actor {
+    const { actor } = this
+    if (typeof token !== 'string' || !this.auth.enabled || this.isOwner) return actor
+    if (this.auth.isMember(token)) return { ...actor, user: '', by: 'owner' }
+    return { ...actor, user: this.auth.principalNow(token).user, by: 'token' }
+  }
+
   /** Whether another member forwarded this call, and so has already authorized and audited it. */
   isForwarded({ forwarded, token }: CallParams): boolean {
     return forwarded === true && (!this.auth.enabled || (typeof token === 'string' && this.auth.isMember(token)))

@@ -1,49 +1,30 @@
 /**
- * Recovers the cluster secret during a snapshot restore, using an old member's keys, so that the certificate authority
+ * Recovers the cluster secret during a snapshot restore, from the backup or with an old member's keys, so that the certificate authority
  * and all identities stay valid in the new cluster.
  */
 import { NitroError, latin1, replaceFile, systemRandom } from '../../../base/index.ts'
-import type { Crypto, Files, Random } from '../../../base/index.ts'
+import type { Files, Random } from '../../../base/index.ts'
 import { isTrustKey, readTrustRecord } from '../../../execution/index.ts'
 import { MemberKeys } from '../../replica/index.ts'
-import { SnapshotReceiver, nodeKeys, readSnapshotFile } from '../../storage/index.ts'
+import { nodeKeys } from '../../storage/index.ts'
 import { restoredSecretName } from './reconciler.ts'
 
 /** The trust records found in a backup. */
-export interface BackupTrust {
+export class BackupTrust {
   /** Whether there is an authority. */
-  readonly isFounded: boolean
+  isFounded = false
   /** Users and services that had certificates when the backup was made. */
-  readonly holders: readonly string[]
+  readonly holders: string[] = []
   /** The cluster secret, encrypted for each member, by the latin1 of its public keys. */
-  readonly seals: ReadonlyMap<string, Uint8Array>
-}
+  readonly seals: Map<string, Uint8Array> = new Map()
 
-/** Reads a snapshot file. Throws `SnapshotInvalid`. `other` sees all other records, so that the file is read once. */
-export async function trustIn(
-  files: Files,
-  file: string,
-  crypto: Crypto,
-  other: (key: Uint8Array, value: Uint8Array) => void,
-): Promise<BackupTrust> {
-  let isFounded = false
-  const holders: string[] = []
-  const seals = new Map<string, Uint8Array>()
-  const receiver = new SnapshotReceiver(crypto, {
-    records(batch) {
-      for (const { key, value } of batch) {
-        if (value === undefined) continue
-        const record = isTrustKey(key) ? readTrustRecord(key, value) : undefined
-        if (record === undefined) other(key, value)
-        else if (record.kind === 'authority') isFounded = true
-        else if (record.kind === 'seal') seals.set(record.keys, record.secret)
-        else if (record.kind === 'holder') holders.push(record.holder.name.replace(/^user\//, ''))
-      }
-      return Promise.resolve()
-    },
-  })
-  for await (const chunk of readSnapshotFile(files, file)) if ((await receiver.accept(chunk)) === 'done') break
-  return { isFounded, holders, seals }
+  /** Takes any record of the backup. */
+  add(key: Uint8Array, value: Uint8Array): void {
+    const record = isTrustKey(key) ? readTrustRecord(key, value) : undefined
+    if (record?.kind === 'authority') this.isFounded = true
+    else if (record?.kind === 'seal') this.seals.set(record.keys, record.secret)
+    else if (record?.kind === 'holder') this.holders.push(record.holder.name.replace(/^user\//, ''))
+  }
 }
 
 /** The cluster secret. `oldDir` is the data directory of any member of the old cluster. Throws `InvalidArgument`. */

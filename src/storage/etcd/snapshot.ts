@@ -73,7 +73,7 @@ export async function withEtcdSnapshot<T>(
 }
 
 async function withFile<T>(files: Files, path: string, use: (file: FileHandle) => Promise<T>): Promise<T> {
-  const file = await files.open(path)
+  const file = await files.open(path, { readOnly: true })
   try {
     return await use(file)
   } finally {

@@ -2,6 +2,7 @@
  * Encrypts and decrypts streams in the format of age (https://age-encryption.org/v1), and reads its keys. The library is
  * loaded on first use. Its cipher is JavaScript, so callers that serve requests pass pieces of about 64 KiB.
  */
+import type { Stanza } from 'age-encryption'
 import { NitroError, concatBytes, decodeInput, isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import { invalid } from './format.ts'
@@ -102,7 +103,7 @@ export async function* decrypt(
     for (const key of keys.privateKeys) decrypter.addIdentity(key)
     // The library comes to this identity when none of the others fits.
     decrypter.addIdentity({
-      async unwrapFileKey(stanzas) {
+      async unwrapFileKey(stanzas: readonly Stanza[]) {
         const own = await Promise.all(keys.privateKeys.map(age.identityToRecipient))
         throw noKeyFits(name, `${keys.path} (public key ${own.join(', ')})`, stanzas)
       },
@@ -125,7 +126,7 @@ export async function joined(pieces: AsyncIterable<Uint8Array>): Promise<Uint8Ar
   return concatBytes(all)
 }
 
-function noKeyFits(name: string, given: string, stanzas: readonly { readonly args: readonly string[] }[]): NitroError {
+function noKeyFits(name: string, given: string, stanzas: readonly Stanza[]): NitroError {
   const isForeign = stanzas.every(({ args: [kind = ''] }) => kind === 'scrypt' || kind.startsWith('ssh-'))
   const message = isForeign
     ? `${name} is encrypted with a passphrase or an SSH key; decrypt it with "age -d" first`

@@ -1,0 +1,24 @@
+/** `nitrostate snapshot key`: makes the key pair for encrypted backups. */
+import { writeFile } from 'node:fs/promises'
+import { Command } from 'commander'
+import { NitroError } from '../../../base/index.ts'
+import { homePath } from '../../server/index.ts'
+import { diskError, generateBackupKey } from '../../storage/index.ts'
+import { note, type CliContext } from '../context.ts'
+
+export function snapshotKeyCommand(context: CliContext): Command {
+  return new Command('key')
+    .description('make a key for encrypted backups: write the private key to a file, and print the public key')
+    .argument('<file>', 'key file to create, in the format of age-keygen', homePath)
+    .action(async (file: string) => {
+      const { privateKey, publicKey } = await generateBackupKey()
+      const content = `# public key: ${publicKey}\n${privateKey}\n`
+      await writeFile(file, content, { flag: 'wx', mode: 0o600, flush: true }).catch((error: unknown) => {
+        const failure = diskError(error, 'write', file)
+        if (failure.details['errno'] !== 'EEXIST') throw failure
+        throw new NitroError('InvalidArgument', `${file} exists, and backups may depend on it; name another file`)
+      })
+      await context.stdout.write(`${publicKey}\n`)
+      await note(context, `Keep ${file} away from the servers and the backups. Without it, no backup can be restored.`)
+    })
+}
