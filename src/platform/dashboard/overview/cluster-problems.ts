@@ -4,6 +4,7 @@
  */
 import type { NodeStatus } from '../../../api/index.ts'
 import { countText, counted, listed } from '../components/format.ts'
+import { backupProblems } from './backup-problems.ts'
 import { bftProblems } from './bft-problems.ts'
 import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
@@ -40,6 +41,7 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
     ...certificateProblems(statuses, cluster.at),
     ...programProblems(statuses),
     ...resourceProblems(statuses),
+    ...backupProblems(statuses),
     ...(cluster.bft === undefined ? [] : bftProblems(cluster.bft)),
     ...clusterWideProblems(statuses),
   ]

@@ -18,6 +18,7 @@ import { useFleet } from '../services/fleet.tsx'
 import { useRates } from '../services/rates.tsx'
 import { committed } from '../session/current-user.ts'
 import { useSession } from '../session/session.ts'
+import { backupFigure } from './backup-problems.ts'
 import { Chart } from './chart.tsx'
 import { sparesOf } from './cluster-problems.ts'
 import { greatest, statusesOf } from './cluster-status.ts'
@@ -40,6 +41,7 @@ export function OverviewPage(): VNode {
     cluster && counted(cluster.members.length, 'member'),
     services && counted(services.length, 'service'),
     keys !== undefined && counted(keys, 'key'),
+    cluster && backupFigure(statusesOf(cluster)),
   ]
   return (
     <>

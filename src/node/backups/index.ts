@@ -1,0 +1,55 @@
+/** Connects the parts of scheduled backups to a node: the schedule, the maker, and the status with its metrics. */
+import { silentMetrics } from '../../../base/index.ts'
+import type { Files } from '../../../base/index.ts'
+import type { OpenSession, Store } from '../../api/index.ts'
+import type { Replica } from '../../replica/index.ts'
+import type { AdminService } from '../admin/admin-service.ts'
+import { runShellCommand } from './command.ts'
+import { makeBackup } from './maker.ts'
+import type { MakerParts } from './maker.ts'
+import type { BackupPlan } from './options.ts'
+import { BackupSchedule } from './schedule.ts'
+import { backupStatus, measureBackups } from './status.ts'
+
+export interface BackupParts {
+  /** Undefined on a member that makes no backups. */
+  readonly plan: BackupPlan | undefined
+  readonly replica: Replica
+  readonly service: AdminService
+  readonly store: Store
+  readonly session: OpenSession
+  /** The file system of the folder. It is the real one even for a node in memory. */
+  readonly files: Files
+}
+
+/** Returns the schedule, which the node must close; undefined without a plan. */
+export function startBackups({
+  plan,
+  replica,
+  service,
+  store,
+  session,
+  files,
+}: BackupParts): BackupSchedule | undefined {
+  const { ports } = replica
+  service.backupStatus = () => backupStatus(replica, plan)
+  if (ports.metrics !== silentMetrics) measureBackups(service.backupStatus, ports, replica.stopped)
+  if (plan === undefined) return undefined
+  const maker: MakerParts = {
+    plan,
+    files,
+    crypto: ports.crypto,
+    logger: ports.logger,
+    runCommand: runShellCommand,
+    dataDisk: replica.dataDirectory.space,
+    snapshot: (secretFor) => service.snapshot(secretFor),
+  }
+  return new BackupSchedule({
+    plan,
+    replica,
+    store,
+    session,
+    isReady: () => service.waitingFor === '',
+    make: (...args) => makeBackup(maker, ...args),
+  })
+}

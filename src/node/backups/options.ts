@@ -1,0 +1,84 @@
+/** The option `backup` of `openNode`, and its validation. */
+import { NitroError, OptionRules, checkList, checkObject } from '../../../base/index.ts'
+import { checkPublicKeys } from '../../storage/index.ts'
+import { cronOf } from '../../sync/cron.ts'
+
+/** Scheduled backups. Of all members that have this option, one makes each backup. */
+export interface BackupOptions {
+  /** The folder for the files. Members may share one, or have one each. */
+  readonly dir: string
+  /** The interval in milliseconds, from 1,000 on. Default: one hour. */
+  readonly everyMs?: number | undefined
+  /** A cron expression in UTC, in place of `everyMs`. */
+  readonly cron?: string | undefined
+  /** How many backups of this cluster stay in the folder. Default 24. */
+  readonly keep?: number | undefined
+  /** Public keys of age. With them the files are encrypted, and hold the cluster secret. */
+  readonly encryptTo?: readonly string[] | undefined
+  /** A shell command that ships each verified file elsewhere. It gets the path as `$1` and `$NITROSTATE_BACKUP_FILE`. */
+  readonly command?: string | undefined
+  /** The time limit for one backup, including the command. Default: one hour. */
+  readonly timeoutMs?: number | undefined
+}
+
+/** Checked options with their defaults. */
+export interface BackupPlan extends Pick<BackupOptions, 'dir' | 'encryptTo' | 'command'> {
+  /** The first scheduled time after `afterMs`, in milliseconds since 1970; `Infinity` after the last one. */
+  readonly next: (afterMs: number) => number
+  readonly keep: number
+  readonly timeoutMs: number
+}
+
+const hourMs = 3_600_000
+const backupTimeoutMsMax = 7 * 24 * hourMs
+
+const rules = new OptionRules<BackupOptions>(
+  {
+    dir: 'string',
+    everyMs: 'number',
+    cron: 'string',
+    keep: 'number',
+    encryptTo: 'any',
+    command: 'string',
+    timeoutMs: 'number',
+  },
+  { strict: true },
+)
+
+/** Throws `InvalidArgument`. */
+export async function backupPlanOf(options: BackupOptions, nowMs: number): Promise<BackupPlan> {
+  checkObject(options, 'backup', "{ dir: 'backups' }")
+  rules.check(options, 'backup')
+  const { dir, encryptTo, command, keep = 24, timeoutMs = hourMs } = options
+  if (!dir) throw invalid('dir is missing, the folder for the files')
+  if (command?.trim() === '') throw invalid('command is empty; leave it out to keep the files only in dir')
+  checkWhole('keep', keep, 1)
+  checkWhole('timeoutMs', timeoutMs, 1000, backupTimeoutMsMax)
+  if (encryptTo !== undefined) {
+    checkList(encryptTo, 'backup.encryptTo', "['age1...']")
+    await checkPublicKeys(encryptTo, 'backup.encryptTo (--backup-encrypt-to)')
+  }
+  return { dir, encryptTo, command, keep, timeoutMs, next: scheduleOf(options, nowMs) }
+}
+
+function scheduleOf({ everyMs, cron }: BackupOptions, nowMs: number): BackupPlan['next'] {
+  if (cron === undefined) {
+    const intervalMs = everyMs ?? hourMs
+    checkWhole('everyMs', intervalMs, 1000)
+    return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
+  }
+  if (everyMs !== undefined) throw invalid('give everyMs or cron, not both')
+  const next = cronOf({ name: 'backup', cron })
+  if (next(nowMs) === undefined) throw invalid(`the schedule ${JSON.stringify(cron)} has no time in the future`)
+  return (afterMs) => next(afterMs) ?? Infinity
+}
+
+function checkWhole(name: string, value: number, min: number, max = Number.MAX_SAFE_INTEGER): void {
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return
+  const range = max === Number.MAX_SAFE_INTEGER ? `from ${min} on` : `from ${min} to ${max}`
+  throw invalid(`${name} is ${value}; it must be a whole number ${range}`)
+}
+
+function invalid(why: string): NitroError {
+  return new NitroError('InvalidArgument', `backup: ${why}`)
+}

@@ -1,0 +1,167 @@
+/**
+ * Decides when this member makes a scheduled backup.
+ *
+ * A backup is due from the first scheduled time after the last good one, until some member records a newer one. So a time
+ * that was missed, or whose maker failed or ended, is made up once. A member claims a due backup with a key on a lease. That
+ * write goes through the log, so the member's state is current. The claim only saves work: two backups at once do no harm.
+ */
+import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
+import type { OpenSession, Store } from '../../api/index.ts'
+import type { Replica } from '../../replica/index.ts'
+import { atMost, pause, unlessAborted } from '../../waiting/index.ts'
+import { CommandFailed } from './maker.ts'
+import type { BackupPlan } from './options.ts'
+import { decodeRecord, encodeRecord, makerKey, recordKey } from './record.ts'
+import type { BackupRecord } from './record.ts'
+import { appliedRecord, clusterIdOf } from './status.ts'
+
+export interface ScheduleParts {
+  readonly plan: BackupPlan
+  readonly replica: Replica
+  readonly store: Store
+  readonly session: OpenSession
+  readonly isReady: () => boolean
+  /** Makes a backup, and returns the name of its file. */
+  readonly make: (clusterId: string, timeMs: number, signal: AbortSignal) => Promise<string>
+}
+
+const pollMs = 500
+/** The maker of the last backup has this head start, so that the backups gather in one folder. */
+const headStartMs = 2_000
+/** How long a member leaves a claimed backup alone before it looks whether the maker has ended. */
+const claimedMs = 5_000
+const claimTtlMs = 10_000
+/** A member that has failed leaves the backup to the others for this long. The time doubles with each failure in a row. */
+const retryMs = { first: 10_000, max: 900_000 }
+/** A recorded time that is further ahead was written by a wrong clock. */
+const aheadMsMax = 60_000
+const closingMs = 2_000
+
+export class BackupSchedule {
+  private readonly parts: ScheduleParts
+  private readonly stopping = new AbortController()
+  private readonly done: Promise<void>
+  /** The time of the last good backup, and the monotonic time at which this member learned of it. */
+  private seen: { readonly timeMs: number | undefined; readonly atMs: number } | undefined
+  private failures = 0
+  /** The work of the latest attempt. It outlasts the attempt if the disk hangs. */
+  private work: Promise<unknown> = Promise.resolve()
+
+  constructor(parts: ScheduleParts) {
+    this.parts = parts
+    this.done = this.run()
+  }
+
+  /** Stops a backup that is under way, and waits briefly for its files and its claim to go. */
+  async close(): Promise<void> {
+    this.stopping.abort(new NitroError('Closed', 'the node is stopping'))
+    await atMost(this.parts.replica.ports.scheduler, closingMs, Promise.all([this.done, this.work]))
+  }
+
+  private async run(): Promise<void> {
+    const { scheduler, logger } = this.parts.replica.ports
+    const { signal } = this.stopping
+    let waitMs = pollMs
+    while (!signal.aborted) {
+      await pause(scheduler, waitMs, signal)
+      try {
+        waitMs = await this.step()
+      } catch (error) {
+        if (!signal.aborted) logger.warn({ reason: messageOf(error) }, 'a backup could not be claimed or recorded')
+        waitMs = retryMs.first
+      }
+    }
+  }
+
+  /** Returns how long to wait before the next step. */
+  private async step(): Promise<number> {
+    const { replica, store, session } = this.parts
+    const { name } = replica.options
+    const { signal } = this.stopping
+    const known = appliedRecord(replica)
+    if (!this.isDue(known)) return pollMs
+    if (known?.last !== undefined && known.last.member !== name)
+      await pause(replica.ports.scheduler, headStartMs, signal)
+    // A disk that hangs gets no second backup, since each would block one of the few threads that do file I/O.
+    await unlessAborted(this.work, signal)
+    if (!this.isDue(appliedRecord(replica))) return pollMs
+    if ((await store.get(makerKey, { signal })) !== undefined) return Math.min(claimedMs, this.periodMs())
+    const claim = await session({ ttlMs: claimTtlMs })
+    try {
+      if (!(await store.putIfAbsent(makerKey, name, { lease: claim.lease, signal })).succeeded) return pollMs
+      return this.isDue(appliedRecord(replica)) ? await this.attempt() : pollMs
+    } finally {
+      await claim[Symbol.asyncDispose]()
+    }
+  }
+
+  private isDue(record: BackupRecord | undefined): boolean {
+    const { plan, replica, isReady } = this.parts
+    if (record === undefined || !isReady()) return false
+    const { clock } = replica.ports
+    const timeMs = record.last?.timeMs
+    if (this.seen === undefined) this.seen = { timeMs, atMs: -Infinity }
+    else if (this.seen.timeMs !== timeMs) this.seen = { timeMs, atMs: clock.monotonicMs() }
+    if (timeMs === undefined) return true
+    const nowMs = clock.wallMs()
+    // Members whose clocks differ would otherwise answer each other's backups with new ones at once.
+    if (clock.monotonicMs() - this.seen.atMs < (plan.next(timeMs) - timeMs) / 2) return false
+    return nowMs >= plan.next(timeMs) || timeMs > nowMs + aheadMsMax
+  }
+
+  /** The time between the next two scheduled times. */
+  private periodMs(): number {
+    const { plan, replica } = this.parts
+    const nextMs = plan.next(replica.ports.clock.wallMs())
+    return nextMs === Infinity ? Infinity : plan.next(nextMs) - nextMs
+  }
+
+  /** Makes a backup and records the outcome. Returns how long to wait afterwards. */
+  private async attempt(): Promise<number> {
+    const { replica } = this.parts
+    const { clock, logger, metrics } = replica.ports
+    const event = { timeMs: Math.floor(clock.wallMs()), member: replica.options.name }
+    let file: string
+    try {
+      file = await this.makeInTime(event.timeMs)
+    } catch (error) {
+      this.stopping.signal.throwIfAborted()
+      logger.error({ reason: messageOf(error) }, 'a backup has failed')
+      metrics.add('nitrostate_backup_failures_total')
+      await this.record(({ last }) => ({ last, failure: { ...event, reason: publicReason(error) } }))
+      return Math.min(retryMs.max, retryMs.first * 2 ** this.failures++)
+    }
+    this.failures = 0
+    await this.record(() => ({ last: { ...event, file } }))
+    return pollMs
+  }
+
+  private async makeInTime(timeMs: number): Promise<string> {
+    const { plan, replica, make } = this.parts
+    const late = new AbortController()
+    const timer = replica.ports.scheduler.after(plan.timeoutMs, () =>
+      late.abort(new NitroError('Timeout', `the backup has taken more than ${plan.timeoutMs} ms`)),
+    )
+    const signal = AbortSignal.any([late.signal, this.stopping.signal])
+    const work = make(clusterIdOf(replica), timeMs, signal)
+    this.work = work.catch(() => undefined)
+    try {
+      return await unlessAborted(work, signal)
+    } finally {
+      timer.cancel()
+    }
+  }
+
+  private async record(change: (before: BackupRecord) => BackupRecord): Promise<void> {
+    const clusterId = clusterIdOf(this.parts.replica)
+    await this.parts.store.update(recordKey, (entry) =>
+      encodeRecord(clusterId, change(decodeRecord(clusterId, entry?.value))),
+    )
+  }
+}
+
+/** Anybody may read a member's status, so the reason has no paths and no output of the command. */
+function publicReason(error: unknown): string {
+  if (error instanceof CommandFailed || isNitroError(error, 'Timeout')) return error.message
+  return isNitroError(error) ? error.code : 'an unexpected error'
+}
