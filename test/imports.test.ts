@@ -42,6 +42,8 @@ const allowed: Readonly<Record<string, string>> = {
     'node:inspector ' +
     // The passwords of users who came from etcd.
     'bcryptjs ' +
+    // The adapter that runs the command which ships a backup.
+    'node:child_process node:path ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',

@@ -141,6 +141,12 @@ export const metricTable = {
   nitrostate_bft_fuel_refusals_total: ['counter', 'Commands of this member that were refused for lack of fuel.'],
   nitrostate_bft_members_accused: ['gauge', 'Members that are proven to be Byzantine.'],
   nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was disconnected for an invalid signature.'],
+  nitrostate_backup_age_seconds: [
+    'gauge',
+    'Age of the last good scheduled backup of the cluster; -1 if there is none.',
+  ],
+  nitrostate_backup_failures_total: ['counter', 'Scheduled backups that have failed on this member.'],
+  nitrostate_backup_overdue: ['gauge', '1 if a scheduled backup has been due for longer than its time limit.'],
   nitrostate_trust_certificate_expiry_seconds: [
     'gauge',
     'Time until the earliest expiry of the certificates that this node presents; 0 if it has none.',

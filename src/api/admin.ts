@@ -1,4 +1,5 @@
 /** The public API for administering a cluster: status, membership, leadership and snapshots. */
+import type { BackupStatus } from './backups.ts'
 import type { Deployments } from './deployments.ts'
 import type { RequestOptions } from './engine.ts'
 import type { SettingsAdmin, Shortage, Usage } from './settings.ts'
@@ -181,6 +182,8 @@ export interface NodeStatus {
   readonly memory?: MemoryStatus
   /** Undefined unless the node refuses requests because its state may be wrong. */
   readonly divergence?: DivergenceStatus
+  /** Undefined if this node has no schedule for backups, and no other member has made one. */
+  readonly backup?: BackupStatus
   /** The method with the most time comes first. Undefined until a method or query has run. */
   readonly methods?: readonly MethodStatus[]
 }
@@ -334,5 +337,14 @@ export interface Admin extends Deployments, SettingsAdmin {
    */
   watches(options?: RequestOptions): Promise<WatchList>
   /** The answering node's state as a stream of snapshot chunks. */
-  snapshot(options?: RequestOptions): AsyncIterable<Uint8Array>
+  snapshot(options?: SnapshotOptions): AsyncIterable<Uint8Array>
+}
+
+/** Options of `admin.snapshot`. */
+export interface SnapshotOptions extends RequestOptions {
+  /**
+   * Public keys of age. If the cluster has a secret, it follows as a last chunk, encrypted to these keys; nodes before 0.3.0
+   * send none. This is audited, and on BFT it is allowed only to the owner. Throws `PermissionDenied`, `InvalidArgument`.
+   */
+  readonly secretFor?: readonly string[] | undefined
 }

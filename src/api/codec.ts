@@ -3,6 +3,7 @@
  * public.
  */
 export * from './options.ts'
+export { latestBackupStatus } from './backup-summary.ts'
 export { check, formatIssues, invalidInput, isPromise } from './schema-check.ts'
 export {
   type BftSummary,

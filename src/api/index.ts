@@ -2,6 +2,7 @@
 export type * from './acts.ts'
 export type * from './admin.ts'
 export type * from './auth.ts'
+export type * from './backups.ts'
 export type * from './collections.ts'
 export type * from './dashboard.ts'
 export type * from './documents.ts'

@@ -107,6 +107,11 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
       isOutvoted: boolean,
       chosen: name,
     }),
+    backup: part<'backup'>({
+      last: optional(record({ timeMs: number, ageMs: number, member: name, file: name })),
+      failure: optional(record({ timeMs: number, member: name, reason: name })),
+      isOverdue: optional(boolean),
+    }),
     methods: optional(
       list(record({ program: name, method: name, calls: number, failures: number, timeMs: number, longestMs: number })),
     ),

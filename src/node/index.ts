@@ -2,6 +2,7 @@
 export { openNode } from './open.ts'
 export type { Node } from './node.ts'
 export type { NodeOptions, ThreadNodeOptions } from './options.ts'
+export type { BackupOptions } from './backups/options.ts'
 export type { NodeFor } from './auth/node-for.ts'
 export { anonymous } from '../../execution/index.ts'
 export { restoreSnapshot } from './restore.ts'

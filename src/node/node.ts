@@ -30,7 +30,7 @@ import type {
 import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.ts'
 import { Replica } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
-import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
+import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import {
   Sessions,
   createDraws,
@@ -56,6 +56,10 @@ import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
+import { startBackups } from './backups/index.ts'
+import { backupPlanOf } from './backups/options.ts'
+import type { BackupPlan } from './backups/options.ts'
+import { withSecret } from './backups/with-secret.ts'
 import { checkJoiningBft } from './bft-refusals.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
@@ -159,6 +163,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
   if (needsPort && options.listen === undefined) {
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
+  const backupPlan = options.backup === undefined ? undefined : await backupPlanOf(options.backup, ports.clock.wallMs())
   await checkFounding(options, encryption, ports.files)
   if (options.consensus === 'bft') {
     checkJoiningBft(options, ports.logger)
@@ -205,7 +210,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
       { ...ports, guard: guardOf({ ...options, dataDir }, ports.logger, ports.clock) },
     )
     operator?.reloadUntil(replica.stopped)
-    return new RunningNode<List>(replica, ports, nodeListener, options, timeoutMs, encryption)
+    return new RunningNode<List>(replica, ports, nodeListener, options, timeoutMs, encryption, backupPlan)
   } catch (error) {
     await nodeListener.close()
     throw error
@@ -244,6 +249,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly initialSettings: InitialSettings
   private readonly auditRecorder: AuditRecorder
   private readonly audit: AuditStream
+  private readonly backups: ReturnType<typeof startBackups>
   private leaderAddress = ''
 
   constructor(
@@ -253,6 +259,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     options: NodeOptions<List>,
     timeoutMs: number,
     encryption: NodeEncryption,
+    backupPlan: BackupPlan | undefined,
   ) {
     const { programs, authTokenTtlMs: tokenTtlMs = defaultTokenTtlMs } = options
     this.replica = replica
@@ -391,6 +398,10 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       () => this.clients.review(),
       (address) => this.admin.updateMember(replica.options.name, address),
     )
+    const { service, store } = this
+    service.withSecret = (chunks, publicKeys) => withSecret(chunks, this.nodeTrust.authority, publicKeys)
+    const files = options.ports?.files ?? nodeFiles
+    this.backups = startBackups({ plan: backupPlan, replica, service, store, session, files })
     this.stopped = replica.stopped.then(async (reason) => {
       await this.shut(reason)
       return reason
@@ -482,6 +493,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private async shut(reason: NitroError | undefined): Promise<void> {
+    void this.backups?.close()
     this.audit.stop()
     this.rooms.close()
     this.sync.close()
@@ -504,7 +516,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     if (typeof options === 'object') closeRules.check(options, 'close')
     this.clients.sendLeaderHint(true)
     const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
-    await Promise.all([...withdrawals, this.audit.close()])
+    await Promise.all([...withdrawals, this.audit.close(), this.backups?.close()])
     await this.replica.close(options)
     await this.stopped
   }

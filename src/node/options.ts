@@ -16,6 +16,7 @@ import type {
   ReplicaPorts,
   ReplicaSizes,
 } from '../replica/index.ts'
+import type { BackupOptions } from './backups/options.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
 /** Options of `openNode`. Without any option, the node is a single node in memory. */
@@ -134,6 +135,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly authTokenTtlMs?: number | undefined
   /** With less free room than this, the disk is short and growth is refused. Default: 480 MiB, less on disks below 5 GB. */
   readonly minFreeDiskBytes?: number | undefined
+  /** Scheduled backups, such as `{ dir: 'backups', everyMs: 3_600_000 }`. Default: this member makes none. */
+  readonly backup?: BackupOptions | undefined
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /**
@@ -201,6 +204,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     timeoutMs: 'number',
     callTimeoutMs: 'number',
     minFreeDiskBytes: 'number',
+    backup: 'any',
     sizes: 'any',
     watchMemory: 'string',
     thread: 'boolean',

@@ -160,6 +160,7 @@ function nodeOptionsOf(
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
+    backup: options.backup,
     callTimeoutMs: options.callTimeoutMs,
     minFreeDiskBytes: options.minFreeDiskBytes,
     acceptChangedResults: options.acceptChangedResults,

@@ -307,6 +307,42 @@ export const settings = {
     'NITROSTATE_HISTORY_BYTES',
     'first value of how much history the cluster keeps (default: 256M in a new cluster)',
   ),
+  backupDir: setting(
+    'text',
+    '--backup-dir <dir>',
+    'NITROSTATE_BACKUP_DIR',
+    'make scheduled backups into this folder; of the members that have one, one makes each backup (default: none)',
+  ),
+  backupSchedule: setting(
+    'text',
+    '--backup-schedule <when>',
+    'NITROSTATE_BACKUP_SCHEDULE',
+    'an interval such as 30m or 6h, or a cron expression in UTC such as "0 3 * * *" (default: 1h)',
+  ),
+  backupKeep: setting(
+    'count',
+    '--backup-keep <n>',
+    'NITROSTATE_BACKUP_KEEP',
+    'how many backups of this cluster stay in the folder (default: 24)',
+  ),
+  backupEncryptTo: setting(
+    'list',
+    '--backup-encrypt-to <key,...>',
+    'NITROSTATE_BACKUP_ENCRYPT_TO',
+    'encrypt backups to these public keys of age, and include the cluster secret (default: plain files)',
+  ),
+  backupCommand: setting(
+    'text',
+    '--backup-command <command>',
+    'NITROSTATE_BACKUP_COMMAND',
+    'shell command that ships each verified backup elsewhere; "$1" is the file (default: none)',
+  ),
+  backupTimeoutMs: setting(
+    'milliseconds',
+    '--backup-timeout-ms <ms>',
+    'NITROSTATE_BACKUP_TIMEOUT_MS',
+    'time limit for one backup with its command; a backup that is due for longer is overdue (default: 3600000)',
+  ),
   watchProgressMs: setting(
     'milliseconds',
     '--watch-progress-ms <ms>',

@@ -6,6 +6,7 @@ import { Command, Option } from 'commander'
 import { bftRole, clipped } from '../../api/codec.ts'
 import type { NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
+import { backupNotes } from '../backup-status.ts'
 import { evidenceNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
@@ -139,6 +140,7 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly s
   return [
     ...(bft !== undefined && isTable && statuses.length > 0 ? [quorumNote(bft)] : []),
     ...resourceNotes(statuses),
+    ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),
   ]
 }

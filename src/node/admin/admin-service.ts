@@ -15,7 +15,16 @@ import {
   namesOf,
 } from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
-import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role, WatchList } from '../../api/index.ts'
+import type {
+  BackupStatus,
+  HashInfo,
+  MemberInfo,
+  NodeCard,
+  NodePosition,
+  NodeStatus,
+  Role,
+  WatchList,
+} from '../../api/index.ts'
 import {
   backup,
   callOnce,
@@ -66,6 +75,14 @@ export class AdminService {
 
   /** Returns the earliest expiry of the node's certificates. Set by the node. */
   certificateEndMs: () => number | undefined = () => undefined
+
+  /** Returns the status of scheduled backups. Set by the node. */
+  backupStatus: () => BackupStatus | undefined = () => undefined
+
+  /** Adds the cluster secret to a snapshot. Set by the node. */
+  withSecret: (chunks: AsyncIterable<Uint8Array>, publicKeys: readonly string[]) => AsyncIterable<Uint8Array> = (
+    chunks,
+  ) => chunks
 
   /** Returns why TLS, logins or the initial settings are not ready yet, or an empty string. Set by the node. */
   trustWaitingFor: () => string = () => ''
@@ -318,6 +335,7 @@ export class AdminService {
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
     const divergence = group?.divergence.status
+    const backupStatus = this.backupStatus()
     const methods = group?.methodCounts.list() ?? []
     return {
       name: options.name,
@@ -355,6 +373,7 @@ export class AdminService {
       ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
       ...(divergence === undefined ? {} : { divergence }),
+      ...(backupStatus === undefined ? {} : { backup: backupStatus }),
       ...resourceStatus(replica),
     }
   }
@@ -414,9 +433,13 @@ export class AdminService {
     }
   }
 
-  /** Everything that this node has applied, as snapshot chunks. Throws `Unavailable` while the node can't provide it. */
-  async *snapshot(): AsyncGenerator<Uint8Array> {
-    yield* backup(this.replica.ports.crypto, this.group.flusher, this.replica.ports.logger)
+  /**
+   * Everything that this node has applied, as snapshot chunks, with the cluster secret if there are checked public keys for
+   * it. Throws `Unavailable` while the node can't provide it.
+   */
+  async *snapshot(secretFor?: readonly string[]): AsyncGenerator<Uint8Array> {
+    const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.replica.ports.logger)
+    yield* secretFor === undefined ? chunks : this.withSecret(chunks, secretFor)
   }
 }
 
