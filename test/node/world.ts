@@ -1,6 +1,6 @@
 /** Whole nodes on a memory network under virtual time. */
 import { systemWasm } from '../../base/index.ts'
-import type { Certificates, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
+import type { Certificates, Clock, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -25,6 +25,8 @@ export class World {
   readonly time = new VirtualTime()
   readonly network: MemoryNetwork
   readonly disks = new Map<string, MemoryFiles>()
+  /** The clocks of the nodes that do not go by `time`. */
+  readonly clocks = new Map<string, Clock>()
   /** The nodes whose next state read returns a corrupted byte. */
   readonly rotten = new Set<string>()
   /** Runs while a password is being hashed or verified. */
@@ -87,7 +89,7 @@ export class World {
     const { sharing } = this
     const ports = {
       ...this.code,
-      clock: this.time,
+      clock: this.clocks.get(name) ?? this.time,
       scheduler: this.time,
       random: this.random,
       crypto: nodeCrypto,

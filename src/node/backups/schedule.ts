@@ -41,8 +41,8 @@ export class BackupSchedule {
   private readonly parts: ScheduleParts
   private readonly stopping = new AbortController()
   private readonly done: Promise<void>
-  /** The time of the last good backup, and the monotonic time at which this member learned of it. */
-  private seen: { readonly timeMs: number | undefined; readonly atMs: number } | undefined
+  /** The time of the last good backup that this member has seen, and the monotonic time before which it makes no other. */
+  private seen: { readonly timeMs: number | undefined; readonly notBeforeMs: number } | undefined
   private failures = 0
   /** The work of the latest attempt. It outlasts the attempt if the disk hangs. */
   private work: Promise<unknown> = Promise.resolve()
@@ -100,13 +100,14 @@ export class BackupSchedule {
     if (record === undefined || !isReady()) return false
     const { clock } = replica.ports
     const timeMs = record.last?.timeMs
-    if (this.seen === undefined) this.seen = { timeMs, atMs: -Infinity }
-    else if (this.seen.timeMs !== timeMs) this.seen = { timeMs, atMs: clock.monotonicMs() }
-    if (timeMs === undefined) return true
     const nowMs = clock.wallMs()
-    // Members whose clocks differ would otherwise answer each other's backups with new ones at once.
-    if (clock.monotonicMs() - this.seen.atMs < (plan.next(timeMs) - timeMs) / 2) return false
-    return nowMs >= plan.next(timeMs) || timeMs > nowMs + aheadMsMax
+    const isTime = timeMs === undefined || nowMs >= plan.next(timeMs) || timeMs > nowMs + aheadMsMax
+    this.seen ??= { timeMs, notBeforeMs: 0 }
+    if (this.seen.timeMs !== timeMs) {
+      // A new backup that is out of date at once has taken long, or the clocks differ. Backups must not follow without a break.
+      this.seen = { timeMs, notBeforeMs: isTime ? clock.monotonicMs() + this.periodMs() / 2 : 0 }
+    }
+    return isTime && clock.monotonicMs() >= this.seen.notBeforeMs
   }
 
   /** The time between the next two scheduled times. */
