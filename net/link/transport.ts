@@ -105,6 +105,8 @@ export interface ListenOptions {
 /** How to dial. */
 export interface DialOptions {
   readonly timeoutMs: number
+  /** The link outlasts this much silence of the other end, if that is more than the transport allows otherwise. */
+  readonly silenceMs?: number
   /** Gives up when aborted. */
   readonly signal?: AbortSignal
 }
@@ -140,7 +142,7 @@ export const defaultLinkLimits: LinkLimits = {
 }
 
 /** Validates the dial options of socket transports. */
-export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', signal: 'signal' })
+export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', silenceMs: 'number', signal: 'signal' })
 
 /** Validates the listen options of socket transports. */
 export const listenRules = new OptionRules<ListenOptions>({ exclusive: 'boolean' })

@@ -25,6 +25,7 @@ export abstract class SocketLink implements Link {
   protected closed = false
   private readonly outbox: Outbox
   private readonly keepaliveMs: number
+  private readonly missedMax: number
   private keepalive: Timer
   private bytesReadBefore = 0
   private missed = 0
@@ -41,6 +42,7 @@ export abstract class SocketLink implements Link {
     this.limits = options.limits
     this.scheduler = options.scheduler
     this.keepaliveMs = options.keepaliveMs
+    this.missedMax = Math.max(missedMax, Math.ceil((options.silenceMs ?? 0) / options.keepaliveMs))
     this.inbox = new Inbox(options.scheduler)
     this.keepalive = this.scheduler.after(this.keepaliveMs, this.checkAlive)
   }
@@ -177,8 +179,8 @@ export abstract class SocketLink implements Link {
       // While paused, nothing is read, so silence proves nothing. Pings are still sent, so that the peer does not time
       // out.
       if (!this.inbox.closedToFrames) this.missed++
-      if (this.missed >= missedMax) {
-        this.fail(new NitroError('ConnectionClosed', `no sign of life for ${this.keepaliveMs * missedMax} ms`))
+      if (this.missed >= this.missedMax) {
+        this.fail(new NitroError('ConnectionClosed', `no sign of life for ${this.keepaliveMs * this.missedMax} ms`))
         this.break()
         return
       }

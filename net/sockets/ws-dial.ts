@@ -73,6 +73,7 @@ export function dial(
       resolve(
         new WsLink(ws, present(socket, 'socket of the upgrade'), {
           ...settings,
+          silenceMs: options.silenceMs,
           masked: true,
           remote: address,
           security,

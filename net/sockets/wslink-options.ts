@@ -21,6 +21,8 @@ export interface WsLinkOptions {
   readonly arena: Arena
   /** After this long without a received byte a ping is sent; after three times this long the link counts as dead. */
   readonly keepaliveMs: number
+  /** A longer time until the link counts as dead. Pings are sent as often as without it. */
+  readonly silenceMs?: number | undefined
   /** Whether this end masks its frames, as the dialing side must. */
   readonly masked: boolean
   readonly remote: string

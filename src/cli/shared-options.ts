@@ -25,6 +25,8 @@ const defaultTimeoutMs = 10_000
 const connectTimeoutMs = 3000
 /** Time limit for a request to one particular node. A node that can be reached answers sooner. */
 const probeTimeoutMs = 2000
+/** How a client describes an endpoint that has neither answered nor refused. */
+const silence = /no answer (yet|within)|: Timeout, /
 
 /** Values of the shared options. */
 export interface SharedOptions {
@@ -220,7 +222,7 @@ async function openPatiently(context: CliContext, shared: SharedOptions, silence
     try {
       return await openClient(context, shared, shared.endpoints)
     } catch (error) {
-      if (leftMs <= 0 || !isNitroError(error, 'Unavailable') || error.details['isSilent'] !== true) throw error
+      if (leftMs <= 0 || !isNitroError(error, 'Unavailable') || !silence.test(error.message)) throw error
     }
   }
 }

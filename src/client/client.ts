@@ -354,12 +354,12 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     signal.throwIfAborted()
     const connection = this.connector.current
     if (connection === undefined) throw this.connector.unavailable()
-    const dialMs = Math.min(timeoutMs ?? silenceMs, silenceMs)
-    const session = await this.connector.openSession(connection.address, dialMs, signal).catch((error: unknown) => {
-      throw signal.aborted ? signal.reason : error
-    })
     // The stream has a session of its own, on which nobody is logged in, so the token goes with the call.
     await this.login?.refresh(connection)
+    const patienceMs = Math.min(timeoutMs ?? silenceMs, silenceMs)
+    const session = await this.connector.openSession(connection.address, patienceMs, signal).catch((error: unknown) => {
+      throw signal.aborted ? signal.reason : error
+    })
     const asked = { ...params, token: this.login?.token }
     yield* readStream({ session, scheduler: this.settings.ports.scheduler, method, params: asked, signal, timeoutMs })
   }

@@ -109,15 +109,10 @@ export class Connector {
       const reason = this.reasons.get(address)
       return `${address}: ${reason === undefined ? 'no answer yet' : `${reason.code}, ${reason.message}`}`
     })
-    const isSilent = endpoints.some((address) => (this.reasons.get(address)?.code ?? 'Timeout') === 'Timeout')
     return new NitroError('Unavailable', `no endpoint can be reached; ${lines.join('; ') || 'this device has none'}`, {
       executed: 'no',
       retryable: endpoints.length > 0,
-      details: {
-        endpoints: lines,
-        ...(isSilent && { isSilent }),
-        ...(this.isCertificateRefused && { isCertificateRefused: true }),
-      },
+      details: { endpoints: lines, ...(this.isCertificateRefused && { isCertificateRefused: true }) },
     })
   }
 
@@ -225,9 +220,9 @@ export class Connector {
     return new NitroError('WrongCluster', `${theirs.name} belongs to another cluster than this client was connected to`)
   }
 
-  /** Opens an additional session to an address, for one stream. Throws what dialing throws. */
-  openSession(address: string, timeoutMs: number, signal: AbortSignal): Promise<Session> {
-    return dialOne({ ...this.plan([address]), timeoutMs }, address, signal)
+  /** Opens an additional session to an address, for one stream, which outlasts `silenceMs` of silence. Throws what dialing throws. */
+  openSession(address: string, silenceMs: number, signal: AbortSignal): Promise<Session> {
+    return dialOne({ ...this.plan([address]), timeoutMs: silenceMs, silenceMs }, address, signal)
   }
 
   private connectionOf({ address, name, session, tookMs }: DialResult): Connection {

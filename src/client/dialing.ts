@@ -18,6 +18,8 @@ export interface DialPlan {
   readonly addresses: readonly string[]
   /** The time limit for each address: once for the connection and once for the handshake. */
   readonly timeoutMs: number
+  /** How long the other end may be silent afterwards. Default: as the transport was made. */
+  readonly silenceMs?: number
   readonly hello: Hello
   readonly verify: (theirs: Hello, link: Link) => NitroError | undefined
   readonly signal: AbortSignal
@@ -83,8 +85,8 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
 
 /** Dials one address. Throws its failure: `Cancelled`, `Unavailable`, `Timeout`, or the error with which the node refused. */
 export async function dialOne(plan: DialPlan, address: string, signal: AbortSignal): Promise<Session> {
-  const { transport, scheduler, timeoutMs, hello, verify } = plan
-  const link = await transport.dial(address, { timeoutMs, signal })
+  const { transport, scheduler, timeoutMs, silenceMs, hello, verify } = plan
+  const link = await transport.dial(address, { timeoutMs, signal, ...(silenceMs !== undefined && { silenceMs }) })
   const hangUp = (): void => link.close()
   signal.addEventListener('abort', hangUp)
   try {
