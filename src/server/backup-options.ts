@@ -6,30 +6,49 @@ import type { GivenSettings, SettingValue } from './setting-values.ts'
 
 const unitsMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
-/** Undefined if backups are not configured. Throws `InvalidArgument`. */
-export function readBackupOptions(given: GivenSettings): BackupOptions | undefined {
+type Schedule = Pick<BackupOptions, 'everyMs' | 'cron'>
+
+/** The settings `--backup-...`. Without a folder there are no others. */
+export interface ServerBackupOptions {
+  readonly backupDir?: string | undefined
+  readonly backupSchedule?: Schedule | undefined
+  readonly backupKeep?: number | undefined
+  readonly backupEncryptTo?: readonly string[] | undefined
+  readonly backupCommand?: string | undefined
+  readonly backupTimeoutMs?: number | undefined
+}
+
+/** Throws `InvalidArgument`. */
+export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
   const dir = readText(given.backupDir)
   if (dir === undefined) {
     const stray =
       given.backupSchedule ?? given.backupKeep ?? given.backupEncryptTo ?? given.backupCommand ?? given.backupTimeoutMs
     if (stray !== undefined) throw invalid(stray, 'scheduled backups need --backup-dir, the folder for the files')
-    return undefined
+    return {}
   }
-  const keep = readCount(given.backupKeep, 1_000_000)
-  if (keep === 0) throw invalid(given.backupKeep, 'at least one backup must be kept')
+  const backupKeep = readCount(given.backupKeep, 1_000_000)
+  if (backupKeep === 0) throw invalid(given.backupKeep, 'at least one backup must be kept')
   return {
-    dir: homePath(dir),
-    ...readSchedule(given.backupSchedule),
-    keep,
-    encryptTo: readList(given.backupEncryptTo),
-    command: readText(given.backupCommand),
-    timeoutMs: readMilliseconds(given.backupTimeoutMs, 1000, 604_800_000),
+    backupDir: homePath(dir),
+    backupSchedule: readSchedule(given.backupSchedule),
+    backupKeep,
+    backupEncryptTo: readList(given.backupEncryptTo),
+    backupCommand: readText(given.backupCommand),
+    backupTimeoutMs: readMilliseconds(given.backupTimeoutMs, 1000, 604_800_000),
   }
 }
 
-function readSchedule(given: SettingValue | undefined): Pick<BackupOptions, 'everyMs' | 'cron'> {
+/** The option `backup` of the node. */
+export function backupOf(options: ServerBackupOptions): BackupOptions | undefined {
+  const { backupDir: dir, backupKeep: keep, backupEncryptTo: encryptTo, backupCommand: command } = options
+  if (dir === undefined) return undefined
+  return { dir, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }
+}
+
+function readSchedule(given: SettingValue | undefined): Schedule | undefined {
   const text = readText(given)
-  if (text === undefined) return {}
+  if (text === undefined) return undefined
   if (/^@|\s/.test(text)) return { cron: text }
   const [, count, unit = ''] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? []
   if (count !== undefined) return { everyMs: Number(count) * (unitsMs[unit] as number) }

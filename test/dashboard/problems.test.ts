@@ -69,6 +69,18 @@ const told = (findings: readonly Finding[]): string[] =>
   findings.map(({ tone, what, follows }) => `${tone}: ${what}. ${follows}`)
 const whats = (...all: MemberReply[]): string[] => clusterProblems(round(all)).map(({ what }) => what)
 
+test('backups are a problem while they fail or are overdue, by the member that knows the newest one', () => {
+  const last = { timeMs: now - 7_200_000, ageMs: 7_200_000, member: 'n1', file: 'f' }
+  const failure = { timeMs: now, member: 'n2', reason: 'DiskFull' }
+  const late = { backup: { last, isOverdue: true } }
+  expect(whats({ backup: { last, isOverdue: false } }, {}, {})).toEqual([])
+  expect(whats({ backup: { last } }, late, {})).toEqual(['A backup is overdue'])
+  expect(whats(late, { backup: { last: { ...last, timeMs: now }, isOverdue: false } }, {})).toEqual([])
+  expect(told(clusterProblems(round([{ backup: { last, failure, isOverdue: false } }, {}, {}])))).toEqual([
+    'warn: Backups are failing. The last good one is 2 h old. The latest attempt failed on n2: DiskFull.',
+  ])
+})
+
 describe('problems of a BFT cluster', () => {
   const honest = { role: 'leader', evidence: [] } as const
   const against = (member: string, more = {}): Partial<NodeStatus> => ({

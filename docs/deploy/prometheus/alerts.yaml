@@ -177,6 +177,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has more than 90,000 of 100,000 leases.'
+      - alert: NitroStateBackupOverdue
+        expr: max by (cluster) (nitrostate_backup_overdue{job="nitrostate-node"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A backup of the cluster {{ $labels.cluster }} is overdue.'
+      - alert: NitroStateBackupsFail
+        expr: increase(nitrostate_backup_failures_total{job="nitrostate-node"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'A backup has failed on {{ $labels.instance }}.'
   - name: nitrostate-services
     rules:
       - alert: NitroStateServicesNotReady

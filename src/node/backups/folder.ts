@@ -18,7 +18,6 @@ export class BackupFolder {
   }
 
   nameFor(timeMs: number, isEncrypted: boolean): string {
-    // oxlint-disable-next-line no-restricted-globals -- This formats a time, and does not read the clock.
     const time = new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
     return `${this.prefix}${time}.snap${isEncrypted ? '.age' : ''}`
   }

@@ -1,5 +1,6 @@
 /** Scheduled and encrypted backups, with real servers, and with the programs of age if they are installed. */
 import { execFileSync, spawnSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFileSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
@@ -79,8 +80,6 @@ export async function backups(report: Report, directory: string, isShort: boolea
       for (const name of names) await until(`${name} has the metric`, async () => (await ageAt(old, name)) >= 0)
     })
 
-    if (!isShort) await report.check('snapshot save outlasts a node that is silent for 8 s', () => saveSlowly(old, at))
-
     await report.check('backups go on when their maker is killed in the middle of one', async () => {
       writeFileSync(at('hold'), '')
       const pid = await until('a command runs', () => Number(readFileSync(at('held'), 'utf8')) || undefined)
@@ -131,8 +130,10 @@ export async function backups(report: Report, directory: string, isShort: boolea
       },
     )
 
+    if (isShort) return
     if (spawnSync('age', ['--version']).status !== 0) report.note('left out: age is not on the PATH (Debian: age)')
-    else if (!isShort) await withRealAge(report, at, laptop)
+    else await withRealAge(report, at, laptop)
+    await report.check('saving outlasts a node that is silent for 7 s', () => saveSlowly(restored, at))
   } finally {
     rmSync(at('hold'), { force: true })
     await old.close()
@@ -148,11 +149,25 @@ async function ageAt(cluster: Cluster, name: string): Promise<number> {
   return Number(/^nitrostate_backup_age_seconds (\S+)/m.exec(await text(response))?.[1])
 }
 
+/** The node is paused before the command connects, and again in the middle of a download. */
 async function saveSlowly(cluster: Cluster, at: (name: string) => string): Promise<void> {
-  cluster.server('n3').pause()
-  const saving = ok(['snapshot', 'save', at('slow.snap'), '--data-dir', cluster.at('n3').dataDir])
-  await Promise.race([saving, sleep(8_000)]).finally(() => cluster.server('n3').resume())
-  await saving
+  const pausedDuring = async (start: () => Promise<unknown>): Promise<void> => {
+    cluster.server('n3').pause()
+    const work = start()
+    await Promise.race([work, sleep(7_000)]).finally(() => cluster.server('n3').resume())
+    await work
+  }
+  await pausedDuring(() => ok(['snapshot', 'save', at('slow.snap'), '--data-dir', cluster.at('n3').dataDir]))
+
+  await cluster.whole(names)
+  const { store, admin } = await cluster.only('n3')
+  // More than the buffers on the way hold, so that the node has not sent everything when it is paused.
+  for (let i = 0; i < 32; i++) await store.put(`large/${i}`, randomBytes(1_000_000))
+  const chunks = admin.snapshot()[Symbol.asyncIterator]()
+  await chunks.next()
+  await pausedDuring(async () => {
+    while ((await chunks.next()).done !== true);
+  })
 }
 
 async function withRealAge(

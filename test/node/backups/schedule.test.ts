@@ -92,10 +92,7 @@ test('a member that is cut off makes no backup of its old state', async () => {
   const [a] = await form()
   const { member, file } = await nextBackup(a)
   const others = ['a', 'b', 'c'].filter((name) => name !== member)
-  for (const other of others) {
-    world.network.block(member, other, 'blackhole')
-    world.network.block(other, member, 'blackhole')
-  }
+  for (const other of others) world.network.partition(member, other, 'blackhole')
   const survivor = nodes.find((node) => node.status().name !== member)
   await nextBackup(survivor)
   await nextBackup(survivor)

@@ -44,7 +44,8 @@ test('on BFT only the owner gets the secret, and the refusal of root is audited'
   expect(audited(warn)).toEqual([expect.objectContaining({ user: 'ada', outcome: 'PermissionDenied' })])
 
   const encryption = encryptionByName((await a.trust.status()).trust, certificates)
-  const owner = await world.client(['a'], { owner: await ownerOf('data', world.disk('a')), encryption })
+  const ports = { ...world.clientPorts, transport: world.clientPorts.transport.encrypted(encryption) }
+  const owner = await world.client(['a'], { owner: await ownerOf('data', world.disk('a')), ports })
   const chunks = owner.admin.snapshot({ secretFor })[Symbol.asyncIterator]()
   expect((await chunks.next()).done).toBe(false)
   await chunks.return()
