@@ -1,9 +1,8 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
-import type { BackupOptions } from '../node/index.ts'
 import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
-import { readBackupOptions } from './backup-options.ts'
+import { readBackupOptions, type ServerBackupOptions } from './backup-options.ts'
 import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
 import { readGatewayOptions, type ServerGatewayOptions } from './gateway-options.ts'
@@ -31,7 +30,7 @@ const certByAddressModes = ['auto', 'always', 'never'] as const
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 /** Validated options of {@link runServer}. */
-export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions {
+export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions, ServerBackupOptions {
   readonly name: string
   readonly dataDir: string
   readonly listen: string
@@ -79,7 +78,6 @@ export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOpti
   readonly quotaKeys: number | undefined
   readonly historyRevisions: number | undefined
   readonly historyBytes: number | undefined
-  readonly backup?: BackupOptions | undefined
   readonly watchProgressMs?: number | undefined
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
@@ -167,7 +165,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     quotaKeys: readCount(given.quotaKeys, Number.MAX_SAFE_INTEGER),
     historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
     historyBytes: readSize(given.historyBytes),
-    backup: readBackupOptions(given),
+    ...readBackupOptions(given),
     watchProgressMs: readMilliseconds(given.watchProgressMs, 100, 86_400_000),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),

@@ -7,6 +7,7 @@ import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
 import { loadPrograms, openNode, type Node, type NodeOptions, version } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
+import { backupOf } from './backup-options.ts'
 import { warnOnAddressMismatch } from './address-mismatch.ts'
 import { withEtcdMetrics } from './etcd-metrics.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
@@ -160,7 +161,7 @@ function nodeOptionsOf(
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
-    backup: options.backup,
+    backup: backupOf(options),
     callTimeoutMs: options.callTimeoutMs,
     minFreeDiskBytes: options.minFreeDiskBytes,
     acceptChangedResults: options.acceptChangedResults,

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { backupOf } from '../../src/server/backup-options.ts'
 import { pathFrom, readConfigFile, resolveServerOptions, settingNames, settings } from '../../src/server/index.ts'
 
 const dataDir = 'data/n1'
@@ -118,6 +119,12 @@ test('every setting can be given in each of its three ways', () => {
     quotaKeys: '5',
     historyRevisions: '500',
     historyBytes: '64M',
+    backupDir: 'b',
+    backupSchedule: '6h',
+    backupKeep: '3',
+    backupEncryptTo: 'age1a,age1b',
+    backupCommand: 'cp "$1" /mnt',
+    backupTimeoutMs: '60000',
     watchProgressMs: '5000',
     watchMemory: 'shared',
     flagsUpTo: '1',
@@ -142,7 +149,7 @@ test('every setting can be given in each of its three ways', () => {
     const needed = key === 'learner' ? { join: 'h:1' } : /^(?:services.|dashboard)/.test(key) ? { services: true } : {}
     const replica = { discover: 'dns:h:1', joinSecret: 's', listen: 'h:1' }
     const isReplica = /^(?:discover|joinSecret|voters|bootstrapExpect|onQuorumLoss|zone|removeAfterMs)$/.test(key)
-    const all = { dataDir, ...needed, ...(isReplica ? replica : {}), ...(isCompany ? oidc : {}) }
+    const all = { dataDir, backupDir: 'b', ...needed, ...(isReplica ? replica : {}), ...(isCompany ? oidc : {}) }
     const base = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
     const byFlag = resolveServerOptions({ flags: { ...base, [key]: value } })
     const byEnvironment = resolveServerOptions({ flags: base, environment: { [settings[key].environment]: value } })
@@ -254,4 +261,13 @@ test('sizes are bytes or have a unit, in flags, the environment and the file', (
   })
   for (const quotaBytes of ['much', '64', 64, '-1', '0.1B', 1.5, [5], null])
     expect(() => resolveServerOptions({ flags: { dataDir, quotaBytes } })).toThrow('--quota-bytes: expected a size')
+})
+
+test('the schedule of backups is an interval or a cron expression, and their settings need a folder', () => {
+  const read = (flags: object) => backupOf(resolveServerOptions({ flags: { dataDir, ...flags } }))
+  expect(read({})).toBeUndefined()
+  expect(read({ backupDir: 'b', backupSchedule: '6h' })).toEqual({ dir: 'b', everyMs: 21_600_000 })
+  expect(read({ backupDir: 'b', backupSchedule: '0 3 * * *' })).toEqual({ dir: 'b', cron: '0 3 * * *' })
+  expect(() => read({ backupDir: 'b', backupSchedule: '60' })).toThrow('--backup-schedule: expected an interval')
+  expect(() => read({ backupKeep: '3' })).toThrow('--backup-keep: scheduled backups need --backup-dir')
 })
