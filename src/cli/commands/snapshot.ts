@@ -86,7 +86,7 @@ function saveCommand(context: CliContext): Command {
     .option(
       '--encrypt-to <key,...>',
       'encrypt to these public keys of age, and include the cluster secret; may be repeated',
-      (value: string, before: readonly string[] = []) => [...before, ...value.split(',').map((key) => key.trim())],
+      withKeys,
     )
     .option('--no-secret', 'with --encrypt-to: leave the cluster secret out')
     .addHelpText('after', '\nThe state is that of the node that answers. Without --timeout, there is no time limit.')
@@ -99,9 +99,14 @@ function saveCommand(context: CliContext): Command {
         let received = 0
         const progress = showProgress(context, 'bytes saved', () => received)
         const chunks = countBytes(admin.snapshot({ timeoutMs, secretFor }), (bytes) => (received += bytes))
-        const info = await saveBackup(nodeFiles, file, chunks, { encryptTo })
-          .catch(explainFileError(file, `the directory of ${file}`))
-          .finally(() => progress.stop())
+        let info: BackupInfo
+        try {
+          info = await saveBackup(nodeFiles, file, chunks, { encryptTo }).catch(
+            explainFileError(file, `the directory of ${file}`),
+          )
+        } finally {
+          await progress.stop()
+        }
         await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
         if (secretFor === undefined) return
         await note(context, info.encryptedSecret === undefined ? noSecretNote : secretNote)
@@ -250,6 +255,10 @@ function etcdNote({ authEnabled }: EtcdSnapshotInfo): string {
     `If it checked client certificates, add its --cert-file, --key-file and --trusted-ca-file, and ${last}.\n` +
     'The page "Moving from etcd" of the manual has the other cases.'
   )
+}
+
+function withKeys(value: string, before: readonly string[] | undefined): readonly string[] {
+  return [...(before ?? []), ...value.split(',').map((key) => key.trim())]
 }
 
 function peerList(value: string): Readonly<Record<string, string>> {

@@ -30,7 +30,7 @@ async function* snapshot() {
   yield* new SnapshotSender({ view: { pages }, head, crypto: nodeCrypto }).stream()
 }
 
-function make(hour: number, { failure = undefined, dataDisk = { totalBytes: 1 } } = {}) {
+function make(hour: number, { failure, dataDisk = { totalBytes: 1 } } = {}) {
   const plan = { dir: 'b', keep: 2, command: 'ship' }
   const runCommand = async () => ({ failure, output: 'a password' })
   const parts = { plan, files, crypto: nodeCrypto, logger: silentLogger, runCommand, dataDisk, snapshot }
