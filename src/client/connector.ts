@@ -220,9 +220,9 @@ export class Connector {
     return new NitroError('WrongCluster', `${theirs.name} belongs to another cluster than this client was connected to`)
   }
 
-  /** Opens an additional session to an address, for one stream. Throws what dialing throws. */
-  openSession(address: string, signal: AbortSignal): Promise<Session> {
-    return dialOne(this.plan([address]), address, signal)
+  /** Opens an additional session to an address, for one stream, which outlasts `silenceMs` of silence. Throws what dialing throws. */
+  openSession(address: string, silenceMs: number, signal: AbortSignal): Promise<Session> {
+    return dialOne({ ...this.plan([address]), timeoutMs: silenceMs, silenceMs }, address, signal)
   }
 
   private connectionOf({ address, name, session, tookMs }: DialResult): Connection {

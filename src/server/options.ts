@@ -2,6 +2,7 @@
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
 import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
+import { readBackupOptions, type ServerBackupOptions } from './backup-options.ts'
 import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
 import { readGatewayOptions, type ServerGatewayOptions } from './gateway-options.ts'
@@ -29,7 +30,7 @@ const certByAddressModes = ['auto', 'always', 'never'] as const
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 /** Validated options of {@link runServer}. */
-export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions {
+export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions, ServerBackupOptions {
   readonly name: string
   readonly dataDir: string
   readonly listen: string
@@ -164,6 +165,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     quotaKeys: readCount(given.quotaKeys, Number.MAX_SAFE_INTEGER),
     historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
     historyBytes: readSize(given.historyBytes),
+    ...readBackupOptions(given),
     watchProgressMs: readMilliseconds(given.watchProgressMs, 100, 86_400_000),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),

@@ -7,7 +7,13 @@ import { join } from 'node:path'
 import { main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { chosenParts } from './harness/parts.ts'
+import { addresses } from './recover/addresses.ts'
+import { backups } from './recover/backups.ts'
+import { clients } from './recover/clients.ts'
 import { identities } from './recover/identities.ts'
+import { mistake } from './recover/mistake.ts'
+import { rotation } from './recover/rotation.ts'
+import { scrubbing } from './recover/scrubbing.ts'
 import { survivors } from './recover/survivors.ts'
 
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
@@ -15,6 +21,12 @@ type Part = (report: Report, directory: string, isShort: boolean) => Promise<voi
 const parts: Readonly<Record<string, Part>> = {
   survivors,
   identities,
+  addresses,
+  clients,
+  backups,
+  mistake,
+  scrubbing,
+  rotation,
 }
 
 const { chosen, isShort } = chosenParts('recover', parts)
