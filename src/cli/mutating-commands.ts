@@ -15,6 +15,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
   ),
   config: ['cluster set', 'cluster unset'],
   lease: ['grant', 'revoke'],
+  snapshot: ['revert'],
   program: ['deploy', 'call', 'rollback', 'remove', 'skip'],
   doc: ['delete', 'forget'],
   trust: ['revoke', 'require', 'allow-plain'],

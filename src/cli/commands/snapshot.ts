@@ -22,6 +22,7 @@ import { printRecord, type Row } from '../output.ts'
 import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient } from '../shared-options.ts'
 import { copyToEtcdCommand } from './copy-to-etcd.ts'
+import { revertCommand } from './snapshot-revert.ts'
 
 interface RestoreFlags {
   readonly name?: string
@@ -53,6 +54,7 @@ export function snapshotCommand(context: CliContext): Command {
     .addCommand(saveCommand(context))
     .addCommand(verifyCommand(context))
     .addCommand(restoreCommand(context))
+    .addCommand(revertCommand(context))
     .addCommand(copyToEtcdCommand(context))
 }
 
