@@ -42,6 +42,8 @@ const allowed: Readonly<Record<string, string>> = {
     'node:inspector ' +
     // The passwords of users who came from etcd.
     'bcryptjs ' +
+    // The adapter that runs the command which ships a backup.
+    'node:child_process node:path ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',
@@ -135,7 +137,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   execution:
     'format fuel keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery',
+    'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services streams records overview frame',
   'src/platform/gateway/http': 'catalog limits sites dashboard',
