@@ -37,13 +37,11 @@ export async function runRevert(context: CliContext, client: Client, request: Re
     const isLocal = isNitroError(error) && diskCodes.has(error.code) && error.message.includes(work.path)
     throw isLocal ? withHint(error, workDirectoryHint) : error
   } finally {
-    await work.close(run.keepsCopy)
+    await work.close()
   }
 }
 
 class Run {
-  /** Whether a later run may need the copy, because the history may no longer have its revision. */
-  keepsCopy: boolean
   private readonly context: CliContext
   private readonly client: Client
   private readonly request: Request
@@ -57,7 +55,6 @@ class Run {
     this.client = client
     this.request = request
     this.work = work
-    this.keepsCopy = work.isReused
     const { selection, timeoutMs, signal } = request
     const onProgress = (keys: number): void => void (this.done += keys)
     this.scope = { store: client.store, selection, copy: work.copy, timeoutMs, signal, onProgress }
@@ -99,7 +96,7 @@ class Run {
         ),
       onLeft: (key, reason) => noteLeft(context, key, reason),
     })
-    this.keepsCopy = 'revision' in source
+    work.keepsCopy = 'revision' in source
     try {
       await this.step('writing', () => writer.write(work.plan), work.plan.length)
     } catch (error) {
@@ -110,14 +107,14 @@ class Run {
       throw error
     }
     const hasLeftKeys = changesIn(writer.counts) < work.plan.length
-    this.keepsCopy = hasLeftKeys && 'revision' in source && (await this.isCompacted(source.revision))
+    work.keepsCopy = hasLeftKeys && 'revision' in source && (await this.isCompacted(source.revision))
     await this.noteCopy()
     const isUndoable = writer.transactions > 0 && !(await this.isCompacted(before))
     await printResult(context, request, { plan: work.plan, writer, before, isUndoable })
   }
 
   private async noteCopy(): Promise<void> {
-    if (!this.keepsCopy) return
+    if (!this.work.keepsCopy) return
     await note(this.context, `The old keys stay in ${this.work.path}, where a repeated command finds them.`)
   }
 

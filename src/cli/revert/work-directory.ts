@@ -3,6 +3,7 @@
  * source, so a repeated command finds what an interrupted one has left.
  */
 import { createHash } from 'node:crypto'
+import { rmSync } from 'node:fs'
 import { lstat, mkdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,8 +22,10 @@ export interface WorkDirectory {
   readonly isReused: boolean
   /** An empty plan. */
   readonly plan: Plan
-  /** Closes the databases, and removes the directory unless the copy is to be kept. */
-  close(keepCopy: boolean): Promise<void>
+  /** Whether a later run may need the copy, because the history may no longer have its revision. */
+  keepsCopy: boolean
+  /** Closes the databases, and removes the directory unless the copy is kept. */
+  close(): Promise<void>
 }
 
 export const workDirectoryHint = 'name a directory with room for the keys and their values with --work-dir'
@@ -39,17 +42,24 @@ export async function openWorkDirectory(
   const earlier = await reopen(join(path, 'keys'))
   const keys = earlier ?? (await create(join(path, 'keys')))
   const steps = await create(join(path, 'plan'))
-  return {
+  const remove = (): void =>
+    rmSync(work.keepsCopy ? join(path, 'plan') : path, { recursive: true, force: true, maxRetries: 3 })
+  // The process exits at once when a reader such as `head` closes its output.
+  process.once('exit', remove)
+  const work: WorkDirectory = {
     path,
     copy: new KeyCopy(keys),
     isReused: earlier !== undefined,
     plan: new Plan(steps),
-    async close(keepCopy) {
+    keepsCopy: earlier !== undefined,
+    async close() {
       await steps.close()
       await keys.close()
-      await rm(keepCopy ? join(path, 'plan') : path, { recursive: true, force: true })
+      process.off('exit', remove)
+      remove()
     },
   }
+  return work
 }
 
 /** The cache comes first, because the temporary directory may be in memory. A container may have no other. */

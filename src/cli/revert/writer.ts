@@ -12,8 +12,6 @@ import type { Action, Counts, Plan, Step } from './plan.ts'
 import type { Scope } from './sources.ts'
 
 export interface WriterOptions {
-  /** The most that one transaction takes. A single change may have more bytes. */
-  readonly capacity?: { readonly keys: number; readonly bytes: number } | undefined
   /** Called before the first write if the plan does not fit into one transaction. */
   readonly onSeveral: () => Promise<void>
   /** Called for each key that differs and is left as it is. */
@@ -24,8 +22,11 @@ interface Change extends Step {
   readonly value: Uint8Array
 }
 
-/** The nested transactions take one of the operations. The bytes leave room in the largest command for the encoding. */
-const defaultCapacity = { keys: defaultLimits.transactionOps - 1, bytes: 1_500_000 } as const
+/**
+ * The most that one transaction takes, unless it has a single change. The nested transactions count as one operation, and the
+ * bytes leave room in the largest command for the encoding.
+ */
+const capacity = { keys: defaultLimits.transactionOps - 1, bytes: 1_500_000 } as const
 const transactionsAtOnce = 4
 
 export class PlanWriter {
@@ -57,7 +58,6 @@ export class PlanWriter {
   }
 
   private async *batchesOf(plan: Plan): AsyncIterable<Change[]> {
-    const { capacity = defaultCapacity } = this.options
     let batch: Change[] = []
     let batchBytes = 0
     for await (const step of plan.steps()) {

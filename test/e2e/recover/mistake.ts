@@ -19,6 +19,7 @@ import type { CliRun, Report } from '../harness/index.ts'
 
 const founders = ['n1', 'n2', 'n3']
 const prefix = 'shop/'
+const password = 'a long password'
 /** A busy machine must not make a request fail. */
 const timeoutMs = 60_000
 
@@ -33,15 +34,15 @@ interface Scene {
 }
 
 export async function mistake(report: Report, directory: string, isShort: boolean): Promise<void> {
-  // From 10,001 keys on, the deletion itself takes several revisions.
-  const count = isShort ? 1500 : 12_000
   for (const name of ['Raft', 'BFT']) {
-    report.section(`a deleted prefix of ${count} keys is put back, on ${name}`)
-    await onCluster(report, join(directory, name), name === 'BFT', count)
+    report.section(`a deleted prefix is put back, on ${name}`)
+    await onCluster(report, join(directory, name), name === 'BFT', isShort)
   }
 }
 
-async function onCluster(report: Report, directory: string, hasLiar: boolean, count: number): Promise<void> {
+async function onCluster(report: Report, directory: string, hasLiar: boolean, isShort: boolean): Promise<void> {
+  // From 10,001 keys on, the deletion itself takes several revisions.
+  const count = isShort ? 300 : 12_000
   const program = join(directory, 'counter.mjs')
   const cluster = await Cluster.make({ directory, founders, hasLiar, args: ['--programs', program] })
   writeCounterProgram(program)
@@ -58,7 +59,7 @@ async function onCluster(report: Report, directory: string, hasLiar: boolean, co
     await writers.progress(20)
     await fromHistory(scene)
     await fromBackup(scene)
-    await afterKill(scene)
+    if (!isShort) await afterKill(scene)
     await report.check('the other writers have lost nothing, and the members agree', async () => {
       const summary = await writers.stop()
       expect(writers.failures.length === 0, `requests failed: ${writers.failures.join('; ')}`)
@@ -66,7 +67,7 @@ async function onCluster(report: Report, directory: string, hasLiar: boolean, co
       writers.promises.verify('n1', new Map(others))
       return `${summary}; ${await cluster.hashesAgree(founders)}`
     })
-    if (!hasLiar) await withPermissions(scene)
+    if (!hasLiar && !isShort) await withPermissions(scene)
   } finally {
     await load?.stop()
     await cluster.close()
@@ -120,6 +121,14 @@ async function fromBackup(scene: Scene): Promise<void> {
     await expectKeys(scene, mistaken)
     return line.replaceAll(`${directory}/`, '')
   })
+  await report.check('a dry run whose reader has gone leaves no decrypted keys behind', async () => {
+    const child = spawn(process.execPath, [mainPath, ...from(file, rightKey), '--dry-run', ...scene.shared])
+    child.stdout.destroy()
+    const [code] = await once(child, 'exit')
+    const left = readdirSync(directory).filter((name) => name.startsWith('nitrostate-revert-'))
+    expect(code === 0 && left.length === 0, `it ended with ${code}, and left: ${left.join(', ')}`)
+    await expectKeys(scene, mistaken)
+  })
   await report.check('the keys come back from an encrypted backup', async () => {
     const { created, updated, deleted } = JSON.parse(await succeed(scene, from(file, rightKey)))
     await expectKeys(scene, keys)
@@ -128,7 +137,7 @@ async function fromBackup(scene: Scene): Promise<void> {
 }
 
 async function afterKill(scene: Scene): Promise<void> {
-  const { report, client, directory, keys, shared } = scene
+  const { report, client, keys, shared } = scene
   await report.check('a killed run is repeated after its revision has been compacted', async () => {
     const { revision } = await client.store.range({ prefix, countOnly: true })
     const deleted = await client.store.deleteRange({ prefix }, { atomic: false })
@@ -140,7 +149,6 @@ async function afterKill(scene: Scene): Promise<void> {
     child.kill('SIGKILL')
     await exited
     // On a busy machine the run may end before the signal, and then needs no repeating.
-    if (!readdirSync(directory).some((name) => name.startsWith('nitrostate-revert-'))) return expectKeys(scene, keys)
     const { count } = await client.store.range({ prefix, countOnly: true })
     if (count === keys.size) return expectKeys(scene, keys)
     await client.store.compact(deleted.revision + 1)
@@ -157,7 +165,7 @@ async function withPermissions(scene: Scene): Promise<void> {
     const { auth, store } = client
     const { revision } = await store.range({ prefix, countOnly: true })
     await Promise.all([store.delete(`${prefix}1`), store.delete(`${prefix}2`)])
-    for (const user of ['root', 'ada']) await auth.userAdd(user, 'a long password')
+    for (const user of ['root', 'ada']) await auth.userAdd(user, { password })
     await auth.userGrantRole('root', 'root')
     await auth.roleAdd('shop')
     await auth.userGrantRole('ada', 'shop')
@@ -165,7 +173,7 @@ async function withPermissions(scene: Scene): Promise<void> {
     await succeed(scene, ['role', 'grant-permission', 'shop', 'readwrite', `${prefix}1`])
     await auth.enable()
     const asAda = (...words: string[]): Promise<CliRun> =>
-      nitrostate([...words, ...shared, '--user', 'ada'], '', mainPath, { NITROSTATE_PASSWORD: 'a long password' })
+      nitrostate([...words, ...shared, '--user', 'ada'], '', mainPath, { NITROSTATE_PASSWORD: password })
     const words = revertWords(scene, '--rev', String(revision))
     const dry = await asAda(...words, '--dry-run')
     expect(dry.code === 0 && JSON.parse(dry.out).length === 2, dry.err)
