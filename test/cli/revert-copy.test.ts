@@ -13,6 +13,15 @@ const step = fc.record({
   after: fc.constantFrom('nothing', 'flush', 'reclaim'),
 })
 
+/** Old keys are deleted one by one and then moved, so that their records stay on disk longer than their deletions. */
+const outlivingRecords = [
+  ...Array.from({ length: 10 }, (_, at) => ({ key: `cold${at}`, value: 'old', after: 'nothing' as const })),
+  ...Array.from({ length: 300 }, (_, at) => ({
+    ...(at % 20 === 19 ? { key: `cold${Math.floor(at / 20)}`, value: null } : { key: 'hot', value: 'new'.repeat(20) }),
+    after: 'flush' as const,
+  })),
+]
+
 test('the copy of a stored state has the keys that the machine has', async () => {
   const steps = fc.array(step, { maxLength: 60, size: 'max' })
   await fc.assert(
@@ -36,7 +45,7 @@ test('the copy of a stored state has the keys that the machine has', async () =>
         expect(found).toEqual(wanted)
       }
     }),
-    { numRuns: 40 },
+    { numRuns: 30, examples: [[outlivingRecords, 30]] },
   )
 })
 

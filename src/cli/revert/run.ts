@@ -119,10 +119,14 @@ class Run {
   }
 
   /** Runs a step with a progress line. */
-  private step(label: string, run: () => Promise<void>, total?: number): Promise<void> {
+  private async step(label: string, run: () => Promise<void>, total?: number): Promise<void> {
     this.done = 0
     const progress = showProgress(this.context, label, () => this.done, total)
-    return run().finally(() => progress.stop())
+    try {
+      await run()
+    } finally {
+      await progress.stop()
+    }
   }
 
   private leaseLookup(): Rules['isAlive'] {
