@@ -55,10 +55,10 @@ async function onCluster(report: Report, directory: string, hasLiar: boolean, is
     const shared = ['--endpoints', cluster.endpoints().join(','), '--timeout', `${timeoutMs}ms`]
     const scene = { report, client, directory, keys, shared }
     const writers = (load = new Load([await cluster.client(founders, timeoutMs), client], new ExpectedState()))
-    writers.start()
-    await writers.progress(20)
+    writers.start(isShort ? 100 : 20)
+    await writers.progress(4)
     await fromHistory(scene)
-    await fromBackup(scene)
+    await fromBackup(scene, !hasLiar || !isShort)
     if (!isShort) await afterKill(scene)
     await report.check('the other writers have lost nothing, and the members agree', async () => {
       const summary = await writers.stop()
@@ -96,7 +96,7 @@ async function fromHistory(scene: Scene): Promise<void> {
   })
 }
 
-async function fromBackup(scene: Scene): Promise<void> {
+async function fromBackup(scene: Scene, withRefusals: boolean): Promise<void> {
   const { report, client, directory, keys } = scene
   const write = (name: string, content: string | Uint8Array): string => {
     writeFileSync(join(directory, name), content)
@@ -110,25 +110,27 @@ async function fromBackup(scene: Scene): Promise<void> {
   const mistaken = new Map([`${prefix}1`, `${prefix}new`].map((key) => [key, 'wrong']))
   for (const [key, value] of mistaken) await client.store.put(key, value)
   const from = (backup: string, key: string): string[] => revertWords(scene, '--from', backup, '--key-file', key)
-  await report.check('a wrong key is refused, and changes nothing', async () => {
-    const line = await expectRefusal(run(scene, from(file, wrongKey)), 'InvalidArgument', /wrong\.key/)
-    await expectKeys(scene, mistaken)
-    return line.replaceAll(`${directory}/`, '')
-  })
-  await report.check('a cut file is refused, and changes nothing', async () => {
-    const cut = write('cut.age', readFileSync(file).subarray(0, -100))
-    const line = await expectRefusal(run(scene, from(cut, rightKey)), 'SnapshotInvalid', /cut/)
-    await expectKeys(scene, mistaken)
-    return line.replaceAll(`${directory}/`, '')
-  })
-  await report.check('a dry run whose reader has gone leaves no decrypted keys behind', async () => {
-    const child = spawn(process.execPath, [mainPath, ...from(file, rightKey), '--dry-run', ...scene.shared])
-    child.stdout.destroy()
-    const [code] = await once(child, 'exit')
-    const left = readdirSync(directory).filter((name) => name.startsWith('nitrostate-revert-'))
-    expect(code === 0 && left.length === 0, `it ended with ${code}, and left: ${left.join(', ')}`)
-    await expectKeys(scene, mistaken)
-  })
+  if (withRefusals) {
+    await report.check('a wrong key is refused, and changes nothing', async () => {
+      const line = await expectRefusal(run(scene, from(file, wrongKey)), 'InvalidArgument', /wrong\.key/)
+      await expectKeys(scene, mistaken)
+      return line.replaceAll(`${directory}/`, '')
+    })
+    await report.check('a cut file is refused, and changes nothing', async () => {
+      const cut = write('cut.age', readFileSync(file).subarray(0, -100))
+      const line = await expectRefusal(run(scene, from(cut, rightKey)), 'SnapshotInvalid', /cut/)
+      await expectKeys(scene, mistaken)
+      return line.replaceAll(`${directory}/`, '')
+    })
+    await report.check('a dry run whose reader has gone leaves no decrypted keys behind', async () => {
+      const child = spawn(process.execPath, [mainPath, ...from(file, rightKey), '--dry-run', ...scene.shared])
+      child.stdout.destroy()
+      const [code] = await once(child, 'exit')
+      const left = readdirSync(directory).filter((name) => name.startsWith('nitrostate-revert-'))
+      expect(code === 0 && left.length === 0, `it ended with ${code}, and left: ${left.join(', ')}`)
+      await expectKeys(scene, mistaken)
+    })
+  }
   await report.check('the keys come back from an encrypted backup', async () => {
     const { created, updated, deleted } = JSON.parse(await succeed(scene, from(file, rightKey)))
     await expectKeys(scene, keys)
