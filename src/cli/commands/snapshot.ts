@@ -27,6 +27,7 @@ import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
 import { copyToEtcdCommand } from './copy-to-etcd.ts'
 import { snapshotKeyCommand } from './snapshot-key.ts'
+import { revertCommand } from './snapshot-revert.ts'
 
 interface SaveFlags {
   readonly encryptTo?: readonly string[]
@@ -75,6 +76,7 @@ export function snapshotCommand(context: CliContext): Command {
     .addCommand(saveCommand(context))
     .addCommand(verifyCommand(context))
     .addCommand(restoreCommand(context))
+    .addCommand(revertCommand(context))
     .addCommand(snapshotKeyCommand(context))
     .addCommand(copyToEtcdCommand(context))
 }
