@@ -5,6 +5,7 @@
  * durable only after `sync` of the file; a created, renamed or removed name is durable only after `syncDirectory` of
  * its directory. Errors are NitroErrors: `NotFound`, `DiskFull`, `DirectoryUnusable`, `DiskFailed`.
  */
+import { NitroError, isNitroError } from '../errors.ts'
 
 export interface FileHandle {
   /** Bytes in the file. */
@@ -51,6 +52,8 @@ export interface Files {
   open(path: string, options?: OpenFileOptions): Promise<FileHandle>
   /** The whole file, or undefined when there is none. */
   readFile(path: string): Promise<Uint8Array | undefined>
+  /** As `FileHandle.read`, but from the disk itself where the system allows that, and without filling its cache. */
+  readUncached?(path: string, offset: number, length: number): Promise<Uint8Array>
   /** Names in a directory in byte order; empty when it does not exist. */
   list(directory: string): Promise<string[]>
   /** Creates a directory and its parents; nothing happens if it exists. */
@@ -74,6 +77,30 @@ export function withRoom<T>(files: Files, run: () => Promise<T>): Promise<T> {
     if (files.retryWithRoom === undefined) throw error
     return files.retryWithRoom(error, run)
   })
+}
+
+/**
+ * Reads a part of a file, by default all of it, past the system's cache if the port can. Returns undefined if there is no
+ * such file. Throws `DataCorrupt` if the disk cannot read the bytes.
+ */
+export async function readFromDisk(
+  files: Files,
+  path: string,
+  offset = 0,
+  length?: number,
+): Promise<Uint8Array | undefined> {
+  let file: FileHandle | undefined
+  try {
+    file = await files.open(path)
+    const wanted = length ?? (await file.size()) - offset
+    return await (files.readUncached?.(path, offset, wanted) ?? file.read(offset, wanted))
+  } catch (error) {
+    if (isNitroError(error, 'NotFound')) return undefined
+    if (!isNitroError(error) || error.details['errno'] !== 'EIO') throw error
+    throw new NitroError('DataCorrupt', `the disk cannot read it (${error.message})`, { cause: error })
+  } finally {
+    await file?.close()
+  }
 }
 
 /** Writes a small file so that after a crash it has either the old or the new content, complete. */

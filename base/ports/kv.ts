@@ -51,6 +51,8 @@ export interface Kv extends KvView {
   snapshot(): KvSnapshot
   close(): Promise<void>
   readonly compaction?: KvCompaction | undefined
+  /** Reads the store's own files from the disk and verifies them, yielding the bytes done. Throws `StateDamaged`. */
+  readonly scrubFiles?: (() => AsyncIterable<number>) | undefined
 }
 
 export interface KvFactory {

@@ -455,15 +455,16 @@ export class Machine {
 
   /**
    * Everything that changed since the last seal, as one batch; undefined when nothing did. Between entries, and only when the
-   * last flush has been {@link flushed}. Throws `StateDamaged`.
+   * last flush has been {@link flushed}. With `keepsGarbage` and no `rewrite`, no old block is read. Throws `StateDamaged`.
    */
-  seal(rewrite?: Rewrite): Flush | undefined {
+  seal(rewrite?: Rewrite, keepsGarbage = false): Flush | undefined {
     assert(this.entry === undefined && this.loader === undefined, 'whole entries are sealed')
     assert(this.flush === undefined, 'one flush at a time')
     if (this.damage !== undefined) throw this.damage
     if (!this.changed && (rewrite === undefined || !this.hasGarbage(rewrite))) return undefined
     const replicated = replicatedMetadataOf(this, this.parts)
-    const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, this.garbageBytes, rewrite))
+    const garbageBytes = keepsGarbage ? Infinity : this.garbageBytes
+    const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, garbageBytes, rewrite))
     const records = [...this.sessions.seal(), ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
     const metadata = { key: metadataKey, value: encodeMetadata({ ...replicated, ...layout }) }
     const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]

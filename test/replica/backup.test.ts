@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { NitroError, checksum32, silentLogger } from '../../base/index.ts'
+import { NitroError, checksum32, silentLogger, silentMetrics } from '../../base/index.ts'
 import { backup } from '../../src/replica/snapshots/backup.ts'
+import { StateDamage } from '../../src/replica/snapshots/state-damage.ts'
 import type { Flusher } from '../../src/replica/data/flusher.ts'
 import { decodeChunk } from '../../src/replica/snapshots/snapshot-frames.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
@@ -8,9 +9,11 @@ import { frameKinds } from '../../src/wire/index.ts'
 import { SnapshotPeer, senderAndReceiver } from './snapshot-peers.ts'
 import { ManualClock, settled } from './support.ts'
 
-async function backupOf(end: SnapshotPeer, logger = silentLogger): Promise<Uint8Array[]> {
+const noDamage = () => new StateDamage({ logger: silentLogger, metrics: silentMetrics }, () => undefined)
+
+async function backupOf(end: SnapshotPeer, damage = noDamage()): Promise<Uint8Array[]> {
   const chunks: Uint8Array[] = []
-  for await (const chunk of backup(nodeCrypto, end.flusher as unknown as Flusher, logger)) chunks.push(chunk)
+  for await (const chunk of backup(nodeCrypto, end.flusher as unknown as Flusher, damage)) chunks.push(chunk)
   return chunks
 }
 
@@ -26,15 +29,18 @@ test('a node that can write no state gives none', async () => {
   await expect(backupOf(end)).rejects.toMatchObject({ code: 'Unavailable' })
 })
 
-test('damage that a backup finds is logged with its remedy', async () => {
+test('damage that a backup finds is reported for repair, and the next backup does not read the state', async () => {
   const end = await SnapshotPeer.make(1, new ManualClock(), 5)
   const pages = () => {
     throw new NitroError('StateDamaged', 'a wrong checksum')
   }
-  vi.spyOn(end.state, 'snapshot').mockReturnValue({ ...end.state.snapshot(), pages })
-  const error = vi.fn()
-  await expect(backupOf(end, { ...silentLogger, error })).rejects.toMatchObject({ code: 'StateDamaged' })
-  expect(error.mock.calls).toEqual([[{ reason: 'a wrong checksum' }, expect.stringContaining('restart this member')]])
+  const snapshot = vi.spyOn(end.state, 'snapshot').mockReturnValue({ ...end.state.snapshot(), pages })
+  const damage = noDamage()
+  await expect(backupOf(end, damage)).rejects.toMatchObject({ code: 'StateDamaged' })
+  expect(damage.description).toBe('a wrong checksum. It is being repaired.')
+  snapshot.mockClear()
+  await expect(backupOf(end, damage)).rejects.toMatchObject({ code: 'StateDamaged' })
+  expect(snapshot).not.toHaveBeenCalled()
 })
 
 test('a backup is the same chunks that a peer would get', async () => {

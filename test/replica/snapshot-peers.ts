@@ -138,6 +138,7 @@ export class SnapshotPeer {
         this.received.push(state)
         if (this.accepts) this.snapshots.accepted(state.machine.appliedIndex)
       },
+      damaged: (error) => void this.unable.push(error),
       unable: (error) => void this.unable.push(error),
       finished: (to, ok) => void this.finished.push(`${to} ${ok ? 'taken' : 'not taken'}`),
       delivered: (to, index) => void this.delivered.push([to, index]),

@@ -9,6 +9,7 @@ import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks } from './hooks.ts'
+import type { DurableLog } from '../../storage/index.ts'
 import type { StateChecks } from '../data/state-checks.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -68,6 +69,8 @@ export interface Ordering {
   readonly neededFrom: number
   /** The protocol's write in flight: of the vote log on BFT, of the log or of a snapshot on Raft. */
   readonly pendingWrite: object | undefined
+  /** The vote log of a BFT member, once it is open. */
+  readonly voteLog?: DurableLog | undefined
   /** Whether work has been waiting for long without a commit. Undefined unless members may be Byzantine. */
   readonly isStalled?: boolean
   /** Verifies snapshots from peers. Undefined unless members may be Byzantine. */
@@ -147,6 +150,10 @@ export interface OrderingEvents {
   sendSnapshot(to: number): void
   /** This member lacks entries that its peers have compacted, and needs a snapshot at or above this index. */
   needState(index: number): void
+  /** On BFT: enough members agree on the digest of the state that this member has asked for. */
+  stateFound(): void
+  /** The state could not be read for a peer. */
+  damageFound(error: NitroError): void
   /** A BFT peer is fetching a state, from any member, and will need the entries after this index. */
   peerFetches(peer: number, index: number): void
   /** A BFT peer asks for the entries after this index. */

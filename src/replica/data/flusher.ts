@@ -131,7 +131,7 @@ export class Flusher {
     }
     let flush: Flush | undefined
     try {
-      flush = machine.seal(rewrite ?? this.events.rewrite?.())
+      flush = machine.seal(rewrite ?? this.events.rewrite?.(), this.state.keepsGarbage)
     } catch (error) {
       this.failed(error)
       return

@@ -45,6 +45,14 @@ export class MemberKeys {
     this.keys = keys
   }
 
+  equals(other: MemberKeys | undefined): boolean {
+    return other !== undefined && equalBytes(this.secret, other.secret)
+  }
+
+  save(files: Files, directory: string): Promise<void> {
+    return replaceFile(files, directory, fileName, encode(this.secret))
+  }
+
   get pair(): KeyPair {
     return (this.derived ??= this.keys.pair(this.secret))
   }

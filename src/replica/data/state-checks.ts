@@ -14,6 +14,8 @@ export interface StateView {
 export interface StateChecks {
   /** A peer that takes this member's checkpoint needs the entries after this index. */
   readonly neededFrom: number
+  /** The least time between two checkpoints, and a generous time for the digest of a state of this size. */
+  delaysFor(stateBytes: number): { readonly betweenMs: number; readonly prepareMs: number }
   /** Returns how many Byzantine members a cluster of this size tolerates. */
   faultyAmong(members: number): number
   /**

@@ -176,6 +176,10 @@ export class DrawsRuntime {
     return !context.reachesThreshold({ ...shared, holders: shared.holders.filter((id) => !isLeaving(id)) })
   }
 
+  mendShares(mended: () => void): void {
+    this.own.mended = mended
+  }
+
   holdsShare(member: number): boolean {
     return this.context.ceremony?.shared?.holders.includes(member) === true
   }

@@ -82,6 +82,11 @@ export class MemberDraws implements BuiltinHooks {
     return this.runtime?.holdsShare(member) ?? this.isBegun
   }
 
+  /** Has the file `shares` checked soon. Calls `mended` if it was damaged and is written again. */
+  mendShares(mended: () => void): void {
+    this.runtime?.mendShares(mended)
+  }
+
   /** To be called once a tick. */
   tick(isCaughtUp: boolean): void {
     if (isCaughtUp && !this.isBegun) this.hasSeenNoDraws = true

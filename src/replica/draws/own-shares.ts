@@ -14,6 +14,8 @@ export class OwnShares {
   private readonly file: ShareFile
   private secrets: Secrets
   private isRead = false
+  /** Set when the file should be checked; to be called if it had to be written again. */
+  mended: (() => void) | undefined
 
   constructor(context: DrawsContext, file: ShareFile) {
     this.context = context
@@ -35,6 +37,16 @@ export class OwnShares {
       await this.save({})
     }
     this.isRead = true
+  }
+
+  /** If a check is due, writes the secrets again unless the file has them. Call it after {@link open}. */
+  async mend(): Promise<void> {
+    const { mended, secrets } = this
+    this.mended = undefined
+    if (mended === undefined || secrets.shares.length + secrets.seeds.length === 0) return
+    if (typeof (await this.file.read(true).catch(() => undefined)) === 'object') return
+    await this.save({})
+    mended()
   }
 
   /** Returns this member's share from a round, if it has one. */

@@ -16,6 +16,7 @@ import {
   decodeValue,
   encodeValue,
   isNitroError,
+  readFromDisk,
   replaceFile,
 } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
@@ -47,9 +48,9 @@ export class ShareFile {
   }
 
   /** Returns undefined if there is no file. I/O errors are thrown. */
-  async read(): Promise<Secrets | 'damaged' | undefined> {
+  async read(isUncached = false): Promise<Secrets | 'damaged' | undefined> {
     if (await this.isHuge()) return 'damaged'
-    const bytes = await this.files.readFile(this.path)
+    const bytes = await (isUncached ? readFromDisk(this.files, this.path) : this.files.readFile(this.path))
     if (bytes === undefined) return undefined
     try {
       return decode(bytes) ?? 'damaged'

@@ -27,8 +27,11 @@ export interface OrderingParts {
   readonly tell: (to: MemberId, frame: Uint8Array) => void
 }
 
+const digestBytesPerMs = 1_000
+
 export class BftStateChecks extends StateSearch {
   private readonly checkpoints: Checkpoints
+  private readonly everyMs: number
 
   constructor({ events, parts, peers, ports, sizes, memberStatus, viewHere }: RaftOptions, order: OrderingParts) {
     const { batches, voterSet, neededFrom, submit, tell, term, tip } = order
@@ -37,14 +40,15 @@ export class BftStateChecks extends StateSearch {
       canVouch: (members, index) => voterSet.canVouch(members, index),
       connected: (id) => peers.connected(id),
       broadcast: (frame) => tell(0, frame),
-      found: (minIndex) => events.needState(minIndex),
+      found: () => events.stateFound(),
       viewAt: (index) => this.checkpoints.viewAt(index),
     })
+    this.everyMs = sizes.marksEveryMs ?? marksEveryMs
     this.checkpoints = new Checkpoints({
       ports,
       neededFrom,
       viewHere,
-      everyMs: sizes.marksEveryMs ?? marksEveryMs,
+      everyMs: this.everyMs,
       send: (to, frame) => {
         events.peerFetches(to, Math.max(this.checkpoints.neededFrom, parts.log.firstIndex() - 1))
         tell(to, frame)
@@ -60,7 +64,7 @@ export class BftStateChecks extends StateSearch {
       },
       damaged: (error) => {
         // Otherwise the state is being replaced already.
-        if (memberStatus.machine !== undefined) events.failed(error)
+        if (memberStatus.machine !== undefined) events.damageFound(error)
       },
     })
   }
@@ -68,6 +72,10 @@ export class BftStateChecks extends StateSearch {
   /** Entries after this index must not be compacted. */
   get neededFrom(): number {
     return this.checkpoints.neededFrom
+  }
+
+  delaysFor(stateBytes: number): { readonly betweenMs: number; readonly prepareMs: number } {
+    return { betweenMs: this.everyMs, prepareMs: stateBytes / digestBytesPerMs }
   }
 
   /** An entry that is about to be applied is a mark. */

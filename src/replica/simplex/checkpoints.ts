@@ -45,7 +45,7 @@ export interface CheckpointsOptions {
   readonly propose: () => void
   readonly send: (to: MemberId, frame: Uint8Array) => void
   /** The state can't be read. */
-  readonly damaged: (error: unknown) => void
+  readonly damaged: (error: NitroError) => void
 }
 
 /** After this long without an entry, the log counts as idle. */

@@ -52,7 +52,7 @@ export function foundingOf({ log, machine, position }: GroupParts, clusterId: st
 }
 
 export class Notes {
-  private readonly log: DurableLog
+  readonly log: DurableLog
   private next: number
   /** The records of views that the durable entry log does not cover yet, oldest first. */
   private live: NotePosition[] = []

@@ -450,6 +450,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     return this.finalLog.neededFrom
   }
 
+  get voteLog(): Ordering['voteLog'] {
+    return this.writer?.notes.log
+  }
+
   get pendingWrite(): object | undefined {
     return this.writer?.writing
   }

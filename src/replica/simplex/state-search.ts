@@ -42,7 +42,7 @@ const bytesPerMs = 1_000
 /** Error codes for which the sender is to blame. */
 const senderFaultCodes = ['SnapshotInvalid', 'StateDamaged', 'UnsupportedFormat', 'MalformedFrame']
 
-export class StateSearch implements Omit<StateChecks, 'neededFrom'> {
+export class StateSearch implements Omit<StateChecks, 'neededFrom' | 'delaysFor'> {
   private readonly options: StateSearchOptions
   private readonly answers = new Map<MemberId, DigestResponse>()
   private readonly requested = new Map<MemberId, RequestedState>()

@@ -18,7 +18,7 @@ export interface VoteLogWriterEvents {
 export class VoteLogWriter {
   /** Resolves when the write in flight has ended. */
   writing: Promise<void> | undefined
-  private readonly notes: Notes
+  readonly notes: Notes
   private readonly batches: Batches
   private readonly events: VoteLogWriterEvents
   /** The effects queued for the next write. */

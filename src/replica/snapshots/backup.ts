@@ -1,9 +1,10 @@
 /** The state of a node as the chunks of a snapshot. Peers are sent these chunks, and a backup file holds them. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
-import type { Crypto, KvSnapshot, Logger } from '../../../base/index.ts'
+import type { Crypto, KvSnapshot } from '../../../base/index.ts'
 import { SnapshotSender } from '../../storage/index.ts'
 import { encodeConfiguration } from '../members/configuration.ts'
 import type { DurablePosition, Flusher } from '../data/flusher.ts'
+import type { StateDamage } from './state-damage.ts'
 
 /** A view of the database, taken at `position`, as chunks. The caller has to close the view. */
 export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnapshot): AsyncIterable<Uint8Array> {
@@ -20,24 +21,22 @@ export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnap
 
 /**
  * Everything that a node has applied so far, as chunks for a file. Throws `Unavailable` when the node can't give its state: because it
- * repairs the state, has just joined and waits for the state, or can't go on.
+ * repairs the state, has just joined and waits for the state, or can't go on. Throws `StateDamaged`, and has the state repaired.
  */
-export async function* backup(crypto: Crypto, flusher: Flusher, logger: Logger): AsyncGenerator<Uint8Array> {
+export async function* backup(crypto: Crypto, flusher: Flusher, damage: StateDamage): AsyncGenerator<Uint8Array> {
+  if (damage.readError !== undefined) throw damage.readError
   if (!(await flusher.flushAll()))
     throw noState(
       'this node is repairing its state, waiting for room on its disk or at an interrupted call, or stopping',
     )
   const { position, view } = await flusher.snapshot()
+  const { kv } = flusher
   try {
     if (position.index === 0) throw noState('this node has no state yet')
     yield* chunksOf(crypto, position, view)
   } catch (error) {
-    // A repair would take the state out of use, although this member may have the only copy of its intact keys.
-    if (isNitroError(error, 'StateDamaged'))
-      logger.error(
-        { reason: error.message },
-        'a backup has found damage: if a peer has the state, restart this member to repair it',
-      )
+    if (kv !== flusher.kv) throw noState('the state of this node was replaced meanwhile')
+    if (isNitroError(error, 'StateDamaged')) damage.report(error, 'a backup')
     throw error
   } finally {
     await view.close()

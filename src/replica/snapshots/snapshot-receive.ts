@@ -21,6 +21,8 @@ export interface ReceivedState {
   readonly message: Message | undefined
   /** The sender, if an operator has chosen its state. */
   readonly chosenFrom?: number
+  /** The sender, if the member can do without this state. */
+  readonly spareFrom?: number
 }
 
 export interface IncomingSnapshotOptions {

@@ -5,6 +5,7 @@
  * snapshot only when all of it is here and verified: then its MsgSnap is stepped.
  */
 import { ByteReader, ByteWriter, isNitroError, messageOf } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
 import { decodeMessage, encodeMessage, newMessage } from '../../../consensus/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
@@ -43,8 +44,10 @@ export interface SnapshotsOptions {
   readonly askable: () => readonly number[]
   /** A state is complete: if it has a message, it is offered to the core; otherwise it is used at once. */
   readonly received: (state: ReceivedState) => void
-  /** This node can't go on with a state that it received, or can't read its own state. */
+  /** This node can't go on with a state that it received. */
   readonly unable: (error: unknown) => void
+  /** This node's own state could not be read for sending. */
+  readonly damaged: (error: NitroError) => void
   /** A snapshot that the core had asked for was sent, or failed. */
   readonly finished: (to: number, ok: boolean) => void
   /** A follower has received the snapshot at `index`, and needs the log after it. */
@@ -86,6 +89,8 @@ export class Snapshots {
   private wanted: number | undefined
   /** While it is set, no other member is asked for a state. */
   private chosen: ChosenRequest | undefined
+  /** The request for a state that this member can do without. It counts only while no state is wanted or chosen. */
+  private spare: { readonly minIndex: number; readonly from: number | undefined } | undefined
   private ticks = 0
   private asked = 0
   /** Whether there was no member to ask when it was last time to ask. */
@@ -159,6 +164,7 @@ export class Snapshots {
       return refuse()
     }
     const { ports, send } = this.options
+    const { kv } = this.options.state
     const id = this.nextId++
     const chunks = chunksOf(ports.crypto, position, view)
     const sending = new OutgoingSnapshot({
@@ -174,9 +180,9 @@ export class Snapshots {
       sendControl: (payload) => send(to, 'bulk', frameKinds.snapshotControl, payload),
       sendChunk: (parts) => this.options.buffered(to) < bufferedMax && this.options.sendChunk(to, parts),
       finished: (ok) => this.sendingEnded(to, position.index, repair, ok),
-      // A state that can't be read for sending can't be read by this node either: the node needs another state itself.
       failed: (error) => {
-        if (isNitroError(error, 'StateDamaged')) this.options.unable(error)
+        // The view of a database that was replaced meanwhile fails too.
+        if (isNitroError(error, 'StateDamaged') && kv === this.options.state.kv) this.options.damaged(error)
       },
     })
     this.outgoing.set(to, sending)
@@ -233,6 +239,23 @@ export class Snapshots {
     this.ask()
   }
 
+  /** As {@link fetch}, for a member that still uses its own state. On Raft, `from` names the only peer to ask. */
+  fetchSpare(minIndex: number, from: number | undefined): void {
+    this.spare = { minIndex, from }
+    this.ask()
+  }
+
+  cancelSpare(): void {
+    if (this.isReceivingSpare) this.refuseReceiving()
+    this.spare = undefined
+  }
+
+  /** Whether the state that arrives is one that this member can do without. */
+  get isReceivingSpare(): boolean {
+    const { chosen, receiving, wanted } = this
+    return receiving !== undefined && (receiving.options.message ?? wanted ?? chosen) === undefined
+  }
+
   /** Whether this member needs a state, and none is on its way. */
   get isUnanswered(): boolean {
     if (this.isSuspended) return false
@@ -259,7 +282,11 @@ export class Snapshots {
   /** A member that is suspended for lack of room gives up the arriving snapshot, and neither asks for one nor takes one. */
   setSuspended(isSuspended: boolean): void {
     this.isSuspended = isSuspended
-    if (!isSuspended) return this.ask()
+    if (isSuspended) this.refuseReceiving()
+    else this.ask()
+  }
+
+  private refuseReceiving(): void {
     const incoming = this.receiving?.options
     incoming?.send(encodeControl({ type: 'done', id: incoming.id, ok: false }))
     this.discardReceiving()
@@ -273,17 +300,20 @@ export class Snapshots {
     await replacement.commit()
   }
 
-  private ask(): void {
+  /** Asks a peer for the state that is wanted, if one is and none is arriving. */
+  ask(): void {
     if (this.isSuspended) return
     if (this.chosen !== undefined) return this.askChosen(this.chosen)
-    if (this.wanted === undefined || this.receiving !== undefined || this.isLoadingOwn) return
+    const minIndex = this.wanted ?? this.spare?.minIndex
+    if (minIndex === undefined || this.receiving !== undefined || this.isLoadingOwn) return
     const { askable, checks, send } = this.options
-    const from = checks === undefined ? askable() : []
-    const chosen = checks?.choose(this.wanted)
+    const only = this.wanted === undefined ? this.spare?.from : undefined
+    const from = checks === undefined ? askable().filter((id) => id === (only ?? id)) : []
+    const chosen = checks?.choose(minIndex)
     const to = chosen?.to ?? from[this.asked++ % Math.max(from.length, 1)]
     this.askMissed = to === undefined
     if (to === undefined) return
-    const request = encodeControl({ type: 'request', minIndex: chosen?.index ?? this.wanted })
+    const request = encodeControl({ type: 'request', minIndex: chosen?.index ?? minIndex })
     send(to, 'control', frameKinds.snapshotControl, request)
   }
 
@@ -357,7 +387,8 @@ export class Snapshots {
       send(encodeControl({ type: 'done', id, ok: true }))
       return
     }
-    const unwanted = repair && chosen === undefined && (this.wanted === undefined || this.chosen !== undefined)
+    const isAsked = this.wanted !== undefined || (this.spare !== undefined && (current === undefined || same))
+    const unwanted = repair && chosen === undefined && (!isAsked || this.chosen !== undefined)
     const busy = this.isSuspended || this.staged !== undefined || this.isLoadingOwn || this.chosenState !== undefined
     // The first chunks went to an earlier process of this node, or were dropped for another sender: only a new snapshot helps.
     const cut = begin.first > 0
@@ -382,8 +413,9 @@ export class Snapshots {
       send,
       completed: (state) => {
         this.lastCompleted = { from, id }
-        if (chosen === undefined) this.completed(state)
-        else this.completedChosen(chosen, state)
+        if (chosen !== undefined) this.completedChosen(chosen, state)
+        else if (this.isReceivingSpare && this.spare !== undefined) this.completedSpare({ ...state, spareFrom: from })
+        else this.completed(state)
       },
       unable: (error) => this.options.unable(error),
       failed: (cleared, error) => {
@@ -410,6 +442,12 @@ export class Snapshots {
       this.drop(state)
       return this.ask()
     } else this.wanted = undefined
+    this.options.received(state)
+  }
+
+  private completedSpare(state: ReceivedState): void {
+    this.receiving = undefined
+    this.spare = undefined
     this.options.received(state)
   }
 
@@ -512,7 +550,8 @@ export class Snapshots {
       this.silentUntilMs = nowMs + silenceMs
       this.endMs += nowMs - this.tickedMs
     }
-    const isOverdue = (this.wanted ?? this.chosen) !== undefined && nowMs > Math.min(this.silentUntilMs, this.endMs)
+    const isOverdue =
+      (this.wanted ?? this.chosen ?? this.spare) !== undefined && nowMs > Math.min(this.silentUntilMs, this.endMs)
     if (isOverdue || nowMs - this.heardMs > outageMsMax) this.discardReceiving()
   }
 

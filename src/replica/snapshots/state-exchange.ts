@@ -20,6 +20,8 @@ export interface StateExchangeOptions {
   readonly snapshots: Snapshots
   /** The new machine is in place; `repaired` if the core does not know of the new state. */
   readonly exchanged: (machine: Machine, repaired: boolean, chosenFrom: number | undefined) => void
+  /** The spare state of this peer was dropped, because it cannot take the place of this member's. */
+  readonly overtaken: (from: number) => void
 }
 
 export class StateExchange {
@@ -81,7 +83,12 @@ export class StateExchange {
   private async switchTo(received: ReceivedState): Promise<void> {
     const { applier, flusher, ports, exchanged, snapshots } = this.options
     await applier.boundaryOrBlocked()
-    const isAsked = received.message === undefined && received.chosenFrom === undefined
+    const { spareFrom } = received
+    if (spareFrom !== undefined && !this.mayTakeSpare(received)) {
+      snapshots.drop(received)
+      return this.options.overtaken(spareFrom)
+    }
+    const isAsked = (received.message ?? received.chosenFrom ?? spareFrom) === undefined
     // Applying the log has overtaken the requested state.
     if (isAsked && received.machine.appliedIndex <= (this.machine?.appliedIndex ?? -1)) return snapshots.drop(received)
     // The operator has chosen another state meanwhile.
@@ -97,6 +104,12 @@ export class StateExchange {
     ports.metrics.add('nitrostate_snapshots_received_total')
     ports.logger.info({ index: machine.appliedIndex }, 'state replaced by a snapshot')
     exchanged(machine, received.message === undefined, received.chosenFrom)
+  }
+
+  /** The core hands out every entry only once, so a spare state must contain all that this member has begun to apply. */
+  private mayTakeSpare({ machine }: ReceivedState): boolean {
+    const { applier } = this.options
+    return applier.atBoundary && machine.appliedIndex >= (applier.machine?.appliedIndex ?? Infinity)
   }
 
   /**

@@ -14,11 +14,15 @@ import { Flusher } from '../data/flusher.ts'
 import type { GroupParts } from '../data/group-parts.ts'
 import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
+import type { Health } from '../health/health.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
+import { BackgroundRepair } from './background-repair.ts'
 import { LogHolds } from './log-holds.ts'
 import { OwnState } from './own-state.ts'
 import { Snapshots } from './snapshots.ts'
+import { StateDamage } from './state-damage.ts'
 import { StateExchange } from './state-exchange.ts'
 
 export interface StoredStateOptions {
@@ -30,11 +34,15 @@ export interface StoredStateOptions {
   readonly space: DiskSpace
   readonly applier: Applier
   readonly peers: Peers
+  readonly health: Health
+  readonly memberStatus: MemberStatus
   /** Ids of all members. */
   readonly members: () => readonly number[]
   readonly ordering: Ordering
   /** Whether this member is short of disk or memory. The retained log takes both. */
   readonly isShort: () => boolean
+  /** Whether memory is short at this moment; `isShort` learns that through the log. */
+  readonly isMemoryShort: () => boolean
   /** Whether peers may get this member's state. */
   readonly mayShare: () => boolean
   /** Another machine is in place; `repaired` if the core does not know of the new state. */
@@ -48,6 +56,8 @@ export class StoredState {
   readonly flusher: Flusher
   readonly snapshots: Snapshots
   readonly holds: LogHolds
+  readonly damage: StateDamage
+  private readonly backgroundRepair: BackgroundRepair
   private readonly ownState: OwnState
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
@@ -68,9 +78,12 @@ export class StoredState {
       failed,
       diskFull: (error) => void options.space.retryWithRoom(error, () => this.flushAgain()).catch(failed),
       atBoundary: () => applier.atBoundary,
-      rewrite: () => this.reclaimer.rewrite(),
+      rewrite: () => (parts.state.keepsGarbage ? undefined : this.reclaimer.rewrite()),
     })
     this.reclaimer = new Reclaimer({ space: options.space, state: parts.state, flusher: this.flusher, sizes, failed })
+    this.damage = new StateDamage(ports, () => this.backgroundRepair.reset())
+    const connected = (): readonly number[] =>
+      options.members().filter((id) => id !== parts.raftId && peers.connected(id))
     this.snapshots = new Snapshots({
       ports,
       selfId: parts.raftId,
@@ -81,7 +94,7 @@ export class StoredState {
       sendChunk: (to, frame) => peers.sendParts(to, 'bulk', frameKinds.snapshotChunk, frame),
       batchBytes: sizes.flushBytes / 2,
       buffered: (to) => peers.bufferedBytes(to, 'bulk'),
-      askable: () => options.members().filter((id) => id !== parts.raftId && peers.connected(id)),
+      askable: connected,
       received: (state) => {
         if (state.message !== undefined) ordering.snapshotReceived(state.message)
         else this.exchange.install(state).catch(failed)
@@ -89,9 +102,10 @@ export class StoredState {
       finished: (to, ok) => ordering.snapshotSent(to, ok),
       delivered: (to, index) => this.holds.hold(to, index),
       isShort: options.isShort,
-      mayShare: options.mayShare,
+      mayShare: () => options.mayShare() && this.damage.readError === undefined,
       term: () => ordering.term,
       unable: failed,
+      damaged: (error) => this.damage.report(error, 'a snapshot'),
       checks: ordering.states,
     })
     this.holds = new LogHolds({
@@ -111,7 +125,22 @@ export class StoredState {
         if (machine.appliedIndex >= this.restoringTo) this.restoringTo = 0
         parts.machine = undefined
         options.exchanged(machine, repaired, chosenFrom)
+        this.damage.replaced()
       },
+      overtaken: (from) => this.backgroundRepair.overtaken(from),
+    })
+    this.backgroundRepair = new BackgroundRepair({
+      ports,
+      ordering,
+      connected,
+      memberStatus: options.memberStatus,
+      health: options.health,
+      snapshots: this.snapshots,
+      peerDelays: () =>
+        ordering.states?.delaysFor(parts.state.kv.fileUsage.liveBytes) ?? { betweenMs: 0, prepareMs: 0 },
+      obstacle: () => this.obstacleToRepair(),
+      resumeApplying: () => applier.resume(),
+      failed: (why) => this.damage.repairFailed(why),
     })
   }
 
@@ -119,6 +148,27 @@ export class StoredState {
     this.snapshots.tick()
     this.ownState.tick()
     this.holds.tick()
+    const { parts, space } = this.options
+    // Moving a damaged block would take the state out of use, so garbage stays for as long as there is room.
+    parts.state.keepsGarbage = this.damage.readError !== undefined && space.level === 'ok'
+    if (this.damage.found !== undefined && this.flusher.isIntact) this.backgroundRepair.tick()
+  }
+
+  linkUp(peer: number): void {
+    this.snapshots.linkUp(peer)
+    this.backgroundRepair.linkUp()
+  }
+
+  /** Whether applying waits for the state that replaces a damaged one. */
+  get isHeldForRepair(): boolean {
+    return this.backgroundRepair.isHolding
+  }
+
+  private obstacleToRepair(): string | undefined {
+    const { isMemoryShort, isShort, mayShare, parts, space } = this.options
+    if (!mayShare()) return 'the states of the members differ'
+    const fits = this.snapshots.isReceiving || parts.state.kv.fileUsage.liveBytes <= space.spareBytes
+    return fits && !isShort() && !isMemoryShort() ? undefined : 'disk or memory has no room for a second state'
   }
 
   /** Whether there is a machine, even if it is out of use while its database is reopened. */
@@ -128,14 +178,15 @@ export class StoredState {
 
   /** Whether applying has to wait: for the disk, or for a state that replaces this one. */
   get mustWait(): boolean {
-    return this.flusher.behind || this.isHeld || this.restoringTo > 0
+    return this.flusher.behind || this.isHeld || this.restoringTo > 0 || this.isHeldForRepair
   }
 
   /**
    * Flushes the current state and returns a view of it, pausing the applier meanwhile. Call between two entries.
-   * Returns undefined while the state is being repaired or replaced. Throws `Unavailable` if the flush fails.
+   * Returns undefined while the state is damaged or being replaced. Throws `Unavailable` if the flush fails.
    */
   async viewHere(): Promise<StateView | undefined> {
+    if (this.damage.readError !== undefined) return undefined
     this.isHeld = true
     try {
       return (await this.flusher.flushAll()) ? await this.flusher.snapshot() : undefined
@@ -148,7 +199,7 @@ export class StoredState {
   /** Gives room back to the disk. Call it at each tick; `isQuiet` says that no entry was applied since the last one. */
   reclaim(isQuiet: boolean): void {
     if (this.restoringTo > 0 || !this.flusher.isIntact) return
-    this.reclaimer.tick(isQuiet)
+    if (!this.options.parts.state.keepsGarbage) this.reclaimer.tick(isQuiet)
     // A peer that held the log back at the last flush may have caught up since.
     if (isQuiet) this.compactLog(this.compactableIndex)
   }
@@ -167,7 +218,9 @@ export class StoredState {
   /** Fetches the state from a peer, because it is damaged here. */
   repair(reason: unknown): Promise<void> {
     this.options.parts.machine = undefined
-    return this.exchange.repair(reason)
+    const repaired = this.exchange.repair(reason)
+    this.backgroundRepair.reset()
+    return repaired
   }
 
   /** Drops the state from memory, and with `fromDisk` also from the disk, to make room for that of a peer. */

@@ -93,6 +93,10 @@ export class MemberSpace {
     this.warnings.tick(disk, this.memory)
   }
 
+  get isMemoryShort(): boolean {
+    return this.memoryLevel >= levels.short
+  }
+
   private watchMemory(): void {
     const { memberStatus, ports, stored } = this.options
     const { isReceiving } = stored.snapshots
@@ -169,7 +173,9 @@ export class MemberSpace {
     const { memberStatus, ports, stored } = this.options
     const nowMs = ports.clock.monotonicMs()
     this.reviewedDiskLevel = this.diskLevel
-    this.receivingSinceMs = stored.snapshots.isReceiving ? (this.receivingSinceMs ?? nowMs) : undefined
+    // The state must not be dropped to make room for one that the member can do without.
+    const isReceiving = stored.snapshots.isReceiving && !stored.snapshots.isReceivingSpare
+    this.receivingSinceMs = isReceiving ? (this.receivingSinceMs ?? nowMs) : undefined
     if (memberStatus.machine !== undefined && !this.isDropping) {
       this.droppedFor = undefined
       this.hasStoredState = true

@@ -12,6 +12,7 @@ import type { Kv, KvChange, KvFactory, KvRange, KvRecord, KvSnapshot } from '../
 import { NitroError, isError, messageOf } from '../../../base/index.ts'
 import { LevelCompaction } from './level-compaction.ts'
 import type { Compactable } from './level-compaction.ts'
+import { scrubLevel } from './level-scrub.ts'
 import { diskError, nodeFiles } from './node-files.ts'
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>
@@ -98,6 +99,8 @@ class LevelKv implements Kv {
   pages(range?: KvRange): AsyncIterable<readonly KvRecord[]> {
     return pagesOf(this.level, this.pageRecords, range)
   }
+
+  readonly scrubFiles = (): AsyncIterable<number> => scrubLevel(nodeFiles, this.level.location)
 
   snapshot(): KvSnapshot {
     const snapshot = this.level.snapshot()

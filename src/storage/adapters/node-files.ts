@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { dirname, resolve as absolute } from 'node:path'
 import type { ErrorCode, FileHandle, Files, OpenFileOptions } from '../../../base/index.ts'
 import { NitroError, isError, messageOf } from '../../../base/index.ts'
+import { readUncached } from './uncached-read.ts'
 
 const codeOf: Readonly<Record<string, ErrorCode>> = {
   ENOENT: 'NotFound',
@@ -228,6 +229,8 @@ export const nodeFiles: Files = {
       throw error
     }
   },
+
+  readUncached: (path, offset, length) => attempt('read', path, () => readUncached(path, offset, length)),
 
   async list(directory: string): Promise<string[]> {
     try {

@@ -8,16 +8,18 @@
  * suffix is replaced, the new entries are appended after it, with lower indexes.
  */
 import type { Clock, Crypto, FileHandle, Files, Metrics, Scheduler, Timer } from '../../../base/index.ts'
-import { NitroError, assert, messageOf, withRoom } from '../../../base/index.ts'
+import { NitroError, assert, isNitroError, messageOf, readFromDisk, withRoom } from '../../../base/index.ts'
 import type { Entry, HardState, StorageFault } from '../../../consensus/index.ts'
 import { RecordArena, batchSize } from './arena.ts'
 import { sectorBytes } from './bytes.ts'
 import { NextSegment } from './next-segment.ts'
 import type { RecordContext } from './record.ts'
 import type { RecoveredLog, SegmentInfo } from './recovery.ts'
+import { scrubSegments } from './scrub.ts'
 import type { SegmentHeader } from './segment.ts'
 import { encodeSegmentHeader, nextSegmentName, segmentName } from './segment.ts'
 import type { EntryWindow } from './window.ts'
+import { readWitness, witnessName } from './witness.ts'
 import type { Witness } from './witness.ts'
 
 export interface LogPorts {
@@ -164,6 +166,44 @@ export class DurableLog {
     if (index <= this.window.baseIndex) return
     this.window.compact(index)
     await this.dropSegments()
+  }
+
+  /** Reads all synced records from the disk and verifies them, yielding the bytes done. Throws `LogDamaged`. */
+  scrub(): AsyncIterable<number> {
+    const { closedSegments, active, witness } = this
+    // A newer segment may not have its name yet.
+    const { lastSegment } = witness.facts
+    const sequences = [...closedSegments, active].map(({ sequence }) => sequence).filter((one) => one <= lastSegment)
+    const isNeeded = (sequence: number): boolean => sequence >= (closedSegments[0] ?? this.active).sequence
+    return scrubSegments({ ...this.ports, sequences, lastNumber: this.durable, isNeeded })
+  }
+
+  /**
+   * Reads the witness from the disk, and writes both slots again if it is damaged. Returns whether it did. Throws
+   * `LogDamaged` if that has not helped.
+   */
+  async mendWitness(): Promise<boolean> {
+    if ((await this.witnessDamage()) === undefined) return false
+    for (let slot = 0; slot < 2; slot++) {
+      this.mustBeUsable()
+      await this.witness.save().catch((error: unknown) => this.poison(error))
+    }
+    const damage = await this.witnessDamage()
+    if (damage !== undefined) throw damage
+    return true
+  }
+
+  /** Finds nothing if a write was in flight, since the read may have seen half of it. */
+  private async witnessDamage(): Promise<NitroError | undefined> {
+    const { files, directory, crypto, incarnation } = this.ports
+    const { busy, sequence } = this.witness
+    try {
+      readWitness(await readFromDisk(files, `${directory}/${witnessName}`), crypto, incarnation)
+      return undefined
+    } catch (error) {
+      if (!isNitroError(error, 'LogDamaged') && !isNitroError(error, 'DataCorrupt')) throw error
+      return busy || this.witness.busy || sequence !== this.witness.sequence ? undefined : error
+    }
   }
 
   /** Writes the witness a last time and closes the files. After a failure, only closes the files. */

@@ -21,6 +21,7 @@ export function meteredFiles(files: Files, space: DiskSpace): Files {
       return meteredHandle(file, space, options.durableWrites === true)
     },
     readFile: (path) => files.readFile(path),
+    ...(files.readUncached === undefined ? {} : { readUncached: files.readUncached.bind(files) }),
     list: (directory) => files.list(directory),
     makeDirectory: (directory) => at(directory, () => files.makeDirectory(directory)),
     rename: (from, to) => at(to, () => files.rename(from, to)),
@@ -99,5 +100,6 @@ function meteredStore(kv: Kv, space: DiskSpace): Kv {
     snapshot: () => kv.snapshot(),
     close: () => kv.close(),
     compaction: kv.compaction,
+    scrubFiles: kv.scrubFiles,
   }
 }

@@ -30,6 +30,7 @@ import {
   assert,
   isNitroError,
   messageOf,
+  readFromDisk,
   replaceFile,
   silentLogger,
 } from '../../../base/index.ts'
@@ -237,6 +238,8 @@ export class StateDirectory {
   readonly status: 'new' | 'existing'
   /** Whether the open database only stands in for one that {@link openTemporaryState} has set aside. */
   isTemporary = false
+  /** Set while writes must not move old records to make room, because one of them is damaged. */
+  keepsGarbage = false
   private readonly options: StateOptions
   private readonly hook: (point: string) => void
   private readonly lock: Kv
@@ -246,6 +249,8 @@ export class StateDirectory {
   /** The replacement that was begun and has not ended. */
   private replacement: Promise<Replacement> | undefined
   private closing = false
+  /** The pointer is being checked, and must not be changed. */
+  private mending: Promise<unknown> | undefined
 
   constructor(options: StateOptions, lock: Kv, number: number, current: SeparatedKv, status: 'new' | 'existing') {
     this.options = options
@@ -286,7 +291,7 @@ export class StateDirectory {
   /** Applies all changes in one durable batch. */
   async write(changes: readonly KvChange[]): Promise<void> {
     this.hook('state:before-write')
-    await this.current.batch(changes, { sync: true })
+    await this.current.batch(changes, { sync: true, keepsGarbage: this.keepsGarbage })
     this.hook('state:after-write')
   }
 
@@ -297,6 +302,24 @@ export class StateDirectory {
   /** A view that later writes do not change. It must be closed; a replacement ends it. */
   snapshot(): KvSnapshot {
     return this.current.snapshot()
+  }
+
+  /** Reads the pointer to the database from the disk, and writes it again if it is damaged. Returns whether it did. */
+  mendPointer(): Promise<boolean> {
+    if (this.replacement !== undefined || this.isTemporary) return Promise.resolve(false)
+    const mended = this.rewriteWrongPointer()
+    this.mending = mended.catch(noop).then(() => (this.mending = undefined))
+    return mended
+  }
+
+  private async rewriteWrongPointer(): Promise<boolean> {
+    const { files, crypto, directory } = this.options
+    const pointer = await readFromDisk(files, `${directory}/${pointerName}`).catch((error: unknown) => {
+      if (!isNitroError(error, 'DataCorrupt')) throw error
+    })
+    if (pointer !== undefined && decodePointer(crypto, pointer) === this.number) return false
+    await replaceFile(files, directory, pointerName, encodePointer(crypto, this.number))
+    return true
   }
 
   /** Starts a new database beside the current one; one at a time. Throws `Closed` after {@link close}. */
@@ -393,6 +416,7 @@ export class StateDirectory {
         }
         return
       }
+      if (this.mending !== undefined) await this.mending
       this.hook('state:before-pointer')
       await pointTo(this.options, database, number)
       this.hook('state:after-pointer')

@@ -18,6 +18,7 @@ export interface ValueLocation {
   readonly file: ValueFile
   readonly offset: number
   readonly length: number
+  readonly checksum: number
 }
 
 /**

@@ -24,7 +24,8 @@ import type {
   KvRecord,
   KvSnapshot,
 } from '../../../base/index.ts'
-import { NitroError, fromLatin1, isBytes, isNitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, fromLatin1, isBytes, isNitroError, latin1, readFromDisk } from '../../../base/index.ts'
+import { RecordChecksums } from './checksums.ts'
 import { tailOf, valuesToMove } from './garbage-collection.ts'
 import type { ValueFile, ValueLocation } from './garbage-collection.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
@@ -82,6 +83,7 @@ export class SeparatedKv implements Kv {
   private readonly files = new Map<number, ValueFile>()
   /** By key, the locations of all known values that are stored in files. */
   private readonly locations = new Map<string, ValueLocation>()
+  private readonly checksums: RecordChecksums
   /** The file to which values are appended. */
   private current: ValueFile | undefined
   /** Values that have been assigned offsets at the end of the current file but are not written yet. */
@@ -96,7 +98,7 @@ export class SeparatedKv implements Kv {
   private failed: { readonly batch: StoredBatch; readonly error: unknown } | undefined
   /** Counts the attempts to reopen the database, each of which ends its views. */
   private reopenings = 0
-  private writing: Promise<void> = Promise.resolve()
+  private writing: Promise<unknown> = Promise.resolve()
   private isClosed = false
 
   constructor(ports: SeparatedPorts, path: string, kv: Kv, nextNumber: number) {
@@ -104,11 +106,18 @@ export class SeparatedKv implements Kv {
     this.pieceBytes = ports.pieceBytes ?? 1 << 20
     this.path = path
     this.kv = kv
+    this.checksums = new RecordChecksums(ports.crypto)
     this.nextNumber = nextNumber
   }
 
-  batch(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
-    return this.enqueue(() => this.write(options.sync ? [...this.moves(changes), ...changes] : changes, options))
+  batch(
+    changes: readonly KvChange[],
+    options: { readonly sync: boolean; readonly keepsGarbage?: boolean },
+  ): Promise<void> {
+    const { sync, keepsGarbage = false } = options
+    return this.enqueue(() =>
+      this.write(sync && !keepsGarbage ? [...this.moves(changes), ...changes] : changes, { sync }),
+    )
   }
 
   get mustReopen(): boolean {
@@ -229,6 +238,64 @@ export class SeparatedKv implements Kv {
       throw new NitroError('Unavailable', 'the disk became full while the state was read')
   }
 
+  /**
+   * Verifies the files of the database, and then that it returns exactly the records that were loaded or written. Yields
+   * the bytes done, and holds nothing meanwhile. One scrub at a time, after all records were read and accepted. Throws
+   * `StateDamaged`, and `Closed` or `Unavailable` if the database was closed or reopened.
+   */
+  async *scrubRecords(): AsyncGenerator<number, void> {
+    const { reopenings } = this
+    try {
+      // The files come first, because reading a damaged one through the database can end the process.
+      yield* this.kv.scrubFiles?.() ?? []
+      this.checksums.beginScan()
+      for (let bytes = await this.scrubPage(); bytes > 0; bytes = await this.scrubPage()) yield bytes
+    } catch (error) {
+      this.checkOpen()
+      if (reopenings === this.reopenings && !this.mustReopen) throw error
+      throw new NitroError('Unavailable', 'the disk became full while the state was read')
+    }
+  }
+
+  /** Runs between two writes, when the database and the checksums agree. Returns 0 after the last record. */
+  private scrubPage(): Promise<number> {
+    return this.enqueue(async () => {
+      this.checkOpen()
+      if (this.failed !== undefined) throw this.failed.error
+      let page: readonly KvRecord[] = []
+      for await (page of this.kv.pages({ gte: fromLatin1(this.checksums.cursor) })) break
+      const wrong = this.checksums.scan(page)
+      if (wrong !== undefined) throw this.damaged(wrong)
+      return page.reduce((sum, [key, value]) => sum + key.length + value.length, 0)
+    })
+  }
+
+  /** As {@link scrubRecords}, for the long values that exist now. Each is read from the disk, unless it is gone by its turn. */
+  async *scrubValues(): AsyncGenerator<number, void> {
+    for (const key of [...this.locations.keys()]) {
+      const location = this.locations.get(key)
+      if (location === undefined) continue
+      try {
+        await this.scrubValue(location)
+      } catch (error) {
+        this.checkOpen()
+        // A file is shortened or removed only after its values have moved.
+        if (this.locations.get(key) === location) throw error
+      }
+      yield location.length
+    }
+  }
+
+  private async scrubValue(location: ValueLocation): Promise<void> {
+    const { offset, length } = location
+    const file = location.file.number
+    const value = await readFromDisk(this.ports.files, this.pathOf(file), offset, length).catch((error: unknown) => {
+      throw isNitroError(error, 'DataCorrupt') ? this.damaged(`file ${file} of its values: ${error.message}`) : error
+    })
+    if (value === undefined) throw this.damaged(`file ${file} of its values is not there`)
+    this.checkValue({ ...location, file }, value)
+  }
+
   /** Removes the files that no record refers to. To be called only when all records were read and accepted. */
   removeOrphanFiles(): Promise<void> {
     return this.enqueue(async () => {
@@ -249,7 +316,7 @@ export class SeparatedKv implements Kv {
   }
 
   /** Runs writes one after the other, because each write begins at the end that the last one has left. */
-  private enqueue(run: () => Promise<void>): Promise<void> {
+  private enqueue<T>(run: () => Promise<T>): Promise<T> {
     const done = this.writing.then(run)
     this.writing = done.catch(() => undefined)
     return done
@@ -278,7 +345,7 @@ export class SeparatedKv implements Kv {
         stored.push({ key, value: value === undefined ? undefined : encodeInline(value) })
       } else {
         const pointer = await this.append(file, value)
-        locations.push({ file, offset: pointer.offset, length: pointer.length })
+        locations.push({ ...pointer, file })
         stored.push({ key, value: encodePointer(pointer) })
       }
     }
@@ -300,7 +367,11 @@ export class SeparatedKv implements Kv {
     }
     this.failed = undefined
     this.isDurable = options.sync
-    for (const [at, { key }] of batch.stored.entries()) this.place(latin1(key), batch.locations[at])
+    for (const [at, { key, value }] of batch.stored.entries()) {
+      const name = latin1(key)
+      this.place(name, batch.locations[at])
+      this.checksums.written(name, value)
+    }
     await this.removeUnused()
   }
 
@@ -394,6 +465,7 @@ export class SeparatedKv implements Kv {
     const { pieceBytes } = this
     let buffer = new Uint8Array(0)
     for await (const page of pages) {
+      if (isNow) for (const [key, stored] of page) this.checksums.loaded(latin1(key), stored)
       for (let from = 0, to = 0; from < page.length; from = to) {
         const found: (Uint8Array | Pointer)[] = []
         let bytes = 0
@@ -429,8 +501,7 @@ export class SeparatedKv implements Kv {
       for (const [at, pointer] of run.entries()) {
         this.checkBounds(file, pointer)
         const name = latin1((records[out.length + at] as KvRecord)[0])
-        const { offset, length } = pointer
-        if (isNow && !this.locations.has(name)) this.place(name, { file, offset, length })
+        if (isNow && !this.locations.has(name)) this.place(name, { ...pointer, file })
       }
       const last = run.at(-1) as Pointer
       const length = last.offset + last.length - first.offset

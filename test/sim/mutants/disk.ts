@@ -158,10 +158,10 @@ export const disk: readonly Mutant[] = [
       },
       {
         file: 'src/storage/values/separated.ts',
-        find: 'locations[at])\n    await this.removeUnused()\n',
+        find: 'written(name, value)\n    }\n    await this.removeUnused()\n',
         // Power is lost only at durability points, so the patch adds one between the two steps.
         replace:
-          'locations[at])\n    await this.removeUnused()\n' +
+          'written(name, value)\n    }\n    await this.removeUnused()\n' +
           "    this.ports.hook('state:after-values')\n    await this.kv.batch(batch.stored, options)\n",
       },
     ],
