@@ -85,6 +85,18 @@ export type MemoryStatus = {
   readonly limitBytes: number
 }
 
+/** How far a node is in reading its data in the background, and what it has found. */
+export type ScrubStatus = {
+  /** The time for one pass; 0 if scrubbing is off. */
+  readonly intervalMs: number
+  /** How much of the present pass is done; 0 between two passes. */
+  readonly progressPercent: number
+  /** When the last pass ended that found all data intact, in ms since 1970; 0 if none has since the node started. */
+  readonly lastPassMs: number
+  /** The damage that is not repaired, and what to do about it; empty if there is none. */
+  readonly damage: string
+}
+
 /** How often and how long a method or query of a program has run on one node since its start, replayed calls included. */
 export type MethodStatus = {
   readonly program: string
@@ -179,6 +191,8 @@ export interface NodeStatus {
   readonly disk?: DiskStatus
   /** Undefined if the node does not measure its memory. */
   readonly memory?: MemoryStatus
+  /** Undefined if the node does not scrub its data and knows of no damage. */
+  readonly scrub?: ScrubStatus
   /** Undefined unless the node refuses requests because its state may be wrong. */
   readonly divergence?: DivergenceStatus
   /** The method with the most time comes first. Undefined until a method or query has run. */

@@ -99,6 +99,7 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
     }),
     disk: part<'disk'>({ freeBytes: number, totalBytes: number }),
     memory: part<'memory'>({ heapUsedBytes: number, heapLimitBytes: number, usedBytes: number, limitBytes: number }),
+    scrub: part<'scrub'>({ intervalMs: number, progressPercent: number, lastPassMs: number, damage: sentence }),
     divergence: part<'divergence'>({
       index: number,
       program: name,

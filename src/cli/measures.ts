@@ -1,15 +1,9 @@
 /** Parses durations, and formats them and sizes. The CLI's flags and tables use the same notation: `90s`, `7d`, `64M`. */
-import { sizeUnits } from '../server/index.ts'
+import { sizeUnits, timeUnits } from '../server/index.ts'
 
-const timeUnits = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
+export { millisecondsOf } from '../server/index.ts'
 
 export const mebibyte: number = sizeUnits.M
-
-/** Reads `500ms`, `1.5m` or `7d`. NaN for anything else, and for a number without a unit. */
-export function millisecondsOf(text: string): number {
-  const [, number, unit = 'ms'] = /^(\d+(?:\.\d+)?)(ms|[smhd])$/i.exec(text.trim()) ?? []
-  return Math.round(Number(number) * timeUnits[unit.toLowerCase() as keyof typeof timeUnits])
-}
 
 /**
  * Formats an elapsed time in the largest unit that fits: `4s`, `12m`, `3h`, `9d`. A negative time, caused by clock

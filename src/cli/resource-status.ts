@@ -36,7 +36,11 @@ export function resourceNotes(statuses: readonly NodeStatus[]): readonly string[
   // A member that lags may still know a shortage that has ended.
   const [space] = statuses.toSorted((a, b) => b.appliedIndex - a.appliedIndex).flatMap((one) => one.space ?? [])
   const ofCluster = space === undefined ? [] : [...quotaNotes(space), ...space.shortages.map(shortageNote)]
-  return [...ofCluster, ...statuses.flatMap(memberNotes).map(escapeText)]
+  return [...ofCluster, ...[...statuses.flatMap(memberNotes), ...statuses.flatMap(damageNotes)].map(escapeText)]
+}
+
+function damageNotes({ name, scrub }: NodeStatus): readonly string[] {
+  return scrub?.damage ? [`${name} has damage on its disk: ${scrub.damage}`] : []
 }
 
 function quotaNotes({ bytes, keys, quotaBytes, quotaKeys, reachedQuotas }: SpaceStatus): readonly string[] {

@@ -199,6 +199,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
         watchMemory: options.watchMemory,
         timing: { tickMs, electionTicks: Math.max(3, Math.round((options.electionTimeoutMs ?? 10 * tickMs) / tickMs)) },
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
+        scrubIntervalMs: options.scrubIntervalMs,
         minFreeDiskBytes: options.minFreeDiskBytes,
       },
       // The guard saves calls in the data directory, which a worker knows only once it has its port.

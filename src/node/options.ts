@@ -134,6 +134,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly authTokenTtlMs?: number | undefined
   /** With less free room than this, the disk is short and growth is refused. Default: 480 MiB, less on disks below 5 GB. */
   readonly minFreeDiskBytes?: number | undefined
+  /** The time in which the data directory is read once in the background, to find and repair damage; 0 for never. Default: a day. */
+  readonly scrubIntervalMs?: number | undefined
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /**
@@ -201,6 +203,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     timeoutMs: 'number',
     callTimeoutMs: 'number',
     minFreeDiskBytes: 'number',
+    scrubIntervalMs: 'number',
     sizes: 'any',
     watchMemory: 'string',
     thread: 'boolean',

@@ -22,6 +22,7 @@ import { PeerBans } from './members/peer-bans.ts'
 import { AddressBook } from './members/address-book.ts'
 import { Bootstrap, askToJoin } from './members/formation.ts'
 import { AlarmFile } from './divergence/alarm-file.ts'
+import { mendSmallFiles } from './scrub/small-files.ts'
 import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
 import { ReportFile } from './interruptions/report-file.ts'
@@ -285,6 +286,8 @@ export class Replica {
       watchMemory: this.options.watchMemory,
       acceptChangedResults: this.options.acceptChangedResults === true,
       callTimeoutMs: this.options.callTimeoutMs,
+      scrubIntervalMs: this.options.scrubIntervalMs,
+      mendFiles: (table, mended) => mendSmallFiles(this.dataDirectory, table, mended),
       interruptedCalls: this.interruptedCalls,
       sizes: this.options.sizes,
       links: this.links,

@@ -3,6 +3,7 @@
  * typed (from the configuration file).
  */
 import { NitroError } from '../../base/index.ts'
+import { millisecondsOf } from './durations.ts'
 import type { SettingName } from './settings.ts'
 import { bareSizeMin, bytesOf } from './sizes.ts'
 
@@ -67,6 +68,16 @@ export function readSize(given: SettingValue | undefined): number | undefined {
   const bytes = bytesOf(isBare ? `${text}B` : text)
   if (bytes >= (isBare ? bareSizeMin : 1) || text === '0') return bytes
   throw refuse(given, 'a size such as 64M or 2G, or 0 for no limit')
+}
+
+/** An interval of at least a second with its unit, in milliseconds; 0 for `off`. Throws `InvalidArgument`. */
+export function readInterval(given: SettingValue | undefined): number | undefined {
+  if (given === undefined) return undefined
+  const text = typeof given.value === 'string' ? given.value.trim() : JSON.stringify(given.value)
+  if (text === 'off' || text === '0') return 0
+  const ms = millisecondsOf(text)
+  if (Number.isSafeInteger(ms) && ms >= 1000) return ms
+  throw refuse(given, 'a time of at least a second with its unit, such as 12h or 7d, or off')
 }
 
 function readWhole(

@@ -349,6 +349,12 @@ export const settings = {
     'NITROSTATE_MIN_FREE_DISK_BYTES',
     'free room below which the disk is short (default: 480 MiB, less on a small disk)',
   ),
+  scrubInterval: setting(
+    'text',
+    '--scrub-interval <time>',
+    'NITROSTATE_SCRUB_INTERVAL',
+    'time in which all data is read once to find and repair damage, such as 7d, or off (default: 1d)',
+  ),
   logLevel: setting(
     'text',
     '--log-level <level>',

@@ -416,7 +416,7 @@ export class AdminService {
 
   /** Everything that this node has applied, as snapshot chunks. Throws `Unavailable` while the node can't provide it. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    yield* backup(this.replica.ports.crypto, this.group.flusher, this.replica.ports.logger)
+    yield* backup(this.replica.ports.crypto, this.group.flusher, this.group.damage)
   }
 }
 

@@ -33,6 +33,9 @@ export interface GroupOptions {
   readonly watchMemory: MemoryMode
   readonly acceptChangedResults: boolean
   readonly callTimeoutMs: number
+  readonly scrubIntervalMs: number
+  /** Writes the damaged small files of the data directory again, and calls `mended` with their names. */
+  readonly mendFiles: (table: () => MembershipCopy, mended: (file: string) => void) => Promise<void>
   readonly interruptedCalls: ReportFile
   /** Names and addresses, by the newest table known. */
   readonly directory: AddressBook

@@ -45,6 +45,8 @@ import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import { StreamReads } from '../commands/stream-reads.ts'
+import { Scrubber } from '../scrub/scrubber.ts'
+import type { StateDamage } from '../snapshots/state-damage.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
@@ -72,6 +74,7 @@ export class Group implements MemberStatus {
   readonly modules: MemberModules
   readonly methodCounts: MethodCounts = new MethodCounts()
   readonly space: MemberSpace
+  readonly scrubber: Scrubber
   /** Undefined if this member keeps no call journal. */
   readonly replay: ReplayCheck | undefined
   readonly autopilot: Autopilot | undefined
@@ -181,6 +184,8 @@ export class Group implements MemberStatus {
         },
         sendSnapshot: (to) => this.snapshots.start(to),
         needState: (index) => this.snapshots.fetch(index),
+        stateFound: () => this.snapshots.ask(),
+        damageFound: (error) => this.damage.report(error, 'a snapshot'),
         peerFetches: (peer, index) => this.stored.holds.hold(peer, index),
         peerReached: (peer, index) => this.stored.holds.reached(peer, index),
         restoring: (index) => this.stored.accepted(index),
@@ -226,6 +231,9 @@ export class Group implements MemberStatus {
       newMachine: options.newMachine,
       applier: this.applier,
       peers: this.peers,
+      health: this.health,
+      memberStatus: this,
+      isMemoryShort: () => this.space.isMemoryShort,
       members: () => this.configuration.members.map((member) => member.id),
       ordering: this.ordering,
       isShort: () =>
@@ -239,6 +247,19 @@ export class Group implements MemberStatus {
         this.changed()
       },
       failed: (error) => this.fail(error),
+    })
+    this.scrubber = new Scrubber({
+      ports,
+      memberStatus: this,
+      intervalMs: options.scrubIntervalMs,
+      state: parts.state,
+      damage: this.damage,
+      isReadable: () => !this.stopped && this.flusher.isIntact,
+      logs: () => [parts.log, this.ordering.voteLog].filter((log) => log !== undefined),
+      mendFiles: (mended) => {
+        this.draws.mendShares(() => mended('shares'))
+        return options.mendFiles(() => this.flusher.durable, mended)
+      },
     })
     this.space = new MemberSpace({
       memberStatus: this,
@@ -418,6 +439,10 @@ export class Group implements MemberStatus {
     return this.stored.snapshots
   }
 
+  get damage(): StateDamage {
+    return this.stored.damage
+  }
+
   /** This member's raft id. */
   get selfId(): number {
     return this.parts.raftId
@@ -444,8 +469,8 @@ export class Group implements MemberStatus {
     const { log } = this.parts
     // On BFT, commits wait for the vote log, and entries are written afterwards.
     const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
-    const shouldKeepUp =
-      machine !== undefined && !this.space.mustWait() && this.catchUp.wasDone && this.modules.areReady
+    const isHeld = this.space.mustWait() || this.stored.isHeldForRepair
+    const shouldKeepUp = machine !== undefined && !isHeld && this.catchUp.wasDone && this.modules.areReady
     return {
       commitWrite: foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
@@ -498,6 +523,7 @@ export class Group implements MemberStatus {
     ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
     this.stored.tick()
+    this.scrubber.tick()
     this.replay?.tick()
     this.folds?.tick()
     this.draws.tick(this.catchUp.isDone)
@@ -538,7 +564,7 @@ export class Group implements MemberStatus {
     this.divergence.linkChanged(id)
     if (up) this.interruptions.tick()
     else this.interruptions.linkLost(id)
-    if (up) this.snapshots.linkUp(id)
+    if (up) this.stored.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()
   }
@@ -667,6 +693,7 @@ export class Group implements MemberStatus {
     const healthy = !this.stopped
     this.halt()
     await this.draws.stop(reason?.code === 'Removed')
+    await this.scrubber.idle()
     await this.ordering.idle()
     await this.options.alarmFile.written
     await this.interruptions.idle()

@@ -11,6 +11,7 @@ import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
 import type { Consensus } from './protocols.ts'
 
 export const defaultCallTimeoutMs = 30_000
+const defaultScrubIntervalMs = 24 * 3_600_000
 
 /** The part of an invite that a joining node presents to the cluster. */
 export interface InviteProof {
@@ -52,6 +53,8 @@ export interface ReplicaOptions {
   readonly isInMemory?: boolean | undefined
   /** The time after which the `interrupter` port, if there is one, interrupts a method or a query. */
   readonly callTimeoutMs: number
+  /** The time in which all data on disk is read and verified once; 0 for never. */
+  readonly scrubIntervalMs: number
   /** Limits of the machine that differ from the defaults; the same on every member. */
   readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
@@ -81,6 +84,7 @@ export interface ReplicaSettings {
   readonly acceptChangedResults?: boolean | undefined
   readonly isInMemory?: boolean | undefined
   readonly callTimeoutMs?: number | undefined
+  readonly scrubIntervalMs?: number | undefined
   readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
@@ -133,6 +137,10 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (minFreeDiskBytes !== undefined && !(Number.isSafeInteger(minFreeDiskBytes) && minFreeDiskBytes >= 0)) {
     bad('minFreeDiskBytes', 'must be a whole number of bytes, 0 or more')
   }
+  const { scrubIntervalMs = settings.isInMemory === true ? 0 : defaultScrubIntervalMs } = settings
+  if (!(Number.isSafeInteger(scrubIntervalMs) && (scrubIntervalMs === 0 || scrubIntervalMs >= 1000))) {
+    bad('scrubIntervalMs', 'must be a whole number of milliseconds from 1,000 on, or 0 for no scrubbing')
+  }
   // Refused here, before a directory is locked.
   const programs = (settings.programs ?? []).filter((program) => program?.isDeployed !== true)
   manifestOf(programs, settings.limits)
@@ -154,6 +162,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     acceptChangedResults: settings.acceptChangedResults,
     isInMemory: settings.isInMemory,
     callTimeoutMs,
+    scrubIntervalMs,
     limits: settings.limits ?? {},
     watchMemory: settings.watchMemory ?? 'shared',
     timing,
