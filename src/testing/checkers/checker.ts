@@ -49,6 +49,7 @@ export const properties = [
   'void certificates open nothing',
   'equal state',
   'state survives crashes',
+  'damage is repaired',
   'replies after durability',
   'linearizable',
   'revisions rise',

@@ -29,6 +29,8 @@ export interface ClusterOptions {
   readonly sizes?: Partial<ReplicaSizes>
   /** When documents are folded, and how much of their history stays. Default: as in production. */
   readonly folds?: FoldSizes | undefined
+  /** The time in which each node reads its whole disk to find damage. Default 0: never. */
+  readonly scrubIntervalMs?: number
   /** Heartbeat interval. Default 50 ms, as in production. */
   readonly tickMs?: number
   /** Shortest election timeout. Default 500 ms, as in production. */

@@ -54,6 +54,7 @@ const clusterRules = new OptionRules<ClusterOptions>({
   limits: 'object',
   sizes: 'object',
   folds: 'object',
+  scrubIntervalMs: 'number',
   tickMs: 'number',
   electionTimeoutMs: 'number',
   delayMs: 'object',

@@ -59,6 +59,7 @@ export function memberContext(cluster: Cluster, options: ClusterOptions): Member
     limits: options.limits ?? {},
     sizes: { ...smallSizes, ...options.sizes },
     folds: options.folds,
+    scrubIntervalMs: options.scrubIntervalMs ?? 0,
     tickMs: options.tickMs ?? defaultTickMs,
     electionTimeoutMs: options.electionTimeoutMs ?? defaultElectionTimeoutMs,
     disk: options.disk ?? defaultDiskTiming,

@@ -54,6 +54,7 @@ export interface MemberContext {
   readonly limits: Partial<MachineLimits>
   readonly sizes: Partial<ReplicaSizes>
   readonly folds: FoldSizes | undefined
+  readonly scrubIntervalMs: number
   readonly tickMs: number
   readonly electionTimeoutMs: number
   readonly disk: DiskTiming
@@ -189,7 +190,7 @@ export class Member {
       ...flags,
       ...(this.callTimeoutMs === undefined ? {} : { callTimeoutMs: this.callTimeoutMs }),
       ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
-      ...(open === openNode ? { watchMemory: 'dedicated' } : {}),
+      ...(open === openNode ? { watchMemory: 'dedicated', scrubIntervalMs: world.scrubIntervalMs } : {}),
       programs,
       sizes,
       limits,

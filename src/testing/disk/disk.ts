@@ -4,7 +4,7 @@
  * Every operation takes a random time, and its completion enters the process through the process's scheduler. So a killed process
  * never gets the completion, and an operation that was not finished has no effect.
  */
-import { NitroError, below } from '../../../base/index.ts'
+import { NitroError, below, latin1 } from '../../../base/index.ts'
 import type { Files, KvFactory, Random } from '../../../base/index.ts'
 import { MemoryFiles, MemoryKvFactory } from '../../storage/index.ts'
 import type { Life } from '../runtime/process.ts'
@@ -133,6 +133,14 @@ export class VirtualDisk {
   /** Damages at once one of the files that `choose` accepts. Returns its path, or undefined if there was nothing to damage. */
   damageFile(damage: Damage, random: SeededRandom, choose: (path: string) => boolean): string | undefined {
     return damageFile(this.files, random, damage, choose, (path, sector) => this.age.aged(path, sector))
+  }
+
+  /** Replaces the first occurrence of some bytes in a file by as many others, unnoticed by the process. */
+  overwrite(path: string, from: Uint8Array, to: Uint8Array): void {
+    this.files.damage(path, (bytes) => {
+      const at = latin1(bytes).indexOf(latin1(from))
+      if (at >= 0) bytes.set(to, at)
+    })
   }
 
   private delay(kind: string, bytes: number): Promise<void> {

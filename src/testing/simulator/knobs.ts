@@ -56,6 +56,8 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   /** The share of faults that hit the leader instead of a random node. */
   readonly aimAtLeader: number
   readonly damage: DamageRule
+  /** The time in which members read their whole disk; 0 if they don't. A run in which they do ends with a repair. */
+  readonly scrubIntervalMs: number
   /** Whether an operator changes the members during the faults. */
   readonly reconfigure: boolean
   /** The pause between two tasks of the operator. */
@@ -208,6 +210,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
     weights: pickWeights(random, damage),
     aimAtLeader: random.between(0.1, 0.7),
     damage,
+    scrubIntervalMs: random.split('scrubbing').pick([0, 0, 0, 0, 2_000, 6_000]),
     reconfigure: nodes === 3 && random.chance(0.35),
     operatorPauseMs: random.pick([
       [1_000, 5_000],

@@ -36,6 +36,7 @@ import type { CoverageList } from '../coverage-table/coverage.ts'
 import { spaceFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
 import { watchRejections } from '../runtime/event-loop.ts'
+import { checkScrubbing } from './scrub-check.ts'
 import { checkRestored } from './restore-check.ts'
 import {
   certificateTtlMs,
@@ -176,6 +177,7 @@ class Run {
   private readonly random: SeededRandom
   /** Whether too many copies may be damaged for progress. Then the run checks only safety. */
   private readonly safetyOnly: boolean
+  private readonly hasOlder: boolean
 
   constructor(seed: number, knobs: Knobs, { log, note, older, only, keepEvents }: SimulationOptions) {
     this.seed = seed
@@ -187,6 +189,7 @@ class Run {
       consensus: knobs.consensus,
       liars: knobs.liars,
       sizes: sizesOf(knobs),
+      scrubIntervalMs: knobs.scrubIntervalMs,
       tickMs: knobs.tickMs,
       electionTimeoutMs: knobs.electionTimeoutMs,
       delayMs: knobs.delayMs,
@@ -228,6 +231,7 @@ class Run {
     this.operator = new Operator(this.world, this.damageBudget, knobs, () => this.drawWork.key.renews())
     this.random = this.world.random.split('simulation')
     this.safetyOnly = knobs.damage === 'any'
+    this.hasOlder = older !== undefined
   }
 
   async whole(): Promise<Simulation> {
@@ -240,6 +244,7 @@ class Run {
       await this.safetyPhase()
       if (!this.safetyOnly) finals = await this.livenessPhase()
       world.checkers.finished({ history, finals })
+      if (this.endsWithRepair) await checkScrubbing(world)
       if (!this.safetyOnly && this.operator.saved !== undefined) await this.restore()
     } catch (error) {
       world.violations.add('run', `the run broke at ${world.time.nowMs} ms: ${textOf(error)}`)
@@ -247,6 +252,14 @@ class Run {
       unwatch()
     }
     return this.result()
+  }
+
+  /** Whether a member can be expected to repair further damage. */
+  private get endsWithRepair(): boolean {
+    const { damageBudget, hasOlder, knobs, safetyOnly, world } = this
+    const isWhole =
+      !safetyOnly && world.violations.all.length === 0 && damageBudget.broken().length < damageBudget.spare
+    return knobs.scrubIntervalMs > 0 && !hasOlder && isWhole
   }
 
   private result(): Simulation {

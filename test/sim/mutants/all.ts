@@ -24,6 +24,7 @@ import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
+import { scrubbing } from './scrubbing.ts'
 import { services } from './services.ts'
 import { stateTransfer } from './state-transfer.ts'
 import { streams } from './streams.ts'
@@ -36,6 +37,7 @@ export const mutants: readonly Mutant[] = [
   ...replication,
   ...members,
   ...disk,
+  ...scrubbing,
   ...reads,
   ...machine,
   ...replay,

@@ -22,6 +22,7 @@ export const dense: Partial<Knobs> = {
   pauseMs: [200, 1_500],
   lastingFaults: [],
   blackoutAtEnd: false,
+  scrubIntervalMs: 0,
   tls: 'off',
 }
 export const steady: Partial<Knobs> = { ...dense, damage: 'none', reconfigure: false }

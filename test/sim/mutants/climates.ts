@@ -211,6 +211,8 @@ export const climates = {
     reconfigure: false,
     weights: only({ stop: 0.5, 'rot in another file': 2 }),
   },
+  /** Members scrub their disks, and one has to repair damage at the end. */
+  scrubbing: { ...steady, faultsMs: 4_000, operations: 20, scrubIntervalMs: 2_000, weights: only({ crash: 1 }) },
   /** Members are upgraded one by one while others of them are down. */
   upgrade: { ...steady, weights: only({ crash: 1, stop: 1, kill: 1 }) },
   /** An intruder intercepts the links of an encrypted cluster, and tries to connect to its members. */
