@@ -160,6 +160,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses requests, because its state differs from that of other members.'
+      - alert: NitroStateDamageFound
+        expr: increase(nitrostate_scrub_damage_found_total{job="nitrostate-node"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has found damage on its disk within the last hour.'
+      - alert: NitroStateDamageRemains
+        expr: nitrostate_scrub_damaged{job="nitrostate-node"} > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has damage on its disk that it has not repaired. Do not restart it.'
       - alert: NitroStateSnapshotsAgain
         expr: increase(nitrostate_snapshots_sent_total{job="nitrostate-node"}[1h]) > 5
         labels: { severity: warning }
