@@ -21,6 +21,7 @@ const long = [
   'test/node/disk-room.test.ts',
   'test/replica/catching-up.test.ts',
   'test/sim/replay/*.test.ts',
+  'test/sim/scrubbing.test.ts',
   'test/node/draws/*.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',

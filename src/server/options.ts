@@ -84,7 +84,8 @@ export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOpti
   readonly electionTimeoutMs: number | undefined
   readonly callTimeoutMs?: number | undefined
   readonly minFreeDiskBytes?: number | undefined
-  readonly scrubIntervalMs?: number | undefined
+  /** In milliseconds; 0 for no scrubbing. */
+  readonly scrubInterval?: number | undefined
   readonly logLevel: (typeof logLevels)[number]
   readonly logFormat: (typeof logFormats)[number]
   readonly shutdownGraceMs: number
@@ -172,7 +173,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
     callTimeoutMs: readMilliseconds(given.callTimeoutMs, 0, 3_600_000),
     minFreeDiskBytes: readSize(given.minFreeDiskBytes),
-    scrubIntervalMs: readInterval(given.scrubInterval),
+    scrubInterval: readInterval(given.scrubInterval),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
     shutdownGraceMs:

@@ -162,7 +162,7 @@ function nodeOptionsOf(
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
     callTimeoutMs: options.callTimeoutMs,
     minFreeDiskBytes: options.minFreeDiskBytes,
-    scrubIntervalMs: options.scrubIntervalMs,
+    scrubIntervalMs: options.scrubInterval,
     acceptChangedResults: options.acceptChangedResults,
     ...(hooks === undefined ? {} : { ports: { hooks } }),
     ...rest,

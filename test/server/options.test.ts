@@ -35,6 +35,12 @@ test('~ is the home directory, unless a directory is called so', () => {
   expect(pathFrom('/h', '~/a', (path) => path === '~/a')).toBe('~/a')
 })
 
+test('the interval of scrubbing needs a unit, or is off', () => {
+  const read = (scrubInterval: string) => resolveServerOptions({ flags: { dataDir, scrubInterval } }).scrubInterval
+  expect(['1.5h', 'off', '0'].map(read)).toEqual([5_400_000, 0, 0])
+  for (const wrong of ['24', '5ms', 'daily', '-1h']) expect(() => read(wrong)).toThrow('such as 12h or 7d, or off')
+})
+
 test('an empty variable counts as not given', () => {
   expect(resolveServerOptions({ flags: { dataDir }, environment: { NITROSTATE_NAME: '' } }).name).toBe('n1')
 })
@@ -125,6 +131,7 @@ test('every setting can be given in each of its three ways', () => {
     electionTimeoutMs: '300',
     callTimeoutMs: '2000',
     minFreeDiskBytes: '1000000',
+    scrubInterval: '12h',
     logLevel: 'debug',
     logFormat: 'json',
     shutdownGraceMs: '1000',
