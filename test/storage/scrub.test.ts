@@ -126,7 +126,7 @@ describe('records and long values', () => {
     let inner
     const store = await open(files, { open: async (...given) => (inner = await factory.open(...given)) }, '/db')
     await store.batch(
-      [...'abcdefg'].map((key, i) => record(key, key.repeat(i % 2 === 0 ? 5 : 600))),
+      'abcdefg'.split('').map((key, i) => record(key, key.repeat(i % 2 === 0 ? 5 : 600))),
       sync,
     )
     return { files, store, inner }

@@ -88,7 +88,7 @@ export class StateExchange {
       snapshots.drop(received)
       return this.options.overtaken(spareFrom)
     }
-    const isAsked = (received.message ?? received.chosenFrom ?? spareFrom) === undefined
+    const isAsked = received.message === undefined && received.chosenFrom === undefined && spareFrom === undefined
     // Applying the log has overtaken the requested state.
     if (isAsked && received.machine.appliedIndex <= (this.machine?.appliedIndex ?? -1)) return snapshots.drop(received)
     // The operator has chosen another state meanwhile.

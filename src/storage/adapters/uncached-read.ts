@@ -6,16 +6,16 @@ import { constants, promises } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 
 /** Direct reads need a position, a length and a memory address that are multiples of the disk's block size. */
-const blockBytes = 4096
+const alignmentBytes = 4096
 /** The memory of every buffer begins at a multiple of this. */
 const allocationBytes = 16
 
 /** Up to `length` bytes from `offset`; fewer only at the end of the file. Throws the system's errors. */
 export async function readUncached(path: string, offset: number, length: number): Promise<Uint8Array> {
-  const start = offset - (offset % blockBytes)
-  const span = Math.ceil((offset + length - start) / blockBytes) * blockBytes
+  const start = offset - (offset % alignmentBytes)
+  const span = Math.ceil((offset + length - start) / alignmentBytes) * alignmentBytes
   const { O_DIRECT, O_RDONLY } = constants as { readonly O_DIRECT?: number; readonly O_RDONLY: number }
-  const memory = new Uint8Array(span + blockBytes)
+  const memory = new Uint8Array(span + alignmentBytes)
   const direct =
     O_DIRECT === undefined
       ? undefined
@@ -31,7 +31,7 @@ async function readAligned(
   start: number,
   span: number,
 ): Promise<Uint8Array | undefined> {
-  for (let shift = blockBytes; shift > 0; shift -= allocationBytes) {
+  for (let shift = alignmentBytes; shift > 0; shift -= allocationBytes) {
     const bytes = await fill(file, memory.subarray(shift, shift + span), start).catch(ifInvalid)
     if (bytes !== undefined) return bytes
   }

@@ -127,7 +127,7 @@ export const disk: readonly Mutant[] = [
     patches: [
       {
         file: 'src/storage/state/state.ts',
-        find: "    await this.current.batch(changes, { sync: true })\n    this.hook('state:after-write')",
+        find: "    await this.current.batch(changes, { sync: true, keepsGarbage: this.keepsGarbage })\n    this.hook('state:after-write')",
         replace: "    await this.current.batch(changes, { sync: false })\n    this.hook('state:after-write')",
       },
     ],
