@@ -137,6 +137,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly minFreeDiskBytes?: number | undefined
   /** Scheduled backups, such as `{ dir: 'backups', everyMs: 3_600_000 }`. Default: this member makes none. */
   readonly backup?: BackupOptions | undefined
+  /** The time in which the data directory is read once in the background, to find and repair damage; 0 for never. Default: a day. */
+  readonly scrubIntervalMs?: number | undefined
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /**
@@ -205,6 +207,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     callTimeoutMs: 'number',
     minFreeDiskBytes: 'number',
     backup: 'any',
+    scrubIntervalMs: 'number',
     sizes: 'any',
     watchMemory: 'string',
     thread: 'boolean',

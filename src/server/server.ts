@@ -164,6 +164,7 @@ function nodeOptionsOf(
     backup: backupOf(options),
     callTimeoutMs: options.callTimeoutMs,
     minFreeDiskBytes: options.minFreeDiskBytes,
+    scrubIntervalMs: options.scrubInterval,
     acceptChangedResults: options.acceptChangedResults,
     ...(hooks === undefined ? {} : { ports: { hooks } }),
     ...rest,

@@ -438,7 +438,7 @@ export class AdminService {
    * it. Throws `Unavailable` while the node can't provide it.
    */
   async *snapshot(secretFor?: readonly string[]): AsyncGenerator<Uint8Array> {
-    const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.replica.ports.logger)
+    const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.group.damage)
     yield* secretFor === undefined ? chunks : this.withSecret(chunks, secretFor)
   }
 }

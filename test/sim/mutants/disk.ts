@@ -127,7 +127,7 @@ export const disk: readonly Mutant[] = [
     patches: [
       {
         file: 'src/storage/state/state.ts',
-        find: "    await this.current.batch(changes, { sync: true })\n    this.hook('state:after-write')",
+        find: "    await this.current.batch(changes, { sync: true, keepsGarbage: this.keepsGarbage })\n    this.hook('state:after-write')",
         replace: "    await this.current.batch(changes, { sync: false })\n    this.hook('state:after-write')",
       },
     ],
@@ -158,10 +158,10 @@ export const disk: readonly Mutant[] = [
       },
       {
         file: 'src/storage/values/separated.ts',
-        find: 'locations[at])\n    await this.removeUnused()\n',
+        find: 'written(name, value)\n    }\n    await this.removeUnused()\n',
         // Power is lost only at durability points, so the patch adds one between the two steps.
         replace:
-          'locations[at])\n    await this.removeUnused()\n' +
+          'written(name, value)\n    }\n    await this.removeUnused()\n' +
           "    this.ports.hook('state:after-values')\n    await this.kv.batch(batch.stored, options)\n",
       },
     ],
