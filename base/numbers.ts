@@ -18,6 +18,7 @@ export const flagNumbers = {
   programs: 11,
   signedBatches: 12,
   jobs: 13,
+  rotation: 14,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -163,4 +164,5 @@ export const trustPurposes = {
   logins: 'logins',
   members: 'members',
   namespace: 'namespace',
+  earlierSecrets: 'earlier secrets',
 } as const
