@@ -7,7 +7,7 @@
 export interface CertificateInfo {
   /** `user/NAME` or `member/NAME`. Undefined for a certificate that was not issued by a cluster. */
   readonly holder: string | undefined
-  /** The fingerprint of the authority's key, as the certificate itself states it; see {@link Certificates.trustOf}. */
+  /** The trust domain that the certificate states: the fingerprint of the authority's key, or of the first one that it succeeds. */
   readonly trust: string
   /** The last common name of the subject. In a certificate from an external authority, this is the user name. */
   readonly commonName: string
@@ -37,6 +37,8 @@ export interface CertificateTemplate {
   readonly endMs: number
   /** Host names and IP addresses at which the holder can be reached. */
   readonly hosts: readonly string[]
+  /** The trust domain of the holder's name. Default: the fingerprint of the authority's key. */
+  readonly domain?: string | undefined
 }
 
 export interface Certificates {
@@ -58,17 +60,26 @@ export interface Certificates {
   pem(kind: 'certificate' | 'key', bytes: Uint8Array): string
 }
 
+/** The holder of the certificate in which an authority names the one that replaces it by rotation. */
+export function successorName(trust: string): string {
+  return `successor/${trust}`
+}
+
 /**
- * Whether this certificate chain identifies a member of the cluster whose authority has the fingerprint `trust`. Does
- * not check validity periods.
+ * Whether this certificate chain identifies a member of the cluster whose authority has the fingerprint `trust`, or had
+ * it before a rotation. Does not check validity periods. The chain is the member's certificate, its authority, and then
+ * for each earlier authority the certificate in which that names its successor, and its own.
  */
-export function isMemberOf(tools: Certificates, trust: string, [own, authority]: readonly Uint8Array[]): boolean {
-  return (
-    own !== undefined &&
-    authority !== undefined &&
-    tools.trustOf(authority) === trust &&
-    tools.isIssuedBy(own, authority) &&
+export function isMemberOf(tools: Certificates, trust: string, chain: readonly Uint8Array[]): boolean {
+  let successor: string | undefined
+  for (let at = 0; at + 1 < chain.length; at += 2) {
+    const [issued, authority] = chain.slice(at, at + 2) as [Uint8Array, Uint8Array]
+    const { holder = '' } = tools.read(issued)
     // The same authority issues the certificates of users, who must not receive secrets.
-    tools.read(own).holder?.startsWith('member/') === true
-  )
+    const isNamed = successor === undefined ? holder.startsWith('member/') : holder === successorName(successor)
+    if (!isNamed || !tools.isIssuedBy(issued, authority)) return false
+    successor = tools.trustOf(authority)
+    if (successor === trust) return true
+  }
+  return false
 }

@@ -1,17 +1,21 @@
 /** The dispatch table and permission checks of the trust program (certificate authority and invites). */
 import { mayRunnerInvite, runner } from '../auth/runner-invites.ts'
 import type { trustMethods } from '../format/command.ts'
-import { trustFlag } from '../format/flags.ts'
+import { rotationFlag, trustFlag } from '../format/flags.ts'
 import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'
 import {
   admit,
   found,
   invite,
   recordIssued,
+  recordRenewed,
+  retireAuthority,
   revoke,
+  rotate,
   seal,
   setAccount,
   setRequired,
+  switchAuthority,
   touchDevice,
 } from '../programs/trust.ts'
 import { rootOnly } from './permissions.ts'
@@ -22,6 +26,8 @@ const mayInvite: PermissionCheck = (gate, caller, args) => {
   if (caller.name === runner && mayRunnerInvite(gate.auth, inviteArgsOf(trustFields(args.rest())))) gate.user(caller)
   else gate.root(caller)
 }
+
+const rotationStep = { flag: rotationFlag, bft: true, permission: rootOnly, membersOnly: true } as const
 
 export const trustTable: Table<typeof trustMethods> = {
   commands: {
@@ -34,6 +40,10 @@ export const trustTable: Table<typeof trustMethods> = {
     require: { number: 7, flag: trustFlag, bft: true, permission: rootOnly, handler: setRequired },
     device: { number: 8, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: touchDevice },
     account: { number: 9, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: setAccount },
+    rotate: { number: 10, ...rotationStep, handler: rotate },
+    renewed: { number: 11, ...rotationStep, handler: recordRenewed },
+    switch: { number: 12, ...rotationStep, handler: switchAuthority },
+    retire: { number: 13, ...rotationStep, handler: retireAuthority },
   },
   queries: {},
 }

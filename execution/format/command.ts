@@ -82,6 +82,10 @@ export const trustMethods = {
   require: 7,
   device: 8,
   account: 9,
+  rotate: 10,
+  renewed: 11,
+  switch: 12,
+  retire: 13,
 } as const
 
 /** Methods of the documents program by code. */

@@ -49,6 +49,9 @@ export const signedBatchesFlag = flagNumbers.signedBatches
 /** Streams as job queues: delayed events, keys that wait for a retry, rewinding, and retention of idle streams. */
 export const jobsFlag = flagNumbers.jobs
 
+/** Gradual rotation of the certificate authority. */
+export const rotationFlag = flagNumbers.rotation
+
 /** The flags whose features trust a single member unless {@link signedBatchesFlag} is on. BFT has them only together with it. */
 export const flagsNeedingSignatures: readonly number[] = [authFlag, trustFlag, documentsFlag, drawsFlag, wasmFlag]
 
@@ -87,6 +90,7 @@ export const knownFlags: readonly Flag[] = [
     summary:
       'Events of streams can be delayed, groups can let keys wait and be rewound, and retention runs on idle streams.',
   },
+  { number: rotationFlag, summary: 'The authority and the cluster secret can be rotated gradually.' },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */

@@ -11,6 +11,10 @@
  *   require  sets whether plain-text connections are refused                        -> nothing
  *   device   records that a device was used                                         -> nothing
  *   account  sets a user of an external identity provider, and its roles            -> nothing
+ *   rotate   adds a new authority and secret beside the present ones                -> nothing
+ *   renewed  records that a holder has a certificate of the new authority           -> nothing
+ *   switch   makes members use the new authority                                    -> nothing
+ *   retire   ends the trust in the previous authority                               -> nothing
  */
 import { Fields, decodeValue, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -45,6 +49,29 @@ export interface FoundArgs {
 export interface SealArgs {
   readonly epoch: number
   readonly seals: readonly SealedSecret[]
+}
+
+/** What an authority has inherited from those that it has replaced by rotation. */
+export interface Lineage {
+  /** The id of the first of these authorities. SPIFFE names and the issuer of login tokens keep it. */
+  readonly domain: string
+  /** The earlier cluster secrets, newest first, encrypted with the present one. */
+  readonly secrets: Uint8Array
+  /** Two certificates for each earlier authority, newest first: the one in which it names its successor, and its own. */
+  readonly succession: readonly Uint8Array[]
+}
+
+export interface RotateArgs extends Pick<FoundArgs, 'epoch' | 'certificate' | 'key' | 'seals'> {
+  readonly lineage: Lineage
+}
+
+/** Arguments of trust.renewed, trust.switch and trust.retire. `epoch` is that of the new authority. */
+export interface RotationStepArgs {
+  readonly epoch: number
+  /** For trust.renewed. */
+  readonly holder?: string
+  /** For trust.switch: whether to switch although some holders have not renewed. */
+  readonly force?: boolean
 }
 
 /** Arguments of trust.invite. */
@@ -110,6 +137,8 @@ export function encodeTrustArgs(
   args:
     | FoundArgs
     | SealArgs
+    | RotateArgs
+    | RotationStepArgs
     | InviteArgs
     | AdmitArgs
     | IssuedArgs
@@ -131,6 +160,14 @@ export function sealsOf(fields: Fields): readonly SealedSecret[] {
     const seal = new Fields(item, 'a sealed secret')
     return { keys: seal.bytes('keys'), secret: seal.bytes('secret') }
   })
+}
+
+export function lineageOf(fields: Fields): Lineage {
+  return {
+    domain: fields.text('domain'),
+    secrets: fields.bytes('secrets').slice(),
+    succession: fields.list('succession', (one) => new Fields({ one }, 'a succession').bytes('one').slice()),
+  }
 }
 
 export function inviteArgsOf(fields: Fields): InviteArgs {

@@ -9,4 +9,6 @@ export const trustLimits = {
   devices: 20_000,
   /** Public keys, certificates and sealed keys, each. */
   keyBytes: 4_096,
+  /** Earlier authorities whose invites and ids still lead to the present one. */
+  predecessors: 4,
 } as const

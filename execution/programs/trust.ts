@@ -18,7 +18,7 @@ import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
 import { signedBatchesFlag } from '../format/flags.ts'
 import { okResult } from '../format/result.ts'
-import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
+import { inviteArgsOf, lineageOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
@@ -56,6 +56,38 @@ export function seal(context: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
   checkKeys(context, fields)
   context.trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
+  return answer({})
+}
+
+export function rotate(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const certificate = fields.bytes('certificate')
+  const key = fields.bytes('key')
+  const lineage = lineageOf(fields.within('lineage'))
+  checkKeys(context, fields, certificate, key, utf8(lineage.domain), lineage.secrets, ...lineage.succession)
+  const { predecessors: limit } = trustLimits
+  if (lineage.succession.length > 2 * limit)
+    throw new NitroError('LimitExceeded', `predecessors: at most ${limit}`, {
+      details: { name: 'predecessors', limit },
+    })
+  context.trust.rotate({ epoch: fields.count('epoch'), certificate, key, seals: sealsOf(fields), lineage })
+  return answer({})
+}
+
+export function recordRenewed({ trust }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  trust.renewed(fields.count('epoch'), fields.text('holder'))
+  return answer({})
+}
+
+export function switchAuthority(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  context.trust.switch(fields.count('epoch'), fields.isTrue('force'), timesOf(context))
+  return answer({})
+}
+
+export function retireAuthority({ trust }: TrustContext, args: ByteReader): Uint8Array {
+  trust.retire(trustFields(args.rest()).count('epoch'))
   return answer({})
 }
 

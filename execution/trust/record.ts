@@ -19,16 +19,16 @@ import {
   utf8,
 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
-import { kindOf } from '../format/trust-codec.ts'
-import type { InviteKind } from '../format/trust-codec.ts'
+import { kindOf, lineageOf } from '../format/trust-codec.ts'
+import type { InviteKind, Lineage } from '../format/trust-codec.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { damaged } from '../keys/record.ts'
 
 /** The authority that issues certificates. */
 export interface Authority {
   /**
-   * 1 for the first authority. Each later one invalidates the invites, certificates and sealed secrets of its
-   * predecessor.
+   * 1 for the first authority. Each later one has its own cluster secret. Unless it comes by rotation, it invalidates
+   * the invites and certificates of its predecessor at once.
    */
   readonly epoch: number
   readonly certificate: Uint8Array
@@ -36,6 +36,19 @@ export interface Authority {
   readonly key: Uint8Array
   /** The log time since which the cluster has had an authority. Earlier logins expire on their own. */
   readonly sinceMs: number
+  /** Absent unless the authority has come by rotation. */
+  readonly lineage?: Lineage
+  /** Present while a rotation is under way. Its epoch is one less. */
+  readonly previous?: PreviousAuthority
+}
+
+/** The authority that is being replaced by a rotation, and is still trusted. */
+export interface PreviousAuthority {
+  readonly certificate: Uint8Array
+  /** The private key, encrypted with the previous cluster secret. */
+  readonly key: Uint8Array
+  /** Whether members and services still present its certificates. False after the switch. */
+  readonly isInUse: boolean
 }
 
 /** An invite, without its secret. */
@@ -62,6 +75,8 @@ export interface Holder {
   readonly endMs: number
   /** Certificates up to this serial number are revoked. */
   readonly revoked: number
+  /** The epoch of the last rotation in which the holder has shown a certificate of the new authority. */
+  readonly renewedEpoch?: number
 }
 
 /** A key with which a user logs in, and which never leaves its device. */
@@ -156,6 +171,8 @@ function read(key: string, fields: Fields): TrustRecord {
         certificate: fields.bytes('certificate'),
         key: fields.bytes('key'),
         sinceMs: fields.count('sinceMs'),
+        ...(fields.has('lineage') && { lineage: lineageOf(fields.within('lineage')) }),
+        ...(fields.has('previous') && { previous: readPrevious(fields.within('previous')) }),
       }
       return { kind: 'authority', authority }
     }
@@ -167,7 +184,8 @@ function read(key: string, fields: Fields): TrustRecord {
       const serial = fields.count('serial')
       const endMs = fields.count('endMs')
       const revoked = fields.count('revoked')
-      return { kind: 'holder', holder: { name: text(fromLatin1(name)), serial, endMs, revoked } }
+      const renewal = fields.has('renewedEpoch') && { renewedEpoch: fields.count('renewedEpoch') }
+      return { kind: 'holder', holder: { name: text(fromLatin1(name)), serial, endMs, revoked, ...renewal } }
     }
     case 'd': {
       const device = { id: name, user: fields.text('user'), key: fields.bytes('key'), usedMs: fields.count('usedMs') }
@@ -176,6 +194,10 @@ function read(key: string, fields: Fields): TrustRecord {
     default:
       throw damaged('a trust record under an impossible key')
   }
+}
+
+function readPrevious(fields: Fields): PreviousAuthority {
+  return { certificate: fields.bytes('certificate'), key: fields.bytes('key'), isInUse: fields.isTrue('isInUse') }
 }
 
 function readInvite(fields: Fields): Invite {

@@ -5,7 +5,15 @@
  */
 import { NitroError, equalBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
-import type { AdmitArgs, FoundArgs, InviteArgs, IssuedArgs, SealArgs, SealedSecret } from '../format/trust-codec.ts'
+import type {
+  AdmitArgs,
+  FoundArgs,
+  InviteArgs,
+  IssuedArgs,
+  RotateArgs,
+  SealArgs,
+  SealedSecret,
+} from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { decodeTrustRecord, encodeTrustRecord, trustRecordKey } from './record.ts'
@@ -67,6 +75,57 @@ export class Trust {
     this.put({ kind: 'authority', authority: this.authority })
     this.keepSeals(seals)
     this.isRequired = required
+  }
+
+  /**
+   * Begins a rotation: installs a new authority and secret, and keeps the present authority in use beside it. Throws
+   * `NotFound`, and `Conflict` during a rotation or if another authority came first.
+   */
+  rotate({ epoch, certificate, key, seals, lineage }: RotateArgs): void {
+    const present = this.mustBeFounded()
+    if (present.previous !== undefined || epoch !== present.epoch + 1) throw conflict('another rotation')
+    const previous = { certificate: present.certificate, key: present.key, isInUse: true }
+    const own = { epoch, certificate: certificate.slice(), key: key.slice(), sinceMs: present.sinceMs }
+    this.put({ kind: 'authority', authority: { ...own, lineage, previous } })
+    for (const [keys, secret] of this.seals) this.remove({ kind: 'seal', keys, secret })
+    this.keepSeals(seals)
+  }
+
+  /** Notes that a holder has stored a certificate of the new authority. No effect outside that rotation. */
+  renewed(epoch: number, name: string): void {
+    const holder = this.holders.get(name)
+    if (holder === undefined || this.authority?.previous === undefined || epoch !== this.authority.epoch) return
+    this.put({ kind: 'holder', holder: { ...holder, renewedEpoch: epoch } })
+  }
+
+  /** The holders of valid certificates that have not renewed in the present rotation, sorted by name. */
+  outstanding(wallTime: number): readonly Holder[] {
+    if (this.authority?.previous === undefined) return []
+    const { epoch } = this.authority
+    return [...this.holders.values()]
+      .filter((one) => one.renewedEpoch !== epoch && one.serial > one.revoked && one.endMs >= wallTime)
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  /** Puts the new authority into use. It may be repeated. Throws `Conflict`, unless forced also while holders are outstanding. */
+  switch(epoch: number, isForced: boolean, { wallTime }: Times): void {
+    const { previous, ...authority } = this.mustBeOfEpoch(epoch)
+    if (previous?.isInUse !== true) return
+    if (!isForced && this.outstanding(wallTime).length > 0) throw conflict('outstanding')
+    this.put({ kind: 'authority', authority: { ...authority, previous: { ...previous, isInUse: false } } })
+  }
+
+  /** Ends a rotation: the previous authority is not trusted any more. It may be repeated. Throws `Conflict` before the switch. */
+  retire(epoch: number): void {
+    const { previous, ...authority } = this.mustBeOfEpoch(epoch)
+    if (previous?.isInUse === true) throw conflict('not switched')
+    if (previous !== undefined) this.put({ kind: 'authority', authority })
+  }
+
+  private mustBeOfEpoch(epoch: number): Authority {
+    const authority = this.mustBeFounded()
+    if (authority.epoch !== epoch) throw conflict('another authority')
+    return authority
   }
 
   /** Stores the sealed secret for additional members. No effect if it belongs to an earlier authority. */
@@ -148,7 +207,10 @@ export class Trust {
     if (basis > 0 && this.isRevoked(name, basis)) throw new NitroError('CertificateRevoked', `${name} was revoked`)
     const serial = ++this.serial
     const revoked = holder?.revoked ?? 0
-    this.put({ kind: 'holder', holder: { name, serial, endMs: Math.max(holder?.endMs ?? 0, endMs), revoked } })
+    this.put({
+      kind: 'holder',
+      holder: { ...holder, name, serial, endMs: Math.max(holder?.endMs ?? 0, endMs), revoked },
+    })
     return serial
   }
 
@@ -182,8 +244,9 @@ export class Trust {
     this.version++
   }
 
-  private mustBeFounded(): void {
+  private mustBeFounded(): Authority {
     if (this.authority === undefined) throw new NitroError('NotFound', 'the cluster has no authority yet')
+    return this.authority
   }
 
   /** Whether any trust record is stored. */
@@ -252,6 +315,10 @@ function dayOf(logTime: number): number {
 
 function invalid(reason: 'unknown' | 'revoked' | 'expired' | 'used up'): NitroError {
   return new NitroError('InviteInvalid', `the invite is ${reason}`, { details: { reason } })
+}
+
+function conflict(reason: 'another rotation' | 'another authority' | 'outstanding' | 'not switched'): NitroError {
+  return new NitroError('Conflict', `the step of the rotation is refused: ${reason}`, { details: { reason } })
 }
 
 function checkCount(name: keyof typeof trustLimits, count: number): void {

@@ -118,12 +118,18 @@ export interface Auth extends UserManagement {
   allows(user: string, access: Access, key: string | Uint8Array, options?: RequestOptions): Promise<boolean>
   /**
    * Returns the 32-byte secret key of a namespace. Requires read permission on the namespace's reserved keys. The key
-   * changes only when the cluster's certificate authority is replaced.
+   * changes only when the cluster's certificate authority is replaced or rotated.
    *
    * Throws `PermissionDenied`, and `EncryptionRequired` if the cluster has no authority yet or the key would be sent
    * unencrypted.
    */
-  namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array>
+  namespaceKey(namespace: string, options?: NamespaceKeyOptions): Promise<Uint8Array>
+}
+
+/** Options of `auth.namespaceKey`. */
+export interface NamespaceKeyOptions extends RequestOptions {
+  /** Asks for the key from this many rotations of the authority ago. Throws `NotFound` if there is none. Default: 0. */
+  readonly earlier?: number | undefined
 }
 
 /** A public key for verifying tokens, as a JSON Web Key (RFC 7517). */

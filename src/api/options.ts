@@ -1,7 +1,7 @@
 /** Validation rules for the options of the public API, shared by the node and client implementations. */
 import { NitroError, OptionRules, expiryNames } from '../../base/index.ts'
 import type { AddMemberOptions, ChooseStateOptions, NewDrawKeyOptions } from './admin.ts'
-import type { PermissionInput, UserAddOptions } from './auth.ts'
+import type { NamespaceKeyOptions, PermissionInput, UserAddOptions } from './auth.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { InviteOptions } from './trust.ts'
 
@@ -32,6 +32,8 @@ export const inviteRules = new OptionRules<InviteOptions>({
   ttl: 'number',
   ...requestRules.types,
 })
+
+export const namespaceKeyRules = new OptionRules<NamespaceKeyOptions>({ earlier: 'number', ...requestRules.types })
 
 const permissionRules = new OptionRules<PermissionInput>(
   { access: 'any', key: 'bytes', rangeEnd: 'bytes' },

@@ -3,7 +3,7 @@
  * them.
  */
 import { Fields, NitroError, isBytes, utf8 } from '../../base/index.ts'
-import { checkPermission, userAddRules } from '../api/codec.ts'
+import { checkPermission, namespaceKeyRules, userAddRules } from '../api/codec.ts'
 import type { Access, Auth, AuthRole, AuthStatus, AuthUser, Permission, RequestOptions, Shown } from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 
@@ -65,7 +65,9 @@ export function createAuth(calls: UserCalls): Auth {
       return new Fields(answer, "the node's answer").isTrue('allowed')
     },
     async namespaceKey(namespace, options) {
-      const answer = await read('namespaceKey', { namespace }, options)
+      namespaceKeyRules.check(options, 'namespaceKey')
+      const { earlier, ...request } = options ?? {}
+      const answer = await read('namespaceKey', { namespace, earlier }, request)
       return Uint8Array.from(new Fields(answer, "the node's answer").bytes('key'))
     },
     roleRevokePermission: (name, key, rangeEnd, options) =>

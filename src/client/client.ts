@@ -30,7 +30,7 @@ import {
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
-import { inTime, pause } from '../waiting/index.ts'
+import { inTime, atMost } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
 import { createAdmin } from './admin.ts'
@@ -46,6 +46,7 @@ import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
 import type { ClientSettings, ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
+import { RotationPoller } from './login/rotation-poller.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream } from './stream.ts'
@@ -155,6 +156,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private closing: Promise<void> | undefined
   private renewal: Timer | undefined
   private renewing: Promise<void> | undefined
+  private readonly rotation: RotationPoller
 
   constructor(settings: ClientSettings, platform: Platform, programs: List | undefined, agreement?: Agreement) {
     this.settings = settings
@@ -187,6 +189,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       isTransient: ({ code }) => certifiedErrors.has(code) && credentials !== undefined && 'identity' in credentials,
     })
     this.calls = new Calls(channel, common)
+    this.rotation = new RotationPoller(settings, this.calls)
     const direct: Required<StoreEngine> = {
       command: (program, method, args, options) =>
         login === undefined
@@ -291,6 +294,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private up(): void {
     this.onUp()
     this.renewLater()
+    if (this.connector.current?.isSecure === true) this.rotation.poll()
     this.commands.retryNow()
     this.queries.retryNow()
     this.watches.retryNow()
@@ -370,12 +374,13 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
 
   private async shutDown(): Promise<void> {
     this.renewal?.cancel()
+    const following = this.rotation.close()
     this.network.markKnown()
     await Promise.all([this.sync.withdraw(), this.documents.close()])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
-    if (this.renewing !== undefined)
-      await Promise.race([this.renewing, pause(this.settings.ports.scheduler, renewalPauseMs)])
+    if (this.renewing !== undefined || (following !== undefined && this.connector.current !== undefined))
+      await atMost(this.settings.ports.scheduler, renewalPauseMs, Promise.all([this.renewing, following]))
     this.streaming.abort(new NitroError('Closed', 'the client was closed'))
     // Locks and sessions end while commands can still be sent.
     this.sync.close()

@@ -13,6 +13,10 @@ export interface IdentityFile {
   readonly certificate: Uint8Array
   readonly authority: Uint8Array
   readonly endpoints: readonly string[]
+  /** During a rotation, before the switch: the new authority, and its certificate for the same key. */
+  readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
+  /** During a rotation, after the switch: the old authority. */
+  readonly previous?: Uint8Array | undefined
 }
 
 const format = 1
@@ -45,14 +49,25 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
     if (fields.count('format') !== format) {
       throw new NitroError('UnsupportedFormat', `the identity file ${path} is of a later release`)
     }
-    const bytes = (name: string): Uint8Array => Uint8Array.from(Buffer.from(fields.text(name), 'base64'))
+    const bytes = (name: string, of = fields): Uint8Array => Uint8Array.from(Buffer.from(of.text(name), 'base64'))
     const key = bytes('key')
     const certificate = bytes('certificate')
     const authority = bytes('authority')
+    const within = fields.has('next') ? fields.within('next') : undefined
+    const next = within && { certificate: bytes('certificate', within), authority: bytes('authority', within) }
+    const previous = fields.has('previous') ? bytes('previous') : undefined
     // Parse them now. Otherwise a damaged file would look like an unreachable cluster.
     createPrivateKey({ key: Buffer.from(key), format: 'der', type: 'pkcs8' })
-    for (const one of [certificate, authority]) new X509Certificate(one)
-    return { key, certificate, authority, endpoints: fields.texts('endpoints') }
+    for (const one of [certificate, authority, next?.certificate, next?.authority, previous])
+      if (one !== undefined) new X509Certificate(one)
+    return {
+      key,
+      certificate,
+      authority,
+      endpoints: fields.texts('endpoints'),
+      ...(next && { next }),
+      ...(previous && { previous }),
+    }
   } catch (error) {
     if (error instanceof NitroError && error.code === 'UnsupportedFormat') throw error
     const message = `${path} is no identity file: ${messageOf(error)}; get another with "nitrostate login"`
@@ -63,8 +78,16 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
 /** Replaces an identity file, or makes it with its directories. */
 export async function writeIdentityFile(path: string, content: IdentityFile): Promise<void> {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
-  const { key, certificate, authority, endpoints } = content
-  const json = { format, endpoints, certificate: text(certificate), authority: text(authority), key: text(key) }
+  const { key, certificate, authority, endpoints, next, previous } = content
+  const json = {
+    format,
+    endpoints,
+    certificate: text(certificate),
+    authority: text(authority),
+    key: text(key),
+    next: next && { certificate: text(next.certificate), authority: text(next.authority) },
+    previous: previous && text(previous),
+  }
   await writePrivateFile(path, `${JSON.stringify(json, null, 2)}\n`)
 }
 

@@ -74,7 +74,10 @@ export function issueAuthority(key: Uint8Array, startMs: number, endMs: number):
 export function issueTo({ key }: CertificateWithKey, request: CertificateTemplate): Uint8Array {
   const issuerKey = publicPart(key)
   const trust = keyId(issuerKey)
-  const names = [{ uniformResourceIdentifier: uriOf(trust, request.holder) }, ...request.hosts.map(hostName)]
+  const names = [
+    { uniformResourceIdentifier: uriOf(request.domain ?? trust, request.holder) },
+    ...request.hosts.map(hostName),
+  ]
   const extensions = [
     extension(ids.basicConstraints, true, new BasicConstraints({})),
     extension(ids.keyUsage, true, new KeyUsage(KeyUsageFlags.digitalSignature)),

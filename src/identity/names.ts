@@ -1,7 +1,7 @@
 /**
  * Builds and parses the SPIFFE URIs that name certificate holders, such as `spiffe://TRUST/user/shop/billing`. TRUST is
- * the fingerprint of the authority's key rather than the cluster id, so it survives a restore. The user name is
- * everything after `/user/`.
+ * the fingerprint of the authority's key rather than the cluster id, so it survives a restore; a rotation keeps it. The
+ * user name is everything after `/user/`.
  */
 import { createHash } from 'node:crypto'
 
@@ -27,7 +27,7 @@ function encoded(part: string): string {
 
 /** The inverse of {@link uriOf}; undefined for any other text. */
 export function holderOf(uri: string): { readonly trust: string; readonly holder: string } | undefined {
-  const [, trust, path] = /^spiffe:\/\/([0-9a-f]{32})\/((?:user|member)\/.+)$/.exec(uri) ?? []
+  const [, trust, path] = /^spiffe:\/\/([0-9a-f]{32})\/((?:user|member|successor)\/.+)$/.exec(uri) ?? []
   if (trust === undefined || path === undefined) return undefined
   try {
     return { trust, holder: path.split('/').map(decodeURIComponent).join('/') }

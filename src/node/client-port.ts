@@ -120,6 +120,10 @@ export class ClientPort {
     return latin1(this.session.remote.startId)
   }
 
+  get certified(): CertifiedUser | undefined {
+    return this.options.certified
+  }
+
   /** Ends the connection if the client's certificate was revoked. */
   review(): void {
     const { certified, trust } = this.options

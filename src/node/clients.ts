@@ -42,6 +42,7 @@ export class Clients {
 
   constructor(options: ClientsOptions) {
     this.options = options
+    options.trust.linkUsers = () => [...this.all].flatMap(({ certified }) => certified ?? [])
     void drainClients(options.replica, this.all)
     if (this.awaitsOperator) void this.closeOnAdmission()
   }

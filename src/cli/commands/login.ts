@@ -96,10 +96,10 @@ async function useInvite(context: CliContext, invite: string, given: string | un
 async function writeForEtcd(context: CliContext, directory: string, given: string | undefined): Promise<void> {
   const identity = await identityOf(context, given)
   if (identity === undefined) throw new NitroError('InvalidArgument', 'nobody is logged in: give an invite, too')
-  const { user, credentials, content } = identity
+  const { user, newestCredentials: credentials, content } = identity
   const name = user.replaceAll(/[^\w.-]/g, '_')
   const files = {
-    ETCDCTL_CACERT: ['ca.crt', nodeCertificates.pem('certificate', content.authority)],
+    ETCDCTL_CACERT: ['ca.crt', identity.authorityPem],
     ETCDCTL_CERT: [`${name}.crt`, credentials.certificates],
     ETCDCTL_KEY: [`${name}.key`, credentials.key],
   } as const

@@ -1,5 +1,5 @@
 /**
- * `nitrostate trust status|invites|revoke|require|allow-plain|operator-key`: manages invites, issued certificates, the
+ * `nitrostate trust status|invites|revoke|require|allow-plain|rotate|renew|operator-key`: manages invites, issued certificates, the
  * encryption requirement and the BFT operator key.
  */
 import { Command } from 'commander'
@@ -9,6 +9,7 @@ import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printDone, printRecord, printRows, type OutputFormat } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
+import { renewCommand, rotateCommand } from './trust-rotate.ts'
 
 const examples = `
 Examples:
@@ -17,6 +18,7 @@ Examples:
   nitrostate trust revoke ada          # revoke what was issued to ada, open connections included
   nitrostate trust revoke 12           # revoke invite 12
   nitrostate trust require             # end plain text, once every member runs with --tls both
+  nitrostate trust rotate              # begin to replace the authority, without shutting anybody out
   nitrostate trust operator-key op.key # make the key that changes the members of a BFT cluster`
 
 export function trustCommand(context: CliContext): Command {
@@ -30,6 +32,8 @@ export function trustCommand(context: CliContext): Command {
     .addCommand(
       requireCommand(context, 'allow-plain', false, 'let members accept plain text again, if their settings do'),
     )
+    .addCommand(rotateCommand(context))
+    .addCommand(renewCommand(context))
     .addCommand(operatorKeyCommand(context))
 }
 

@@ -37,11 +37,11 @@ export async function ensureIdentity(
 async function isValidFor(
   { auth }: Inviter,
   service: string,
-  { certificate }: IdentityFile,
+  { certificate, next }: IdentityFile,
   options: RequestOptions | undefined,
 ): Promise<boolean> {
   try {
-    return (await auth.who(certificate, options)).user === service
+    return (await auth.who(next?.certificate ?? certificate, options)).user === service
   } catch (error) {
     if (!isNitroError(error)) throw error
     return !invalidCodes.has(error.code)

@@ -3,12 +3,15 @@
  * encrypt connections, to authenticate the client, and to verify that the server is a cluster member. Halfway through
  * its validity period, the certificate is renewed with a new key. A certificate that has expired cannot be renewed, and
  * is replaced from the identity's file or by its invite.
+ *
+ * While the authority is rotated, an identity trusts both authorities. Until the switch it has a certificate of each: it
+ * shows the new one to members, who know both authorities, and the old one to other identities, which may not.
  */
 import { Fields, NitroError, certificateBackdateMs, isMemberOf, shareAcrossCopies } from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateWithKey } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials, Encryption, LinkSecurity, PlainText } from '../../../net/index.ts'
-import type { CallValue } from '../../wire/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
 
 /** The stored form of an identity. */
 export interface IdentityContent extends CertificateWithKey {
@@ -16,6 +19,10 @@ export interface IdentityContent extends CertificateWithKey {
   readonly authority: Uint8Array
   /** Addresses of the members. */
   readonly endpoints: readonly string[]
+  /** During a rotation, before the switch: the new authority, and its certificate for the same key. */
+  readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
+  /** During a rotation, after the switch: the old authority. */
+  readonly previous?: Uint8Array | undefined
 }
 
 export interface IdentityPorts {
@@ -41,6 +48,9 @@ export class Identity {
   content: IdentityContent
   private readonly ports: IdentityPorts
   private shown: Credentials | undefined
+  private shownNext: Credentials | undefined
+  /** Whether a member has proved that the authority was rotated without this identity. */
+  private isSuperseded = false
   private recovering: Promise<void> | undefined
   private renewing: Promise<void> | undefined
   /** When a member last issued a certificate, by the local clock, and how long to wait before requesting another. */
@@ -71,33 +81,46 @@ export class Identity {
   get renewInMs(): number {
     const { startMs, endMs } = this.facts
     const nowMs = this.ports.wallMs()
-    const dueMs = (startMs + certificateBackdateMs + endMs) / 2 - nowMs
+    const dueMs = this.isSuperseded ? 0 : (startMs + certificateBackdateMs + endMs) / 2 - nowMs
     const sinceMs = nowMs - this.cooldown.fromMs
     const cooldownMs = sinceMs >= 0 ? this.cooldown.forMs - sinceMs : 0
     return Math.max(0, dueMs, cooldownMs)
   }
 
-  /** The key and the certificate chain in PEM. */
+  /** The key and the certificate chain in PEM, for other identities. */
   get credentials(): Credentials {
-    if (this.shown === undefined) {
-      const { certificates: to } = this.ports
-      const { key, certificate, authority } = this.content
-      const chain = to.pem('certificate', certificate) + to.pem('certificate', authority)
-      this.shown = { key: to.pem('key', key), certificates: chain }
-    }
-    return this.shown
+    return (this.shown ??= this.pemOf(this.content))
   }
 
-  /** The certificate of the cluster's authority, PEM. */
+  /** The same for members. During a rotation, it is of the new authority as soon as there is one. */
+  get newestCredentials(): Credentials {
+    const { next } = this.content
+    return next === undefined ? this.credentials : (this.shownNext ??= this.pemOf(next))
+  }
+
+  private pemOf({ certificate, authority }: Pick<IdentityContent, 'certificate' | 'authority'>): Credentials {
+    const { certificates: to } = this.ports
+    const chain = to.pem('certificate', certificate) + to.pem('certificate', authority)
+    return { key: to.pem('key', this.content.key), certificates: chain }
+  }
+
+  /** The certificates of the trusted authorities: one, or two during a rotation. */
+  private get authorities(): readonly Uint8Array[] {
+    const { authority, next, previous } = this.content
+    return [authority, next?.authority, previous].filter((one) => one !== undefined)
+  }
+
+  /** The certificates of the trusted authorities, PEM. */
   get authorityPem(): string {
-    return this.ports.certificates.pem('certificate', this.content.authority)
+    return this.authorities.map((one) => this.ports.certificates.pem('certificate', one)).join('')
   }
 
-  /** The user of another certificate of the same authority; undefined for every other certificate. */
+  /** The user of another certificate of a trusted authority; undefined for every other certificate. */
   userOf(certificate: Uint8Array): string | undefined {
     const { certificates } = this.ports
     const { holder = '' } = certificates.read(certificate)
-    const isOurs = holder.startsWith('user/') && certificates.isIssuedBy(certificate, this.content.authority)
+    const isOurs =
+      holder.startsWith('user/') && this.authorities.some((one) => certificates.isIssuedBy(certificate, one))
     return isOurs ? holder.slice('user/'.length) : undefined
   }
 
@@ -128,8 +151,60 @@ export class Identity {
   readonly encryption: Encryption = {
     accepts: () => 'never',
     dials: (address) => this.plainFor(address),
-    own: () => this.credentials,
-    judge: (theirs) => verifyMember(theirs, this.content.authority, this.ports),
+    own: () => this.newestCredentials,
+    judge: (theirs) => this.verifyMember(theirs),
+  }
+
+  /** Returns an error unless the peer has a currently valid member certificate from the cluster's authority. */
+  private verifyMember({ certificates: chain }: LinkSecurity): NitroError | undefined {
+    const { certificates, wallMs } = this.ports
+    const [own] = chain
+    const facts = own && certificates.read(own)
+    if (own === undefined || facts?.holder?.startsWith('member/') !== true) return noMember(facts)
+    const issuer = this.authorities.find((one) => certificates.isIssuedBy(own, one))
+    if (issuer === undefined) {
+      const newest = this.content.next?.authority ?? this.content.authority
+      if (!isMemberOf(certificates, certificates.trustOf(newest), chain)) return noMember(facts)
+      // The pause after the last renewal must not delay the replacement.
+      if (!this.isSuperseded) this.cooldown = { fromMs: -Infinity, forMs: 0 }
+      this.isSuperseded = true
+    }
+    // After a time offline, this must precede the first call to a service, which may have dropped the old authority.
+    if (issuer !== undefined && issuer === this.content.next?.authority) this.take(switched(this.content))
+    if (isValid(facts, wallMs())) return undefined
+    return new NitroError(
+      'CertificateInvalid',
+      "the member's certificate is not valid at this time; compare the clocks",
+    )
+  }
+
+  /**
+   * Asks a member which authorities the cluster has, and follows a rotation: renews, switches, or drops the old
+   * authority. The member learns of a new certificate only after it is saved, so that a rotation waits for that.
+   */
+  async followRotation(call: (method: string, params: CallParams) => Promise<CallValue>): Promise<void> {
+    const ask = async (): Promise<Fields> => {
+      const { certificate, next, previous } = this.content
+      const shown = next?.certificate ?? (previous && certificate)
+      return new Fields(
+        await call('trust.authorities', shown === undefined ? {} : { certificate: shown }),
+        "the node's answer",
+      )
+    }
+    const answer = await ask()
+    const [trust, next, previous] = ['trust', 'next', 'previous'].map((name) => answer.text(name))
+    // Ids are compared, so that the answer of a member that lags undoes nothing.
+    const idOf = (authority: Uint8Array | undefined): string | undefined =>
+      authority && this.ports.certificates.trustOf(authority)
+    const before = this.content
+    let content = idOf(before.next?.authority) === trust ? switched(before) : before
+    if (content.previous !== undefined && idOf(content.authority) === trust && previous === '')
+      content = { ...content, previous: undefined }
+    if (content !== before) this.take(content)
+    if (idOf(content.next?.authority ?? content.authority) === (next === '' ? previous : trust)) {
+      await this.renew((publicKey) => call('trust.renew', { publicKey }))
+      await ask()
+    } else if (content !== before) await this.ports.save?.(content)
   }
 
   /**
@@ -165,8 +240,8 @@ export class Identity {
   }
 
   /**
-   * Replaces a certificate that members refuse as invalid. Does nothing before a renewal is due, because the refusal
-   * then has another cause than age. Concurrent callers share one attempt. Throws as redeeming an invite does.
+   * Replaces a certificate that members refuse as invalid. Does nothing before a renewal is due or a rotation was missed,
+   * because the refusal then has another cause. Concurrent callers share one attempt. Throws as redeeming an invite does.
    */
   async recover(endpoints: readonly string[], signal: AbortSignal): Promise<void> {
     if (this.renewInMs > 0) return
@@ -192,7 +267,9 @@ export class Identity {
   }
 
   private isSameUser({ certificate }: IdentityContent): boolean {
-    return this.userOf(certificate) === this.user
+    if (!this.isSuperseded) return this.userOf(certificate) === this.user
+    const { holder, trust } = this.ports.certificates.read(certificate)
+    return holder === this.facts.holder && trust === this.facts.trust
   }
 
   /**
@@ -208,8 +285,20 @@ export class Identity {
   protected take(content: IdentityContent): void {
     this.content = content
     this.shown = undefined
+    this.shownNext = undefined
+    this.isSuperseded = false
     for (const run of this.listeners) run()
   }
+}
+
+/** The identity after the switch of a rotation. */
+function switched({ next, ...content }: IdentityContent): IdentityContent {
+  return { ...content, ...next, previous: content.authority }
+}
+
+function noMember(shown: CertificateInfo | undefined): NitroError {
+  const message = 'the server is not a member of the cluster of this identity'
+  return new NitroError('CertificateInvalid', message, { details: detailsOf(shown) })
 }
 
 function isValid({ startMs, endMs }: CertificateInfo, atMs: number): boolean {
@@ -224,24 +313,17 @@ function lifetimeOf({ startMs, endMs }: CertificateInfo): number {
 /** The content of an identity from a node's answer. Throws `MalformedFrame`. */
 export function contentOf(answer: CallValue, key: Uint8Array): IdentityContent {
   const fields = new Fields(answer, "the node's answer")
-  const own = (name: string): Uint8Array => Uint8Array.from(fields.bytes(name))
-  return { key, certificate: own('certificate'), authority: own('authority'), endpoints: fields.texts('endpoints') }
-}
-
-/** Returns an error unless the peer has a currently valid member certificate from the cluster's authority. */
-function verifyMember(
-  { certificates: [own] }: LinkSecurity,
-  authority: Uint8Array,
-  { certificates, wallMs }: IdentityPorts,
-): NitroError | undefined {
-  const facts = own === undefined ? undefined : certificates.read(own)
-  if (own === undefined || facts?.holder?.startsWith('member/') !== true || !certificates.isIssuedBy(own, authority)) {
-    return new NitroError('CertificateInvalid', 'the server is not a member of the cluster of this identity', {
-      details: detailsOf(facts),
-    })
+  const pairOf = (of: Fields): Pick<IdentityContent, 'certificate' | 'authority'> => ({
+    certificate: Uint8Array.from(of.bytes('certificate')),
+    authority: Uint8Array.from(of.bytes('authority')),
+  })
+  return {
+    key,
+    ...pairOf(fields),
+    endpoints: fields.texts('endpoints'),
+    ...(fields.has('next') && { next: pairOf(fields.within('next')) }),
+    ...(fields.has('previous') && { previous: Uint8Array.from(fields.bytes('previous')) }),
   }
-  if (isValid(facts, wallMs())) return undefined
-  return new NitroError('CertificateInvalid', "the member's certificate is not valid at this time; compare the clocks")
 }
 
 /** Distinguishes a member of another cluster from a node that has no member certificate yet. */

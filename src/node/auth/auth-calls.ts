@@ -62,8 +62,10 @@ export async function callAuth(
     }
     case 'allows':
       return { allowed: await auth.allows(textOf(params, 'user'), accessOf(params), rangeOf(params).key, options) }
-    case 'namespaceKey':
-      return { key: await auth.namespaceKey(textOf(params, 'namespace'), options) }
+    case 'namespaceKey': {
+      const earlier = typeof params['earlier'] === 'number' ? params['earlier'] : 0
+      return { key: await auth.namespaceKey(textOf(params, 'namespace'), { ...options, earlier }) }
+    }
     default:
       throw new NitroError('UnknownMethod', `there is no call auth.${method}`)
   }

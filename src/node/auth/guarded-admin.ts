@@ -18,6 +18,7 @@ const nonRootCalls: ReadonlyMap<string, Privilege> = new Map([
   // Authorized by the invite, or by the certificate that is being renewed.
   ['trust.enter', 'nobody'],
   ['trust.renew', 'nobody'],
+  ['trust.authorities', 'nobody'],
   ['trust.status', 'user'],
   // Authorized by the state machine, which allows root and the runner.
   ['trust.invite', 'user'],

@@ -23,6 +23,8 @@ const coordinateBytes = 32
 export interface JwtKey {
   readonly issuer: string
   readonly pair: SigningKey
+  /** The first part of its tokens. */
+  readonly header: string
   /** The public key as a JWK. */
   readonly jwk: LoginKey
 }
@@ -32,25 +34,31 @@ export function jwtKey(pair: SigningKey, trust: string, crypto: Crypto): JwtKey 
   const point = { crv: 'P-256', kty: 'EC', x: encode(pair.publicKey, 0), y: encode(pair.publicKey, 1) } as const
   // The thumbprint of RFC 7638: the hash of exactly these fields in this order.
   const kid = base64url(crypto.sha256(utf8(JSON.stringify(point))))
-  return { issuer: `nitrostate:${trust}`, pair, jwk: { ...point, kid, use: 'sig', alg: 'ES256' } }
+  const header = textOf({ alg: 'ES256', typ: 'JWT', kid })
+  return { issuer: `nitrostate:${trust}`, pair, header, jwk: { ...point, kid, use: 'sig', alg: 'ES256' } }
 }
 
 /** `times` are those of the system's clock, in milliseconds. */
 export function signJwt(
-  { issuer, pair, jwk: shown }: JwtKey,
+  { issuer, pair, header }: JwtKey,
   { user, authRevision, endMs }: TokenClaims,
   times: { readonly nowMs: number; readonly endMs: number },
 ): string {
   const iat = Math.floor(times.nowMs / 1_000)
   const exp = Math.floor(times.endMs / 1_000)
   const claims = { iss: issuer, sub: user, aud: audience, iat, exp, rev: authRevision, end: endMs }
-  const signed = `${textOf({ alg: 'ES256', typ: 'JWT', kid: shown.kid })}.${textOf(claims)}`
+  const signed = `${header}.${textOf(claims)}`
   return `${signed}.${base64url(pair.sign(utf8(signed)))}`
 }
 
 /** Whether a token has the form of a JWT. */
 export function isJwt(token: string): boolean {
   return token.startsWith('eyJ')
+}
+
+/** Whether a token says that this key has signed it. */
+export function namesKey(token: string, key: JwtKey): boolean {
+  return token.startsWith(key.header)
 }
 
 /** The claims of a token that this key has signed; else undefined. */

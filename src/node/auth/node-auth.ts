@@ -6,13 +6,14 @@ import { NitroError, OptionRules, emptyBytes, equalBytes, flagNumbers } from '..
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
-import { checkLocalRequest, requestRules } from '../../api/codec.ts'
+import { checkLocalRequest, namespaceKeyRules, requestRules } from '../../api/codec.ts'
 import type {
   Access,
   Auth,
   Engine,
   Identified,
   LoginKey,
+  NamespaceKeyOptions,
   LoginOptions,
   NodeAuth,
   RequestOptions,
@@ -303,9 +304,10 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return this.rights.allows('owner', user, access, key)
   }
 
-  async namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array> {
-    checkLocalRequest(options, 'namespaceKey')
-    return this.rights.namespaceKey('owner', namespace)
+  async namespaceKey(namespace: string, options?: NamespaceKeyOptions): Promise<Uint8Array> {
+    namespaceKeyRules.check(options, 'namespaceKey')
+    options?.signal?.throwIfAborted()
+    return this.rights.namespaceKey('owner', namespace, options?.earlier)
   }
 
   callerOf(connection: object): Principal {

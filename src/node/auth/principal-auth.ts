@@ -3,8 +3,8 @@
  * permissions.
  */
 import type { Principal } from '../../../execution/index.ts'
-import { checkLocalRequest } from '../../api/codec.ts'
-import type { Access, Auth, Engine, Identified, RequestOptions, Shown } from '../../api/index.ts'
+import { checkLocalRequest, namespaceKeyRules } from '../../api/codec.ts'
+import type { Access, Auth, Engine, Identified, NamespaceKeyOptions, RequestOptions, Shown } from '../../api/index.ts'
 import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
 import type { Rights } from './rights.ts'
@@ -30,8 +30,9 @@ export class PrincipalAuth extends EngineAuth implements Auth {
     return this.rights.allows(this.principal(), user, access, key)
   }
 
-  async namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array> {
-    checkLocalRequest(options, 'namespaceKey')
-    return this.rights.namespaceKey(this.principal(), namespace)
+  async namespaceKey(namespace: string, options?: NamespaceKeyOptions): Promise<Uint8Array> {
+    namespaceKeyRules.check(options, 'namespaceKey')
+    options?.signal?.throwIfAborted()
+    return this.rights.namespaceKey(this.principal(), namespace, options?.earlier)
   }
 }

@@ -54,9 +54,10 @@ export class Rights {
 
   /**
    * Returns the key for a namespace's encrypted settings. Throws `PermissionDenied` unless the caller may read the
-   * product's keys of that namespace, and `EncryptionRequired` if the cluster has no authority.
+   * product's keys of that namespace, `EncryptionRequired` if the cluster has no authority, and `NotFound` if it has
+   * not had `earlier` rotations.
    */
-  namespaceKey(caller: Principal | 'owner', namespace: string): Uint8Array {
+  namespaceKey(caller: Principal | 'owner', namespace: string, earlier = 0): Uint8Array {
     const start = `\0${keyTags.product}${latin1(utf8(namespace))}/`
     if (caller !== 'owner' && !this.may(caller.user, 'read', start, prefixEnd(start))) {
       throw new NitroError('PermissionDenied', `the key of ${namespace} requires permission to read its settings`)
@@ -67,7 +68,9 @@ export class Rights {
       throw new NitroError('EncryptionRequired', message)
     }
     if (secret === undefined) throw new NitroError('Unavailable', 'this member has not got the cluster secret')
-    return Uint8Array.from(secret.derive(`${trustPurposes.namespace} ${namespace}`))
+    const asked = secret.inUseAndEarlier(this.options.machine())[earlier]
+    if (asked === undefined) throw new NitroError('NotFound', `there is no key from ${earlier} rotations ago`)
+    return Uint8Array.from(asked.derive(`${trustPurposes.namespace} ${namespace}`))
   }
 
   private may(user: string, mode: 'read' | 'write', start: string, end = `${start}\0`): boolean {

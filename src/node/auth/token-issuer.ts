@@ -2,13 +2,14 @@
  * Issues and verifies the login tokens of users and members, choosing their format and key. Once the cluster has a
  * certificate authority, user tokens are JWTs and all keys are derived from the cluster secret. Before that, tokens are
  * signed with a key from the log, which every backup contains. After the switch, such a token is therefore accepted
- * only if its expiry shows that it could predate the authority. BFT never issues or accepts such a token.
+ * only if its expiry shows that it could predate the authority. BFT never issues or accepts such a token. During a
+ * rotation of the authority, the tokens of both secrets are valid.
  */
-import { NitroError, trustPurposes } from '../../../base/index.ts'
+import { NitroError, flagNumbers, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { LoginKey } from '../../api/index.ts'
-import { isJwt, jwtKey, readJwt, signJwt } from './jwt.ts'
+import { isJwt, jwtKey, namesKey, readJwt, signJwt } from './jwt.ts'
 import type { JwtKey } from './jwt.ts'
 import { readToken, signToken } from './tokens.ts'
 import type { TokenClaims } from './tokens.ts'
@@ -16,6 +17,8 @@ import type { TokenClaims } from './tokens.ts'
 /** Derives keys from the cluster secret. */
 interface KeySource {
   derive(purpose: string): Uint8Array
+  /** The secrets that this one has replaced by rotation, newest first. */
+  earlier(machine: Machine): readonly KeySource[]
 }
 
 export interface TokenIssuerOptions {
@@ -35,7 +38,7 @@ export interface TokenIssuerOptions {
 
 export class TokenIssuer {
   private readonly options: TokenIssuerOptions
-  private known: { readonly secret: KeySource; readonly signingKey: Uint8Array; readonly key: JwtKey } | undefined
+  private readonly known = new WeakMap<KeySource, { readonly signingKey: Uint8Array; readonly key: JwtKey }>()
 
   constructor(options: TokenIssuerOptions) {
     this.options = options
@@ -61,7 +64,7 @@ export class TokenIssuer {
     const { secrets, clock } = this.options
     if (this.usesLogKey(machine)) return signToken(secrets, machine.auth.signingKey, claims)
     const nowMs = clock.wallMs()
-    return signJwt(this.keyOf(machine) ?? noSecret(), claims, { nowMs, endMs: nowMs + ttlMs })
+    return signJwt(this.keysOf(machine)[0] ?? noSecret(), claims, { nowMs, endMs: nowMs + ttlMs })
   }
 
   /**
@@ -69,13 +72,23 @@ export class TokenIssuer {
    */
   issueForMember(machine: Machine, endMs: number): string {
     const claims = { user: '', authRevision: machine.auth.revision, endMs }
-    return signToken(this.options.secrets, this.memberKey(machine), claims)
+    // Until the switch, a member that lags may know only the previous secret.
+    const key = this.memberKeys(machine).at(machine.trust.authority?.previous?.isInUse === true ? -1 : 0)
+    return signToken(this.options.secrets, key ?? noSecret(), claims)
   }
 
-  private memberKey(machine: Machine): Uint8Array {
+  /** The secrets whose tokens are valid, newest first. Empty while this member has none. */
+  private validSecrets(machine: Machine): readonly KeySource[] {
+    const secret = this.options.secret()
+    if (secret === undefined) return []
+    return machine.trust.authority?.previous === undefined ? [secret] : [secret, ...secret.earlier(machine).slice(0, 1)]
+  }
+
+  private memberKeys(machine: Machine): readonly Uint8Array[] {
     const { signingKey } = machine.auth
-    if (this.usesLogKey(machine)) return signingKey
-    return this.options.secrets.mac((this.options.secret() ?? noSecret()).derive(trustPurposes.members), signingKey)
+    if (this.usesLogKey(machine)) return [signingKey]
+    const { secrets } = this.options
+    return this.validSecrets(machine).map((one) => secrets.mac(one.derive(trustPurposes.members), signingKey))
   }
 
   /**
@@ -84,8 +97,9 @@ export class TokenIssuer {
    */
   read(machine: Machine, token: string): TokenClaims | undefined {
     const { secrets, signatures } = this.options
-    if (!isJwt(token)) return readToken(secrets, this.memberKey(machine), token) ?? this.readOld(machine, token)
-    return machine.trust.authority && readJwt(signatures, this.keyOf(machine) ?? noSecret(), token)
+    if (isJwt(token))
+      return machine.trust.authority && readWith(this.keysOf(machine), (key) => readJwt(signatures, key, token))
+    return readWith(this.memberKeys(machine), (key) => readToken(secrets, key, token)) ?? this.readOld(machine, token)
   }
 
   private readOld({ auth, trust }: Machine, token: string): TokenClaims | undefined {
@@ -96,33 +110,44 @@ export class TokenIssuer {
   }
 
   /**
-   * Whether the token is a JWT although this member knows no authority yet. It may prove valid once the member has
-   * caught up.
+   * Whether the token is a JWT although this member knows no authority yet, or is of a key that a rotation may have
+   * added. It may prove valid once the member has caught up.
    */
-  isAhead({ trust }: Machine, token: string): boolean {
-    return trust.authority === undefined && isJwt(token)
+  isAhead(machine: Machine, token: string): boolean {
+    if (!isJwt(token)) return false
+    if (machine.trust.authority === undefined) return true
+    return machine.activation.flagOn(flagNumbers.rotation) && !this.keysOf(machine).some((key) => namesKey(token, key))
   }
 
   /** Returns the public keys for verifying JWTs. Empty while tokens use the HMAC format. */
   publicKeys(machine: Machine): readonly LoginKey[] {
-    const key = this.keyOf(machine)
-    return key === undefined ? [] : [key.jwk]
+    return this.keysOf(machine).map(({ jwk }) => jwk)
   }
 
   /**
-   * The JWT key is derived from the cluster secret and from the key generated when authentication was enabled. Changing
-   * either invalidates all tokens.
+   * The JWT keys, newest first. Each is derived from a cluster secret and from the key generated when authentication
+   * was enabled. Changing either invalidates all tokens.
    */
-  private keyOf({ auth: { enabled, signingKey }, trust }: Machine): JwtKey | undefined {
-    const secret = enabled && trust.authority !== undefined ? this.options.secret() : undefined
-    if (secret === undefined || trust.authority === undefined) return undefined
-    if (this.known?.secret !== secret || this.known.signingKey !== signingKey) {
+  private keysOf(machine: Machine): readonly JwtKey[] {
+    const { enabled, signingKey } = machine.auth
+    const { authority } = machine.trust
+    if (!enabled || authority === undefined) return []
+    return this.validSecrets(machine).map((secret) => {
+      const known = this.known.get(secret)
+      if (known?.signingKey === signingKey) return known.key
       const { crypto, secrets, signatures, trustOf } = this.options
       const pair = signatures.pair(secrets.mac(secret.derive(trustPurposes.logins), signingKey))
-      this.known = { secret, signingKey, key: jwtKey(pair, trustOf(trust.authority.certificate), crypto) }
-    }
-    return this.known.key
+      const key = jwtKey(pair, authority.lineage?.domain ?? trustOf(authority.certificate), crypto)
+      this.known.set(secret, { signingKey, key })
+      return key
+    })
   }
+}
+
+/** The claims that one of the keys verifies. Throws `Unavailable` if there is no key. */
+function readWith<Key>(keys: readonly Key[], read: (key: Key) => TokenClaims | undefined): TokenClaims | undefined {
+  if (keys.length === 0) noSecret()
+  return keys.map(read).find((claims) => claims !== undefined)
 }
 
 function noSecret(): never {

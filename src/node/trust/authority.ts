@@ -2,10 +2,17 @@
  * One member's part of the cluster's certificate authority: creates the authority, distributes the cluster secret, and
  * issues and verifies certificates.
  */
-import { NitroError, certificateBackdateMs, emptyBytes, latin1 } from '../../../base/index.ts'
+import {
+  NitroError,
+  certificateBackdateMs,
+  emptyBytes,
+  equalBytes,
+  latin1,
+  successorName,
+} from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateWithKey, KeyPair, Keys, Random } from '../../../base/index.ts'
-import { encodeTrustArgs, trustFields } from '../../../execution/index.ts'
-import type { Machine, SealedSecret } from '../../../execution/index.ts'
+import { encodeTrustArgs, trustFields, trustLimits } from '../../../execution/index.ts'
+import type { Authority as StoredAuthority, Machine, SealedSecret } from '../../../execution/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine, RequestOptions } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
@@ -38,8 +45,16 @@ export interface CertifiedUser {
   /** `user/NAME`; empty if a foreign authority has issued the certificate. */
   readonly holder: string
   readonly serial: number
-  /** The epoch of the cluster's authority when the certificate was verified. */
-  readonly epoch: number
+  /**
+   * The epoch of the authority that has issued the certificate, or of the cluster's if a foreign one has. It rises when
+   * the holder shows its certificate of the new authority during a rotation, so that the connection stays open.
+   */
+  epoch: number
+}
+
+/** The certificate of the authority whose certificates members present. During a rotation, the previous one until the switch. */
+export function certificateInUse({ certificate, previous }: StoredAuthority): Uint8Array {
+  return previous?.isInUse === true ? previous.certificate : certificate
 }
 
 export class Authority {
@@ -94,34 +109,46 @@ export class Authority {
 
   /** Opens and verifies this member's copy if that has changed. A secret that is known already is kept. */
   private openOwnCopy(machine: Machine): void {
-    const { certificates, keys, replica } = this.options
+    const { keys, replica } = this.options
     const sealed = machine.trust.seals.get(latin1(this.keyPair.publicKeys))
     if (sealed === this.opened?.sealed) return
     const secret = ClusterSecret.of(keys, this.keyPair, machine)
-    const issuer = secret?.authority(machine)
-    const isValid =
-      replica.options.consensus === 'raft' || (issuer !== undefined && certificates.isAuthority?.(issuer) !== false)
+    const isValid = replica.options.consensus === 'raft' || (secret !== undefined && this.isUsable(secret, machine))
     this.opened = sealed && { sealed, isValid }
     if (isValid && this.known?.epoch !== secret?.epoch) this.known = secret ?? this.known
   }
 
-  /** The fingerprint of the authority; empty if there is none, or a Byzantine member has made one that can't be read. */
+  /** Whether the secret opens authorities that can issue, and the certificates that members would present can be read. */
+  private isUsable(secret: ClusterSecret, machine: Machine): boolean {
+    const { certificates } = this.options
+    const { lineage, previous } = machine.trust.authority ?? {}
+    const issuers = [secret.authority(machine), ...(previous === undefined ? [] : [secret.previousAuthority(machine)])]
+    try {
+      for (const one of lineage?.succession ?? []) certificates.read(one)
+    } catch {
+      return false
+    }
+    return issuers.every((one) => one !== undefined && certificates.isAuthority?.(one) !== false)
+  }
+
+  /** The fingerprint of the authority in use; empty if there is none, or a Byzantine member has made one that can't be read. */
   get id(): string {
     const { authority } = this.machine().trust
     try {
-      return authority === undefined ? '' : this.options.certificates.trustOf(authority.certificate)
+      return authority === undefined ? '' : this.options.certificates.trustOf(certificateInUse(authority))
     } catch {
       return ''
     }
   }
 
   /** Throws `Unavailable` while this member can't issue. */
-  private issuer(): CertificateWithKey {
-    const authority = this.secret()?.authority(this.machine())
-    if (authority !== undefined) return authority
-    throw new NitroError('Unavailable', 'this member has not got the cluster secret yet: try again in some seconds', {
-      executed: 'no',
-    })
+  private issuer(certificate: Uint8Array): CertificateWithKey {
+    const machine = this.machine()
+    const secret = this.secret()
+    const isPrevious = equalBytes(certificate, machine.trust.authority?.previous?.certificate ?? emptyBytes)
+    const authority = isPrevious ? secret?.previousAuthority(machine) : secret?.authority(machine)
+    if (authority !== undefined && equalBytes(authority.certificate, certificate)) return authority
+    throw noSecret()
   }
 
   /**
@@ -147,6 +174,38 @@ export class Authority {
       signingKey: request.permissions ? random.bytes(signingKeyBytes) : emptyBytes,
     })
     await engine.command('nitro trust', 'found', args, options)
+  }
+
+  /**
+   * Generates and proposes an authority and a cluster secret that are trusted beside the present ones. The new secret
+   * opens the earlier ones, so it alone restores everything. Throws `Unavailable`, `Conflict`.
+   */
+  async rotate(options?: RequestOptions): Promise<void> {
+    const { certificates, engine, keys, random, wallMs } = this.options
+    const machine = this.machine()
+    const old = this.secret()
+    const issuer = old?.authority(machine)
+    if (old === undefined || issuer === undefined) throw noSecret()
+    const { domain = certificates.trustOf(issuer.certificate), succession = [] } =
+      machine.trust.authority?.lineage ?? {}
+    const secret = new ClusterSecret(keys, old.epoch + 1, random.bytes(secretBytes))
+    const secrets = secret.lockEarlier([old, ...old.earlier(machine)])
+    const startMs = wallMs() - certificateBackdateMs
+    const endMs = wallMs() + authorityMs
+    const { certificate, key } = await certificates.found(startMs, endMs)
+    // Only the name in this certificate matters. Nobody keeps its private key.
+    const holder = successorName(certificates.trustOf(certificate))
+    const { publicKey } = certificates.newKey()
+    const link = await certificates.issue(issuer, { holder, publicKey, serial: 1, startMs, endMs, hosts: [], domain })
+    const chain = [link, issuer.certificate, ...succession].slice(0, 2 * trustLimits.predecessors)
+    const args = encodeTrustArgs({
+      epoch: secret.epoch,
+      certificate,
+      key: secret.lock(key),
+      seals: this.sealFor(secret, this.memberKeys()),
+      lineage: { domain, secrets, succession: chain },
+    })
+    await engine.command('nitro trust', 'rotate', args, options)
   }
 
   /** Public keys of all members that have some, this one first. */
@@ -188,16 +247,20 @@ export class Authority {
     return Math.floor(this.options.wallMs() + Math.min(ttlMs, this.options.ttlMsMax))
   }
 
-  /** Issues a certificate with the given serial number. Throws `Unavailable`. */
-  async issue(request: {
-    readonly holder: string
-    readonly publicKey: Uint8Array
-    readonly serial: number
-    readonly endMs: number
-    readonly hosts: readonly string[]
-  }): Promise<Uint8Array> {
+  /** Issues a certificate with the given serial number. `by` is the certificate of a trusted authority. Throws `Unavailable`. */
+  async issue(
+    by: Uint8Array,
+    request: {
+      readonly holder: string
+      readonly publicKey: Uint8Array
+      readonly serial: number
+      readonly endMs: number
+      readonly hosts: readonly string[]
+    },
+  ): Promise<Uint8Array> {
     const { certificates, wallMs } = this.options
-    return certificates.issue(this.issuer(), { ...request, startMs: wallMs() - certificateBackdateMs })
+    const domain = this.machine().trust.authority?.lineage?.domain
+    return certificates.issue(this.issuer(by), { ...request, domain, startMs: wallMs() - certificateBackdateMs })
   }
 
   /**
@@ -220,8 +283,9 @@ export class Authority {
     this.checkDates(facts)
     // While this member repairs its state, it uses the last known trust data.
     const { machine, trust } = this.options.replica.group?.applier ?? {}
-    const { certificate: authority, epoch = 0 } = trust?.authority ?? {}
-    if (authority !== undefined && tools.isIssuedBy(own, authority)) {
+    const epoch = trust?.authority?.epoch ?? 0
+    const issuerEpoch = trust?.authority && this.epochOf(own, trust.authority)
+    if (issuerEpoch !== undefined) {
       const { holder = '', serial } = facts
       if (trust?.isRevoked(holder, serial) === true) throw revoked(holder)
       if (!holder.startsWith('user/')) return undefined
@@ -231,7 +295,10 @@ export class Authority {
       if (serial > (trust?.serial ?? 0) && machine?.auth.users.has(user) !== true) {
         throw new NitroError('Unavailable', `this member has not heard of ${user} yet`, { executed: 'no' })
       }
-      return { user, holder, serial, epoch }
+      return { user, holder, serial, epoch: issuerEpoch }
+    }
+    if (!isIssued && this.mayBeAhead(facts)) {
+      throw new NitroError('Unavailable', 'this member has not heard of the new authority yet', { executed: 'no' })
     }
     if (!isIssued) throw invalid('another authority than that of this cluster has issued the certificate')
     // The handshake may have been made under an authority of this cluster that was replaced since.
@@ -240,6 +307,23 @@ export class Authority {
     const user = facts.commonName
     if (user === 'root' || user.includes('/')) throw invalid(`only the authority of this cluster can certify ${user}`)
     return user === '' ? undefined : { user, holder: '', serial: 0, epoch }
+  }
+
+  /** The epoch of the trusted authority that has issued a certificate, if any. Throws `CertificateInvalid` if a retired one has. */
+  private epochOf(own: Uint8Array, { certificate, epoch, lineage, previous }: StoredAuthority): number | undefined {
+    const { certificates } = this.options
+    if (certificates.isIssuedBy(own, certificate)) return epoch
+    if (previous !== undefined && certificates.isIssuedBy(own, previous.certificate)) return epoch - 1
+    if (lineage?.succession.some((one, at) => at % 2 === 1 && certificates.isIssuedBy(own, one)) !== true)
+      return undefined
+    throw notRenewed()
+  }
+
+  /** Whether a certificate may be from a rotation that this member has not applied: it has our trust domain, and a later serial. */
+  private mayBeAhead({ holder, serial, trust: domain }: CertificateInfo): boolean {
+    const { authority, serial: last = 0 } = this.options.replica.group?.applier.trust ?? {}
+    if (authority === undefined || holder === undefined || serial <= last) return false
+    return domain === (authority.lineage?.domain ?? this.options.certificates.trustOf(authority.certificate))
   }
 
   /**
@@ -263,6 +347,11 @@ function same(a: Uint8Array, b: Uint8Array): boolean {
   return a.every((byte, at) => byte === b[at])
 }
 
+function noSecret(): NitroError {
+  const message = 'this member has not got the cluster secret yet: try again in some seconds'
+  return new NitroError('Unavailable', message, { executed: 'no' })
+}
+
 function invalid(why: string): NitroError {
   return new NitroError('CertificateInvalid', why)
 }
@@ -275,4 +364,10 @@ function spanOf(ms: number): string {
 
 export function revoked(holder: string): NitroError {
   return new NitroError('CertificateRevoked', `the certificate of ${holder.replace('user/', '')} was revoked`)
+}
+
+export function notRenewed(): NitroError {
+  return invalid(
+    'the certificate was not renewed while the authority was rotated; get another with "nitrostate invite"',
+  )
 }

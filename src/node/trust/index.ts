@@ -9,11 +9,12 @@ import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
 import { offersOf } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
-import { Authority, revoked } from './authority.ts'
+import { Authority, notRenewed, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
 import { TrustReconciler } from './reconciler.ts'
+import { Rotation } from './rotation.ts'
 import { TrustService } from './service.ts'
 
 export interface NodeTrustOptions {
@@ -38,6 +39,8 @@ interface ClosableConnection {
 export class NodeTrust {
   readonly service: TrustService
   readonly authority: Authority
+  /** Returns the certified users of the clients' open links. */
+  linkUsers: () => readonly CertifiedUser[] = () => []
   private readonly options: NodeTrustOptions
   /** Caches the certificate's user for connections that are not links (HTTP and gRPC). */
   private readonly seen = new WeakMap<LinkSecurity, CertifiedUser | 'nobody'>()
@@ -59,7 +62,9 @@ export class NodeTrust {
     const wallMs = (): number => clock.wallMs()
     const authority = new Authority({ replica, engine, keys, random, certificates, ttlMsMax, wallMs, trustedCaUser })
     this.authority = authority
-    this.service = new TrustService({ replica, authority, encryption, engine, random, crypto, certificates })
+    const connected = (): readonly CertifiedUser[] => [...this.connections.values(), ...this.linkUsers()]
+    const rotation = new Rotation({ authority, certificates, engine, wallMs, connected })
+    this.service = new TrustService({ replica, authority, rotation, encryption, engine, random, crypto })
   }
 
   /**
@@ -153,8 +158,10 @@ export class NodeTrust {
   refusal({ holder, serial, epoch }: CertifiedUser): NitroError | undefined {
     const trust = this.options.replica.group?.machine?.trust
     if (trust === undefined || holder === '') return undefined
-    const isVoid = trust.isRevoked(holder, serial) || (trust.authority?.epoch ?? 0) !== epoch
-    return isVoid ? revoked(holder) : undefined
+    if (trust.isRevoked(holder, serial)) return revoked(holder)
+    const { epoch: newest = 0, lineage, previous } = trust.authority ?? {}
+    if (epoch === newest || (epoch === newest - 1 && previous !== undefined)) return undefined
+    return lineage === undefined ? revoked(holder) : notRenewed()
   }
 
   private review(): void {

@@ -11,6 +11,7 @@ import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
 import type { Configuration, Group, Replica } from '../../replica/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
+import { certificateInUse } from './authority.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { certifiedHosts } from './endpoints.ts'
@@ -45,7 +46,8 @@ export const restoredSecretName = 'secret'
 
 /** This member's current certificate. */
 interface MemberCertificate extends Credentials {
-  readonly epoch: number
+  /** The certificate of its authority. */
+  readonly issuer: Uint8Array
   /** The address of the member when it was issued. A discovered replica may learn its address later. */
   readonly address: string
   readonly endMs: number
@@ -195,19 +197,30 @@ export class TrustReconciler {
   private async refreshCredentials(secret: ClusterSecret, machine: Machine): Promise<void> {
     const { certificates, encryption, replica, wallMs } = this.options
     const nowMs = wallMs()
-    const issuer = machine.trust.authority?.certificate
-    if (issuer === undefined) return
+    const { authority } = machine.trust
+    if (authority?.epoch !== secret.epoch) return
+    const { certificate, lineage, previous } = authority
+    const issuer = certificateInUse(authority)
     // If the clock was set back, the certificate starts in the future and would be rejected, so renew it.
-    const isGood = this.own?.epoch === secret.epoch && nowMs < this.own.renewMs && nowMs > this.own.madeMs - hourMs
-    if (!isGood || this.own?.address !== replica.address) this.own = await this.renewed(secret.epoch, issuer)
+    const isGood =
+      this.own !== undefined &&
+      equalBytes(this.own.issuer, issuer) &&
+      nowMs < this.own.renewMs &&
+      nowMs > this.own.madeMs - hourMs
+    if (!isGood || this.own?.address !== replica.address)
+      this.own = await this.renewed(issuer, lineage?.succession.slice(previous?.isInUse === true ? 2 : 0) ?? [])
     const day = Math.floor(nowMs / dayMs)
-    const shown = `${secret.epoch} ${day} ${this.own.renewMs} ${this.own.address}`
+    // A resumed session skips certificates, so each step of a rotation has other ticket keys.
+    const step = previous === undefined ? '' : previous.isInUse ? ' renewing' : ' switched'
+    const shown = `${secret.epoch}${step} ${day} ${this.own.renewMs} ${this.own.address}`
     if (shown === this.shown) return
     this.shown = shown
-    const ticketKeys = [0, 1].map((part) => secret.derive(`${trustPurposes.tickets} ${day} ${part}`))
+    const ticketKeys = [0, 1].map((part) => secret.derive(`${trustPurposes.tickets} ${day} ${part}${step}`))
     const credentials = {
       ...this.own,
-      authorities: [certificates.pem('certificate', issuer)],
+      authorities: [certificate, ...(previous ? [previous.certificate] : [])].map((one) =>
+        certificates.pem('certificate', one),
+      ),
       // All members derive the same keys, so a client can resume its TLS session on any member, even after a failover
       // hours later.
       ticketKeys: concatBytes(ticketKeys).subarray(0, ticketKeysBytes),
@@ -215,7 +228,8 @@ export class TrustReconciler {
     encryption.setCredentials(credentials, this.own.endMs)
   }
 
-  private async renewed(epoch: number, issuer: Uint8Array): Promise<MemberCertificate> {
+  /** `succession` leads clients that know only an earlier authority to `issuer`. */
+  private async renewed(issuer: Uint8Array, succession: readonly Uint8Array[]): Promise<MemberCertificate> {
     const { authority, certificates, replica, wallMs } = this.options
     const { name } = replica.options
     const { address } = replica
@@ -230,12 +244,12 @@ export class TrustReconciler {
       endMs,
       hosts: certifiedHosts(replica),
     }
-    const own = await authority.issue(request)
+    const own = await authority.issue(issuer, request)
     return {
-      epoch,
+      issuer,
       address,
       key: certificates.pem('key', key),
-      certificates: certificates.pem('certificate', own) + certificates.pem('certificate', issuer),
+      certificates: [own, issuer, ...succession].map((one) => certificates.pem('certificate', one)).join(''),
       endMs,
       madeMs: nowMs,
       renewMs: (nowMs + endMs) / 2,

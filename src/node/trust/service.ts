@@ -14,7 +14,7 @@ import {
   latin1,
   utf8,
 } from '../../../base/index.ts'
-import type { Certificates, Crypto, Random } from '../../../base/index.ts'
+import type { Crypto, Random } from '../../../base/index.ts'
 import { authLimits, decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from '../../../execution/index.ts'
 import type { Admitted, Invite } from '../../../execution/index.ts'
 import { encodeInvite } from '../../identity/index.ts'
@@ -23,15 +23,17 @@ import { isClaimed } from '../../replica/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { noMachineInvites } from '../bft-refusals.ts'
+import { certificateInUse } from './authority.ts'
 import type { Authority, CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { clientEndpoints } from './endpoints.ts'
+import type { Rotation } from './rotation.ts'
 
 export interface TrustServiceOptions {
   readonly replica: Replica
   readonly authority: Authority
+  readonly rotation: Rotation
   readonly encryption: NodeEncryption
-  readonly certificates: Certificates
   /** Commands as the owner, which members alone may send. */
   readonly engine: Engine
   readonly random: Random
@@ -54,6 +56,10 @@ export interface IssuedCertificate {
   readonly authority: Uint8Array
   /** Addresses of the members. */
   readonly endpoints: readonly string[]
+  /** During a rotation, before the switch: the new authority, and its certificate for the same key. */
+  readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array }
+  /** During a rotation, after the switch: the old authority. */
+  readonly previous?: Uint8Array
 }
 
 /** Whether a call is about invites, certificates and encryption. */
@@ -70,7 +76,7 @@ export class TrustService {
 
   /** Creates an invite. `by` is the caller's engine, so the state machine checks the caller's permission. */
   async invite(by: Engine, request: InviteOptions): Promise<{ readonly invite: string; readonly number: number }> {
-    const { authority, certificates, crypto, random } = this.options
+    const { authority, crypto, random } = this.options
     const { user, service, role = '', learner = false } = request
     if (user !== undefined && service !== undefined)
       throw invalidInvite('an invite is for a user or for a service, not both')
@@ -97,11 +103,10 @@ export class TrustService {
     const number = trustFields(await by.command('nitro trust', 'invite', args, given)).count('number')
     await this.caughtUp(given)
     await this.settled()
-    const certificate = authority.machine().trust.authority?.certificate ?? emptyBytes
     return {
       invite: encodeInvite({
         endpoints: clientEndpoints(this.options.replica),
-        trust: certificates.trustOf(certificate),
+        trust: authority.id,
         number,
         secret,
       }),
@@ -234,9 +239,15 @@ export class TrustService {
   ): Promise<IssuedCertificate> {
     const { authority } = this.options
     const hosts = ['localhost', '127.0.0.1', '::1']
-    const certificate = await authority.issue({ holder, publicKey, serial, endMs, hosts })
-    const issuer = authority.machine().trust.authority?.certificate ?? emptyBytes
-    return { holder, certificate, authority: issuer, endpoints: clientEndpoints(this.options.replica) }
+    const request = { holder, publicKey, serial, endMs, hosts }
+    const stored = authority.machine().trust.authority
+    const issuer = stored === undefined ? emptyBytes : certificateInUse(stored)
+    const certificate = await authority.issue(issuer, request)
+    const issued = { holder, certificate, authority: issuer, endpoints: clientEndpoints(this.options.replica) }
+    if (stored?.previous === undefined) return issued
+    if (!stored.previous.isInUse) return { ...issued, previous: stored.previous.certificate }
+    const next = { certificate: await authority.issue(stored.certificate, request), authority: stored.certificate }
+    return { ...issued, next }
   }
 
   /** Revokes everything issued to a user or service, or one invite by its number. Throws `NotFound`. */
@@ -262,6 +273,8 @@ export class TrustService {
     const { authority } = this.options
     const { isRequired } = authority.machine().trust
     await authority.found({ required: isRequired, permissions: false }, options)
+    // A rotation that began meanwhile has made the proposal void, and would leave the old certificates valid.
+    if (authority.machine().trust.authority?.lineage !== undefined) await this.replaceAuthority(options)
   }
 
   async require(by: Engine, isRequired: boolean, options?: RequestOptions): Promise<void> {
@@ -338,7 +351,7 @@ export class TrustService {
         return { ...status, members: members.map((one) => ({ ...one })) }
       }
       default:
-        throw new NitroError('UnknownMethod', `there is no call ${method}`)
+        return this.options.rotation.call(method, fields, certified, options)
     }
   }
 }

@@ -8,8 +8,8 @@ import type { Encryption, Link, ListenerCredentials } from '../../../net/index.t
 import type { Identity } from '../../client/index.ts'
 import type { MeshSettings } from './options.ts'
 
-/** How often the identity file is read again, to pick up a renewed certificate. */
-const rereadMs = 60_000
+/** How often the identity file is read again, to pick up a renewed certificate within a step of a rotation. */
+const rereadMs = 5_000
 
 export class MeshTrust {
   readonly encryption: Encryption
@@ -36,7 +36,8 @@ export class MeshTrust {
 
   private own(): ListenerCredentials {
     const { credentials, authorityPem } = this.identity
-    if (this.shown?.key !== credentials.key) this.shown = { ...credentials, authorities: [authorityPem] }
+    const isSame = this.shown?.certificates === credentials.certificates && this.shown.authorities[0] === authorityPem
+    if (this.shown === undefined || !isSame) this.shown = { ...credentials, authorities: [authorityPem] }
     return this.shown
   }
 

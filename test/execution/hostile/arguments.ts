@@ -238,6 +238,16 @@ function trust({ gen, machine }) {
     issued: () => ({ holder: holder(), basis: gen.number(0, serial), endMs: endMs() }),
     revoke: () => gen.pick({ holder: holder() }, { invite: invite() }),
     require: () => ({ required: gen.flag() }),
+    rotate: () => ({
+      epoch: gen.number(epoch, epoch + 1),
+      certificate: key(),
+      key: key(),
+      seals: seals(),
+      lineage: { domain: gen.text('domain'), secrets: key(), succession: gen.list(2, key) },
+    }),
+    renewed: () => ({ epoch: gen.number(epoch), holder: holder() }),
+    switch: () => ({ epoch: gen.number(epoch), force: gen.flag() }),
+    retire: () => ({ epoch: gen.number(epoch) }),
     device: () => ({ id: gen.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
     account: () => ({ user: gen.text('ada'), roles: gen.list(2, () => gen.text('staff')) }),
   }

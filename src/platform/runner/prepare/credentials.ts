@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isBytes, isNitroError } from '../../../../base/index.ts'
+import { RotationCalls } from '../../../client/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { withMembers } from '../../../client/members.ts'
 import { connect, ensureIdentity, identityAt } from '../../../client/environment/index.ts'
@@ -91,16 +92,31 @@ export class Credentials {
 
   /**
    * Replaces the identities that have expired, as after a long outage. Running services have no invite, and read their
-   * file again when they are refused. Never rejects: the next call repeats what has failed.
+   * file again when they are refused. Also takes identities through a rotation of the authority, since a service may
+   * never connect. Never rejects: the next call repeats what has failed.
    */
   async replaceExpired(signal: AbortSignal): Promise<void> {
     for (const [file, { namespace, name }] of this.services) {
       const path = join(this.directory, file)
       const replace = async (): Promise<void> => {
-        if ((await identityAt(path)).isExpired)
-          await ensureIdentity(this.client, `${namespace}/${name}`, path, { signal, timeoutMs: askMs })
+        const identity = await identityAt(path)
+        const options = { signal, timeoutMs: askMs }
+        const trusted = this.client.identity?.server().ca ?? identity.authorityPem
+        if (!identity.isExpired && identity.authorityPem === trusted) return
+        await ensureIdentity(this.client, `${namespace}/${name}`, path, options)
+        if (!identity.isExpired) await this.followRotation(path, options)
       }
       await this.turns.run(file, signal, replace).catch(() => undefined)
+    }
+  }
+
+  private async followRotation(path: string, options: { signal: AbortSignal; timeoutMs: number }): Promise<void> {
+    const identity = await identityAt(path)
+    const own = await connect({ identity, endpoints: this.endpoints, ...options })
+    try {
+      await new RotationCalls(own, options).follow(identity)
+    } finally {
+      await own.close()
     }
   }
 

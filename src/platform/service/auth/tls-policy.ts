@@ -79,7 +79,8 @@ class IdentityPolicy implements TlsPolicy {
 
   private readonly own = (): ListenerCredentials => {
     const { key, cert, ca } = this.identity.server()
-    if (this.credentials?.key !== key) this.credentials = { key, certificates: cert, authorities: [ca] }
+    const isSame = this.credentials?.certificates === cert && this.credentials.authorities[0] === ca
+    if (this.credentials === undefined || !isSame) this.credentials = { key, certificates: cert, authorities: [ca] }
     return this.credentials
   }
 

@@ -35,6 +35,11 @@ export function settingsPrefix(namespace: string, name: string): string {
   return `\0${keyTags.product}${namespace}/settings/${name}/`
 }
 
+/** The associated data that binds a secret to its location. */
+export function locationOf(prefix: string, path: Path): string {
+  return prefix + nameOf(path)
+}
+
 export function changeKey(prefix: string, version: number): string {
   return `${prefix}changes/${String(version).padStart(versionDigits, '0')}`
 }

@@ -12,7 +12,7 @@ import { childOf, deepMerge, treeOf } from '../config/merge.ts'
 import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
-import { checkedValue, isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
+import { checkedValue, isBelow, leavesOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
 import type { Leaf, Leaves, Path } from './leaves.ts'
 import {
   changeKey,
@@ -20,6 +20,7 @@ import {
   decodeState,
   encodeChange,
   encodeState,
+  locationOf,
   noSettings,
   settingsPrefix,
 } from './record.ts'
@@ -57,9 +58,9 @@ export class StoredSettings implements Settings {
   constructor(ports: SettingsPorts, name: string | undefined) {
     this.ports = ports
     this.given = name === undefined ? undefined : serviceName(name)
-    const namespaceKey = async (): Promise<Uint8Array> => {
+    const namespaceKey = async (earlier: number): Promise<Uint8Array> => {
       const [{ auth }, { namespace }] = await Promise.all([ports.state(), ports.names()])
-      return auth.namespaceKey(namespace)
+      return auth.namespaceKey(namespace, { earlier })
     }
     this.cipher = new SecretCipher({ random: ports.random, namespaceKey })
   }
@@ -188,11 +189,6 @@ export class StoredSettings implements Settings {
       }),
     )
   }
-}
-
-/** The associated data that binds a secret to its location. */
-function locationOf(prefix: string, path: Path): string {
-  return prefix + nameOf(path)
 }
 
 function stateOf(entry: Entry | undefined): State {

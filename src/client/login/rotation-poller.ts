@@ -1,0 +1,53 @@
+/** Lets a connected client's identity follow a rotation of the authority, by asking the member at short intervals. */
+import { isNitroError, messageOf } from '../../../base/index.ts'
+import type { Timer } from '../../../base/index.ts'
+import type { Calls } from '../calls.ts'
+import type { ClientSettings } from '../options.ts'
+
+export const rotationPollMs = 5_000
+
+export class RotationPoller {
+  private readonly settings: ClientSettings
+  private readonly calls: Pick<Calls, 'read' | 'change'>
+  private timer: Timer | undefined
+  private running: Promise<void> | undefined
+  private isClosed = false
+
+  constructor(settings: ClientSettings, calls: Pick<Calls, 'read' | 'change'>) {
+    this.settings = settings
+    this.calls = calls
+  }
+
+  /** Asks now, and from then on. Call it for each new connection. */
+  poll(): void {
+    this.timer?.cancel()
+    if (this.isClosed || this.settings.identity === undefined) return
+    this.running ??= this.follow().then((goesOn) => {
+      this.running = undefined
+      if (goesOn && !this.isClosed) this.timer = this.settings.ports.scheduler.after(rotationPollMs, () => this.poll())
+    })
+  }
+
+  /** Returns false if the member's release has no rotation. Never rejects. */
+  private async follow(): Promise<boolean> {
+    const { identity, logger } = this.settings
+    try {
+      await identity?.followRotation((method, params) =>
+        method === 'trust.renew' ? this.calls.change(method, params) : this.calls.read(method, params),
+      )
+    } catch (error) {
+      // Earlier releases want root for every call that they do not know.
+      if (isNitroError(error) && ['UnknownMethod', 'PermissionDenied', 'UserEmpty'].includes(error.code)) return false
+      if (!this.isClosed && !(isNitroError(error) && error.retryable))
+        logger.warn({ reason: messageOf(error) }, 'the identity could not follow the rotation of the authority')
+    }
+    return true
+  }
+
+  /** Stops asking. Returns the attempt that is still running, if any. */
+  close(): Promise<void> | undefined {
+    this.isClosed = true
+    this.timer?.cancel()
+    return this.running
+  }
+}
