@@ -7,10 +7,11 @@ import { join } from 'node:path'
 import { main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { chosenParts } from './harness/parts.ts'
+import { rotation } from './recover/rotation.ts'
 
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
-const parts: Readonly<Record<string, Part>> = {}
+const parts: Readonly<Record<string, Part>> = { rotation }
 
 const { chosen, isShort } = chosenParts('recover', parts)
 await main('recover', async ({ report, directory }) => {
