@@ -1,9 +1,11 @@
 /** The control calls with which the command line and the runner drive and follow a rotation of the authority. */
-import { Fields, NitroError } from '../../base/index.ts'
+import { Fields, NitroError, isNitroError } from '../../base/index.ts'
 import type { RequestOptions } from '../api/index.ts'
 import type { CallParams } from '../wire/index.ts'
 import type { Client, RemoteClient } from './client.ts'
 import type { Identity } from './login/identity.ts'
+
+export { rotationPollMs } from './login/rotation-poller.ts'
 
 /** A rotation, as one member sees it. */
 export interface RotationStatus {
@@ -55,7 +57,7 @@ export class RotationCalls {
 
   private async call(method: string, params: CallParams): Promise<RotationStatus> {
     const answer = await this.client.call(`trust.${method}`, params, this.options).catch((error: unknown) => {
-      if (!(error instanceof NitroError) || error.code !== 'UnknownMethod') throw error
+      if (!isNitroError(error, 'UnknownMethod')) throw error
       throw new NitroError('UnsupportedVersion', 'a rotation needs flag 14, and this member runs an earlier release')
     })
     const fields = new Fields(answer, "the node's answer")

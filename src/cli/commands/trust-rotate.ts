@@ -1,8 +1,9 @@
 /** `nitrostate trust rotate|renew`: replaces the certificate authority and the cluster secret without shutting anybody out. */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
-import { RotationCalls, rotationPollMs } from '../../client/index.ts'
-import type { Client, RotationStatus } from '../../client/index.ts'
+import type { Client } from '../../client/index.ts'
+import { RotationCalls, rotationPollMs } from '../../client/rotation.ts'
+import type { RotationStatus } from '../../client/rotation.ts'
 import { pause } from '../../waiting/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { printDone, printRows } from '../output.ts'
@@ -126,8 +127,8 @@ async function finishRotation(
   if (phase === 'renewing' && !force) mustAllHaveRenewed(await outstandingIn(context, client, shared, status))
   const { sealSecretsAnew } = await import('../../platform/service/tools.ts')
   const ports = { store: client.store, auth: client.auth, random: context.random }
-  // Fails before the switch if keys can't travel over this connection.
-  await client.auth.namespaceKey('nitro', { timeoutMs })
+  // This changes nothing yet, but fails before the switch if there are secrets whose keys this connection can't get.
+  await sealSecretsAnew(ports, { timeoutMs })
   await calls.switch(epoch, force)
   await sealSecretsAnew(ports, { timeoutMs })
   await note(context, `Members use the new authority. Waiting ${switchMs / 1000} s for clients to follow.`)

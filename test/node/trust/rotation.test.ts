@@ -1,8 +1,9 @@
 /** The gradual rotation of the authority, on whole nodes under virtual time. */
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, isMemberOf, successorName } from '../../../base/index.ts'
-import { Identity, RotationCalls, enter, rotationPollMs } from '../../../src/client/index.ts'
+import { Identity, enter } from '../../../src/client/index.ts'
 import type { IdentityContent } from '../../../src/client/index.ts'
+import { RotationCalls, rotationPollMs } from '../../../src/client/rotation.ts'
 import { decodeInvite } from '../../../src/identity/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
 import { ClusterSecret } from '../../../src/node/trust/secret.ts'

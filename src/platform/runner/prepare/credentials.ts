@@ -5,9 +5,9 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isBytes, isNitroError } from '../../../../base/index.ts'
-import { RotationCalls } from '../../../client/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { withMembers } from '../../../client/members.ts'
+import { RotationCalls } from '../../../client/rotation.ts'
 import { connect, ensureIdentity, identityAt } from '../../../client/environment/index.ts'
 import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
@@ -27,6 +27,8 @@ export class Credentials {
   private readonly turns = new KeyedSemaphore(1)
   /** The services that run here, by the names of their identity files. */
   private services = new Map<string, ServiceId>()
+  /** By identity file, the authorities with which it last followed a rotation. */
+  private readonly confirmed = new Map<string, string>()
 
   constructor(client: Client, endpoints: readonly string[], directory: string) {
     this.client = client
@@ -102,9 +104,13 @@ export class Credentials {
         const identity = await identityAt(path)
         const options = { signal, timeoutMs: askMs }
         const trusted = this.client.identity?.server().ca ?? identity.authorityPem
-        if (!identity.isExpired && identity.authorityPem === trusted) return
+        // A file that was made during a rotation has both authorities, but counts as renewed only once it has been used.
+        const isUnused = identity.content.next !== undefined && this.confirmed.get(file) !== trusted
+        if (!identity.isExpired && identity.authorityPem === trusted && !isUnused) return
         await ensureIdentity(this.client, `${namespace}/${name}`, path, options)
-        if (!identity.isExpired) await this.followRotation(path, options)
+        if (identity.isExpired) return
+        await this.followRotation(path, options)
+        this.confirmed.set(file, trusted)
       }
       await this.turns.run(file, signal, replace).catch(() => undefined)
     }

@@ -79,8 +79,13 @@ class IdentityPolicy implements TlsPolicy {
 
   private readonly own = (): ListenerCredentials => {
     const { key, cert, ca } = this.identity.server()
-    const isSame = this.credentials?.certificates === cert && this.credentials.authorities[0] === ca
-    if (this.credentials === undefined || !isSame) this.credentials = { key, certificates: cert, authorities: [ca] }
+    // During a rotation of the authority, the certificate and the authorities also change without the key.
+    if (
+      this.credentials?.key !== key ||
+      this.credentials.certificates !== cert ||
+      this.credentials.authorities[0] !== ca
+    )
+      this.credentials = { key, certificates: cert, authorities: [ca] }
     return this.credentials
   }
 
