@@ -102,6 +102,7 @@ const furtherEntries = new Set([
   'net/sockets/ws-proxy.ts',
   'net/sockets/ws-requests.ts',
   'src/client/members.ts',
+  'src/client/rotation.ts',
   'src/client/shared/shared-client.ts',
   'src/client/web.ts',
   'src/documents/browser/index.ts',
