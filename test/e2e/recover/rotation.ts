@@ -9,11 +9,13 @@ import { createApp } from '../../../src/platform/service/index.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
 import { expect, root, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { withFixture } from '../run/fixture.ts'
 import { AppProcess, compileApps } from '../service/app-process.ts'
 import { EtcdFiles } from '../trust/etcd-files.ts'
 import { Machine } from '../trust/machine.ts'
 import { SecureCluster, names } from '../trust/secure-cluster.ts'
 import { RepeatedRequests } from './rotation-load.ts'
+import { rotatePlatform } from './rotation-platform.ts'
 
 const code = 'correct horse'
 
@@ -28,6 +30,7 @@ export async function rotation(report: Report, directory: string, isShort: boole
   const opened: Opened = [closed.cluster]
   try {
     await rotate(report, closed, opened, isShort)
+    if (!isShort) await withFixture(closed.cluster, directory, 'platform', (fixture) => rotatePlatform(report, fixture))
   } finally {
     for (const one of opened.toReversed()) await one.close()
   }
