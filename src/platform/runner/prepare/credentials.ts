@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { NitroError, isBytes, isNitroError } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { withMembers } from '../../../client/members.ts'
+import { RotationCalls } from '../../../client/rotation.ts'
 import { connect, ensureIdentity, identityAt } from '../../../client/environment/index.ts'
 import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
@@ -26,6 +27,8 @@ export class Credentials {
   private readonly turns = new KeyedSemaphore(1)
   /** The services that run here, by the names of their identity files. */
   private services = new Map<string, ServiceId>()
+  /** By identity file, the authorities with which it last followed a rotation. */
+  private readonly confirmed = new Map<string, string>()
 
   constructor(client: Client, endpoints: readonly string[], directory: string) {
     this.client = client
@@ -91,16 +94,35 @@ export class Credentials {
 
   /**
    * Replaces the identities that have expired, as after a long outage. Running services have no invite, and read their
-   * file again when they are refused. Never rejects: the next call repeats what has failed.
+   * file again when they are refused. Also takes identities through a rotation of the authority, since a service may
+   * never connect. Never rejects: the next call repeats what has failed.
    */
   async replaceExpired(signal: AbortSignal): Promise<void> {
     for (const [file, { namespace, name }] of this.services) {
       const path = join(this.directory, file)
       const replace = async (): Promise<void> => {
-        if ((await identityAt(path)).isExpired)
-          await ensureIdentity(this.client, `${namespace}/${name}`, path, { signal, timeoutMs: askMs })
+        const identity = await identityAt(path)
+        const options = { signal, timeoutMs: askMs }
+        const trusted = this.client.identity?.server().ca ?? identity.authorityPem
+        // A file that was made during a rotation has both authorities, but counts as renewed only once it has been used.
+        const isUnused = identity.content.next !== undefined && this.confirmed.get(file) !== trusted
+        if (!identity.isExpired && identity.authorityPem === trusted && !isUnused) return
+        await ensureIdentity(this.client, `${namespace}/${name}`, path, options)
+        if (identity.isExpired) return
+        await this.followRotation(path, options)
+        this.confirmed.set(file, trusted)
       }
       await this.turns.run(file, signal, replace).catch(() => undefined)
+    }
+  }
+
+  private async followRotation(path: string, options: { signal: AbortSignal; timeoutMs: number }): Promise<void> {
+    const identity = await identityAt(path)
+    const own = await connect({ identity, endpoints: this.endpoints, ...options })
+    try {
+      await new RotationCalls(own, options).follow(identity)
+    } finally {
+      await own.close()
     }
   }
 
