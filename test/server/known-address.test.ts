@@ -67,8 +67,7 @@ async function started(flags: Record<string, string> = {}): Promise<[string, str
   return [options.listen, host.written.split('\n').find((line) => line.includes('another address'))]
 }
 
-const warning = (known: string, own: string): unknown =>
-  expect.stringMatching(`--listen ${known} .*nitrostate member update n1 ${own}`)
+const warning = (known: string, own: string): unknown => expect.stringMatching(`--listen ${known} .*--peers n1=${own},`)
 
 test('a member that is told no address listens where its cluster knows it', async () => {
   expect(await started()).toEqual([usual, undefined])
@@ -100,7 +99,7 @@ test.each([
   ['10.0.0.1:1', { listen: '10.0.0.1:2' }, '10.0.0.1:2'],
   ['10.0.0.1:1', { listen: '10.0.0.2:1' }, '10.0.0.2:1'],
   ['10.0.0.1:1', { listen: '0.0.0.0:2' }, 'HOST:PORT'],
-  ['10.0.0.1:1', { peers: 'n1=10.0.0.1:2,n2=b:1' }, '10.0.0.1:2'],
+  ['10.0.0.1:1', { peers: 'n1=10.0.0.1:2,n2=b:1' }, undefined],
   ['a.example:1', { listen: '127.0.0.1:1' }, '127.0.0.1:1'],
   ['10.0.0.1:1', { listen: '0.0.0.0:1' }, undefined],
   ['10.0.0.1:1', { listen: '127.0.0.1:2', peers: 'n1=10.0.0.1:1,n2=b:1' }, undefined],

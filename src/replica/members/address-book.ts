@@ -19,7 +19,7 @@ export class AddressBook {
   private readonly name: string
   private readonly incarnation: Uint8Array
   private newest: IndexedTable
-  /** Addresses from discovery, by raft id. They count before the table's, which only a leader can change. */
+  /** Addresses from discovery and from moves, by raft id. They count before the table's, which only a quorum can change. */
   private readonly hints = new Map<number, string>()
 
   constructor(name: string, incarnation: Uint8Array, table: IndexedTable) {
@@ -41,6 +41,10 @@ export class AddressBook {
   setHint(member: Member, address: string): void {
     for (const id of this.hints.keys()) if (memberById(this.configuration, id) === undefined) this.hints.delete(id)
     this.hints.set(member.id, address)
+  }
+
+  clearHint(id: number): void {
+    this.hints.delete(id)
   }
 
   /** Takes the table that was applied at an index. The log is the authority. */

@@ -3,6 +3,7 @@
  * accept it. Also processes the bootstrap facts and the member table that a hello carries.
  */
 import {
+  ByteWriter,
   NitroError,
   capabilities,
   emptyBytes,
@@ -25,7 +26,7 @@ import type { AddressBook } from './address-book.ts'
 import type { Bootstrap } from './formation.ts'
 import type { KeyProofs } from './key-proofs.ts'
 import type { PeerChannel } from './links.ts'
-import { memberByName } from './configuration.ts'
+import { isClaimed, memberByName } from './configuration.ts'
 import { checkMember } from './membership.ts'
 import { offerOf } from './offers.ts'
 import type { OwnOffer } from './offers.ts'
@@ -57,6 +58,10 @@ export interface HandshakeOptions {
   readonly active: () => ProgramSet | undefined
   /** Called after a peer's newer member table was stored in the address book. */
   readonly tableHeard: () => void
+  /** Whether this member's address counts before that of a peer's member table. */
+  readonly announcesAddress?: () => boolean
+  /** The hello of a peer, while both links to the peer are up. */
+  readonly linkedAs?: (name: string) => Hello | undefined
   readonly bans: PeerBans
   readonly logger: Logger
 }
@@ -96,13 +101,30 @@ export class Handshakes {
   }
 
   /**
-   * The hello for a link to a peer. A discovered replica says whom it means: another member that has taken over the address
-   * would otherwise accept the link, and drop the good one that it has.
+   * The hello for a link to a peer. It says whom it means: another member that has taken over the address would otherwise
+   * accept the link, and drop the good one that it has.
    */
   helloTo(peer: string, channel: PeerChannel, security: LinkSecurity | undefined): Hello {
     const hello = this.hello(channel, security)
-    const callee = this.options.settings.discovery && this.directory && memberByName(this.directory.configuration, peer)
-    return callee === undefined ? hello : { ...hello, callee: callee.incarnation }
+    const callee = this.directory && memberByName(this.directory.configuration, peer)?.incarnation
+    if (callee === undefined) return hello
+    if (!this.signsAddresses(security)) return { ...hello, callee }
+    return { ...hello, callee, signature: this.options.proofs.sign(addressMessage(hello, callee)) }
+  }
+
+  /** A plain BFT link proves its keys only after the handshake, and a probe never does. */
+  private signsAddresses(security: LinkSecurity | undefined): boolean {
+    return security === undefined && this.options.settings.consensus === 'bft'
+  }
+
+  /** Whether the address in an accepted hello comes from the member that it names, and not from a Byzantine one. */
+  provesAddress({ hello, security }: OtherEnd): boolean {
+    if (!this.signsAddresses(security)) return true
+    const keys = this.directory && memberByName(this.directory.configuration, hello.name)?.keys
+    const message = addressMessage(hello, this.options.identity().incarnation)
+    return (
+      keys !== undefined && hello.signature !== undefined && this.options.proofs.verify(keys, message, hello.signature)
+    )
   }
 
   private plainHello(channel: PeerChannel | 'client'): Hello {
@@ -136,6 +158,7 @@ export class Handshakes {
         capabilities.space,
         ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
         ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
+        ...(this.options.announcesAddress?.() === true ? [capabilities.announcesAddress] : []),
       ],
     }
   }
@@ -143,10 +166,8 @@ export class Handshakes {
   /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
   checkPeer(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
-    const { incarnation, name } = this.options.identity()
-    if (theirs.callee !== undefined && !equalBytes(theirs.callee, incarnation)) {
-      return new NitroError('Unavailable', `this address now belongs to ${name}`)
-    }
+    const { name } = this.options.identity()
+    if (this.isMeantForAnother(theirs)) return new NitroError('Unavailable', `this address now belongs to ${name}`)
     const wrong = verifyPeer(this.plainHello('control'), theirs) ?? this.bans.refusal(theirs.name)
     if (wrong !== undefined) return wrong
     if (theirs.name === name) return new NitroError('DuplicateName', `two processes call themselves ${name}`)
@@ -158,8 +179,32 @@ export class Handshakes {
     return this.directory === undefined ? this.checkWhileForming(other) : this.checkByTable(this.directory, other)
   }
 
+  /** Without discovery, a process that was started in place of the callee must go on to learn why it is no member. */
+  private isMeantForAnother({ callee, capabilities: theirs = [] }: Hello): boolean {
+    if (callee === undefined || equalBytes(callee, this.options.identity().incarnation)) return false
+    if (this.options.settings.discovery !== undefined || theirs.includes(capabilities.discovery)) return true
+    const members = this.directory?.configuration.members ?? []
+    return members.some((member) => isClaimed(member) && equalBytes(member.incarnation, callee))
+  }
+
+  /**
+   * Refuses a second process of a member that is linked, if it runs at another address: its data directory is a copy. If
+   * the first process has died instead, the heartbeats of its links reveal that within seconds.
+   */
+  private checkForCopy(directory: AddressBook, theirs: Hello): NitroError | undefined {
+    const linked = this.options.settings.discovery === undefined ? this.options.linkedAs?.(theirs.name) : undefined
+    if (linked?.capabilities?.includes(capabilities.linkHeartbeats) !== true) return undefined
+    if (linked.address === theirs.address || !equalBytes(linked.incarnation, theirs.incarnation)) return undefined
+    const member = memberByName(directory.configuration, theirs.name)
+    if (member === undefined || directory.addressOf(member) === theirs.address) return undefined
+    const why = `${theirs.name} already runs at ${linked.address}; a copy of its data directory must not be started`
+    return new NitroError('DuplicateName', why)
+  }
+
   private checkByTable(directory: AddressBook, other: OtherEnd): NitroError | undefined {
     const { hello: theirs, security } = other
+    const copy = this.checkForCopy(directory, theirs)
+    if (copy !== undefined) return copy
     const known = memberByName(directory.configuration, theirs.name)?.keys
     const isProven = security !== undefined && known !== undefined && this.hasSigned(known, other)
     const mustProve = security !== undefined && (known !== undefined || this.options.proofs.mustEncrypt())
@@ -264,4 +309,15 @@ export class Handshakes {
       return isNitroError(error) ? error : new NitroError('MalformedFrame', messageOf(error))
     }
   }
+}
+
+/** Returns the bytes by which a member tells `callee` its address. They name the callee, so that it can't pass them on. */
+function addressMessage({ clusterId, incarnation, address }: Hello, callee: Uint8Array): Uint8Array {
+  const writer = new ByteWriter(256)
+  writer.string('nitrostate address')
+  writer.blob(clusterId)
+  writer.blob(incarnation)
+  writer.blob(callee)
+  writer.string(address)
+  return writer.take()
 }

@@ -387,8 +387,13 @@ export class Links {
 
   /** The hello of a peer, while both links to the peer are up. */
   helloOf(name: string): Hello | undefined {
+    return this.endOf(name)?.hello
+  }
+
+  /** A peer as it introduced itself, while both links to the peer are up. */
+  endOf(name: string): OtherEnd | undefined {
     const peer = this.peers.get(name)
-    return peer?.up === true ? peer.end?.hello : undefined
+    return peer?.up === true ? peer.end : undefined
   }
 
   /** The number of peers, connected or not. */

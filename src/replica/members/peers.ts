@@ -32,6 +32,12 @@ export class Peers {
     return memberByName(this.addressBook.configuration, name)?.id
   }
 
+  /** Where a member is reached, even if the member table does not have that address yet; empty for an unknown id. */
+  addressOf(id: number): string {
+    const member = memberById(this.addressBook.configuration, id)
+    return member === undefined ? '' : this.addressBook.addressOf(member) || member.address
+  }
+
   /** Whether a peer can be counted on: it is linked, and not suspended. */
   connected(id: number): boolean {
     return this.linked(id) && !this.suspended.has(id)

@@ -3,7 +3,8 @@
  * trusted to change the membership.
  *
  *   text `nitrostate members 1`, 32 bytes of the cluster's id, uint epoch, uint count, {name of a leaving member}*,
- *   uint count, {name, 16 bytes incarnation, address, 64 bytes of public keys}*, then the signature of the preceding bytes
+ *   uint count, {name, 16 bytes incarnation, address, 64 bytes of public keys}*,
+ *   only if members move (flag 12): uint count, {name, address}*, then the signature of the preceding bytes
  *
  * A change names the epoch that it ends, so it can't be replayed.
  */
@@ -26,6 +27,8 @@ export interface SetChange {
   /** Names of the members that leave. */
   readonly leaving: readonly string[]
   readonly joining: readonly Required<Founder>[]
+  /** Members that stay, and get another address. */
+  readonly moving?: readonly Pick<Founder, 'name' | 'address'>[]
 }
 
 /** Encodes and signs a change. `sign` signs with the operator's key. */
@@ -42,6 +45,12 @@ export function signChange(change: SetChange, sign: (text: Uint8Array) => Uint8A
     writer.raw(incarnation)
     writer.string(address)
     writer.raw(keys)
+  }
+  const { moving = [] } = change
+  if (moving.length > 0) writer.uint(moving.length)
+  for (const { address, name } of moving) {
+    writer.string(name)
+    writer.string(address)
   }
   const text = writer.take()
   return concatBytes([text, sign(text)])
@@ -82,8 +91,21 @@ export function decodeChange(signed: Uint8Array): SetChange {
       keys: reader.raw(keysBytes).slice(),
     })),
   }
+  if (reader.remaining === 0) return change
+  const moving = listOf(reader, () => ({ name: reader.string(), address: reader.string() }))
+  if (moving.length === 0) throw new NitroError('MalformedFrame', 'a change of members has an empty list of moves')
   reader.finish()
-  return change
+  return { ...change, moving }
+}
+
+/** Whether a signed change has addresses that release 0.2.0 cannot read. False for bytes that are no change. */
+export function movesMembers(signed: Uint8Array): boolean {
+  try {
+    return decodeChange(signed).moving !== undefined
+  } catch (error) {
+    if (isNitroError(error)) return false
+    throw error
+  }
 }
 
 function listOf<T>(reader: ByteReader, read: () => T): readonly T[] {
@@ -93,10 +115,18 @@ function listOf<T>(reader: ByteReader, read: () => T): readonly T[] {
 }
 
 /** The member table after a change. Throws `MemberUnknown`, `MemberExists`, `InvalidArgument`, `UnsafeMembershipChange`. */
-export function tableAfter(before: Configuration, { joining, leaving }: SetChange): Configuration {
-  const unknown = leaving.find((name) => memberByName(before, name) === undefined)
+export function tableAfter(before: Configuration, { joining, leaving, moving = [] }: SetChange): Configuration {
+  const unknown = [...leaving, ...moving.map(({ name }) => name)].find(
+    (name) => memberByName(before, name) === undefined,
+  )
   if (unknown !== undefined) throw new NitroError('MemberUnknown', `no member is called ${unknown}`)
-  const staying = before.members.filter(({ name }) => !leaving.includes(name))
+  const staying = before.members
+    .filter(({ name }) => !leaving.includes(name))
+    .map((one) => ({ ...one, address: moving.find(({ name }) => name === one.name)?.address ?? one.address }))
+  for (const { name, address } of moving) {
+    const other = staying.find((one) => one.address === address && one.name !== name)
+    if (other !== undefined) throw new NitroError('InvalidArgument', `${other.name} has the address ${address}`)
+  }
   const joined = joining.map((one, at): Member => ({ ...one, id: before.nextId + at, target: 'voter' }))
   const members = [...staying, ...joined]
   for (const one of joined) checkNew(before, members, one)
