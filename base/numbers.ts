@@ -151,6 +151,7 @@ export const capabilities = {
   space: 9,
   discovery: 10,
   requiresTls: 11,
+  announcesAddress: 12,
 } as const
 
 /**

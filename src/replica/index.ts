@@ -33,7 +33,7 @@ export {
 } from './members/membership.ts'
 export { decodeFrame as decodeDivergenceFrame, encodeFrame as encodeDivergenceFrame } from './divergence/frames.ts'
 export { choiceText, signChoice } from './divergence/signed-choice.ts'
-export { decodeChange, fingerprintOf, signChange } from './members/signed-change.ts'
+export { decodeChange, fingerprintOf, movesMembers, signChange } from './members/signed-change.ts'
 export { newKeyOrderText } from './draws/key-renewal.ts'
 export type { SetChange } from './members/signed-change.ts'
 export type { Folded, Folding, FoldSource } from './ports/folding.ts'

@@ -8,7 +8,7 @@
 import { NitroError, asNitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import { signedBatchesFlag } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
-import type { Session } from '../../net/index.ts'
+import type { OtherEnd, Session } from '../../net/index.ts'
 import type { Consistency } from '../api/index.ts'
 import { nodeKeys, nodeSecrets } from '../storage/index.ts'
 import { frameKinds } from '../wire/index.ts'
@@ -29,6 +29,8 @@ import { Handshakes } from './members/handshakes.ts'
 import type { LinkProofs } from './members/handshakes.ts'
 import { KeyProofs } from './members/key-proofs.ts'
 import { Links } from './members/links.ts'
+import { MoveFile } from './members/move-file.ts'
+import { Moves } from './members/moves.ts'
 import { OwnOffer } from './members/offers.ts'
 import { Refusals } from './members/refusals.ts'
 import { fingerprintOf } from './members/signed-change.ts'
@@ -81,6 +83,9 @@ export class Replica {
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
   private readonly alarmFile: AlarmFile
+  private readonly moveFile: MoveFile
+  /** Set while this node is a member without `discover`. */
+  private moves: Moves | undefined
   private readonly interruptedCalls: ReportFile
 
   /**
@@ -128,6 +133,7 @@ export class Replica {
     this.startedMs = ports.clock.monotonicMs()
     this.stopped = new Promise((resolve) => (this.settle = resolve))
     this.alarmFile = new AlarmFile(ports, options.dataDir)
+    this.moveFile = new MoveFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
     this.interruptedCalls = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
     const signing: Pick<LinkProofs, 'sign' | 'verify'> = {
@@ -158,9 +164,13 @@ export class Replica {
       tableHeard: () => {
         // Links are changed after this handshake, not in the middle of it.
         ports.scheduler.endOfTurn(() => {
-          if (this.ending === undefined) this.group?.peers.relink()
+          if (this.ending !== undefined) return
+          this.moves?.review()
+          this.group?.peers.relink()
         })
       },
+      announcesAddress: () => this.moves?.announcesAddress === true,
+      linkedAs: (name) => this.links.helloOf(name),
       logger: ports.logger,
     })
     const events: LinkEvents = {
@@ -169,6 +179,7 @@ export class Replica {
       isAuthenticRefusal: (refusal, security, peer) => this.handshakes.isAuthenticRefusal(refusal, security, peer),
       changed: (name, up) => {
         if (up) this.refusals.end(name)
+        if (up) this.linkedTo(name)
         if (!up) this.handshakes.bootstrap?.forget(name)
         else if (this.handshakes.bootstrap !== undefined) this.broadcastFacts()
         // This node may have formed the cluster while it waited for the proof of a founder, which has then missed its facts.
@@ -195,6 +206,7 @@ export class Replica {
     const { peers, join } = this.options
     if (identity.stage === 'member') {
       await this.alarmFile.load()
+      if (this.discovery === undefined) await this.moveFile.load()
       if (this.options.programs.length > 0) await this.interruptedCalls.read()
       const parts = await this.dataDirectory.openMember()
       if (this.discovery !== undefined) void this.links.holdUntil(this.discovery.lookForOriginal())
@@ -298,12 +310,20 @@ export class Replica {
       discovery: this.discovery,
       newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
       events: {
-        configured: (copy) => this.dataDirectory.membership.remember(copy),
+        configured: (copy) => {
+          this.dataDirectory.membership.remember(copy)
+          this.moves?.review()
+        },
         changed: () => this.changed(),
         fatal: (error) => this.fatal(error),
       },
     })
     this.handshakes.directory = directory
+    if (this.discovery === undefined) {
+      const { options: settings, ports, group: member, moveFile: file } = this
+      const founders = this.dataDirectory.identity.bootstrap
+      this.moves = new Moves({ settings, ports, member, addressBook: directory, file, founders })
+    }
     this.group.start()
     this.discovery?.follow(this.group, directory)
     this.changed()
@@ -350,9 +370,22 @@ export class Replica {
   adoptPeer(session: Session): void {
     const { channel } = session.remote
     if (this.ending === undefined) this.discovery?.dialedBy(session.remote)
+    this.takeAddress(session.otherEnd)
     // A peer that uses channel `client` only asks whether it would be accepted.
     if (channel === 'client') session.close()
     else this.links.adopt(session, channel)
+  }
+
+  /** A peer that this node has dialed announces its address, too. Links are changed after they have come up, not meanwhile. */
+  private linkedTo(name: string): void {
+    const end = this.links.endOf(name)
+    if (this.moves !== undefined && end?.hasDialed === false)
+      this.ports.scheduler.endOfTurn(() => this.takeAddress(end))
+  }
+
+  private takeAddress(end: OtherEnd): void {
+    if (this.ending === undefined && this.moves?.isNews(end.hello) === true && this.handshakes.provesAddress(end))
+      this.moves.heard(end.hello)
   }
 
   private message(name: string, channel: PeerChannel, kind: number, payload: Uint8Array): void {
@@ -476,12 +509,14 @@ export class Replica {
     this.changed()
     this.handshakes.bootstrap?.fail(new NitroError('Closed', 'the node was closed while forming the cluster'))
     this.links.close()
+    this.moves?.stop()
     this.dataDirectory.space.stopWaiting()
     const discoveryStopped = this.discovery?.stop(reason)
     try {
       await this.group?.health.during(this.group.stop(reason))
     } finally {
       if (discoveryStopped !== undefined) await discoveryStopped
+      await this.moveFile.written
       await this.dataDirectory.close(this.group === undefined)
     }
     this.changed()

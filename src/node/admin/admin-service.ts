@@ -13,6 +13,7 @@ import {
   flagsUpTo,
   lacking,
   namesOf,
+  signedBatchesFlag,
 } from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
 import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role, WatchList } from '../../api/index.ts'
@@ -24,6 +25,7 @@ import {
   memberById,
   memberByName,
   memberRole,
+  movesMembers,
   planAdd,
   planPromote,
   planRemove,
@@ -35,7 +37,7 @@ import {
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { noAddressChanges, noLearners } from '../bft-refusals.ts'
+import { noAddressChanges, noLearners, noMovesYet } from '../bft-refusals.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
@@ -96,7 +98,7 @@ export class AdminService {
   /** Address of the leader that this node follows; empty when the node knows no leader. */
   leaderAddress(): string {
     const { group } = this.replica
-    return group === undefined ? '' : (memberById(group.configuration, group.leaderId)?.address ?? '')
+    return group === undefined ? '' : group.peers.addressOf(group.leaderId)
   }
 
   /** Runs a call by name, as clients send it. Throws NitroError. */
@@ -252,6 +254,7 @@ export class AdminService {
       throw new NitroError('ProtocolMismatch', "this cluster runs Raft, whose members change without an operator's key")
     }
     if (!isBytes(bytes)) throw new NitroError('InvalidArgument', 'changeMembers: signed must be bytes')
+    if (movesMembers(bytes) && this.group.machine?.activation.flagOn(signedBatchesFlag) !== true) throw noMovesYet()
     const done = signed.change(Uint8Array.from(bytes)).then(() => null)
     this.pendingForwards.add(done)
     return done.finally(() => this.pendingForwards.delete(done))

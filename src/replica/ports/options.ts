@@ -27,6 +27,8 @@ export interface ReplicaOptions {
   readonly address: string
   /** Founding members by name, this one included. */
   readonly peers: Readonly<Record<string, string>>
+  /** Whether `peers` was given. Its default is this node alone. */
+  readonly hasPeers?: boolean | undefined
   /** Addresses of a running cluster to join; empty to form one. */
   readonly join: readonly string[]
   /** The credentials of this node, if it joins with an invite. */
@@ -141,6 +143,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     dataDir: settings.dataDir,
     address,
     peers: Object.keys(peers).length > 0 || join.length > 0 || discovery !== undefined ? peers : { [name]: address },
+    hasPeers: Object.keys(peers).length > 0,
     join,
     discovery,
     invite: settings.invite,
