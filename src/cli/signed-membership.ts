@@ -25,6 +25,7 @@ export interface NewMember {
 interface MemberChange {
   readonly joining?: readonly NewMember[]
   readonly leaving?: readonly string[]
+  readonly moving?: readonly NewMember[]
   /** Those of the joining nodes, in any order. */
   readonly fingerprints?: readonly string[] | undefined
   /** Whether the change may put the key of draws at risk. */
@@ -54,7 +55,7 @@ export async function changeMembers(
   { admin, trust }: Client,
   shared: SharedOptions,
   keyFile: string,
-  { joining = [], leaving = [], fingerprints, force }: MemberChange,
+  { joining = [], leaving = [], moving = [], fingerprints, force }: MemberChange,
 ): Promise<void> {
   const { timeoutMs } = shared
   const key = await readOperatorKey(homePath(keyFile))
@@ -64,7 +65,7 @@ export async function changeMembers(
     await checkFingerprint(card, fingerprints, async () => (await trust.status({ timeoutMs })).isRequired)
   const { clusterId, epoch } = await admin.card({ timeoutMs })
   if (force !== true) await requireHolders(context, admin, shared, leaving, joining.length)
-  const change = { clusterId, epoch, leaving, joining: cards }
+  const change = { clusterId, epoch, leaving, joining: cards, moving }
   await admin.changeMembers(
     signChange(change, (text) => key.sign(text)),
     { timeoutMs },

@@ -21,8 +21,15 @@ export function noLearners(code: ErrorCode = 'ProtocolMismatch'): NitroError {
 export function noAddressChanges(): NitroError {
   return new NitroError(
     'PermissionDenied',
-    'BFT members keep their addresses, because the operator signs them: start the member at the new address on an empty directory, ' +
-      'and run "nitrostate member replace NAME ADDRESS --operator-key FILE"',
+    'the operator signs the addresses of BFT members: run "nitrostate member update NAME ADDRESS --operator-key FILE"',
+  )
+}
+
+export function noMovesYet(): NitroError {
+  return new NitroError(
+    'UnsupportedVersion',
+    'BFT members can be given other addresses once flag 12 is on: upgrade all members, and keep the new --peers until then',
+    { executed: 'no' },
   )
 }
 

@@ -90,6 +90,6 @@ test('a mistake about the operator changes nothing, and its hint names the way f
   expect((await run('member remove d', '--operator-key', join(directory, 'other.key'))).err).toMatch(
     /^hint: give --operator-key/m,
   )
-  expect((await run('member update d d:2')).err).toMatch(/^hint: .*member replace/m)
+  expect((await run('member update d d:2')).err).toMatch(/^hint: .*member update .* --operator-key/m)
   expect((await run('member list -o value')).out).toBe('a\nb\nc\nd\n')
 })

@@ -175,9 +175,19 @@ function updateCommand(context: CliContext): Command {
     .description('change the address of a member; it keeps its data')
     .argument('<name>', 'name of the member')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
-    .action((name: string, address: string, _options: unknown, command: Command) =>
-      change(context, command, { updated: name, address }, async ({ admin }, options) => {
-        await admin.updateMember(name, address, options)
+    .argument('[more...]', 'with BFT: names and addresses of further members for the same change')
+    .addOption(operatorKeyOption())
+    .action((name: string, address: string, more: readonly string[], flags: OperatorKeyFlag, command: Command) =>
+      change(context, command, { updated: name, address }, async (client, options) => {
+        const { operatorKey } = flags
+        if (operatorKey !== undefined) {
+          // The members stay the same, so the key of draws is not at risk.
+          const request = { moving: [{ name, address }, ...pairsOf(more)], force: true }
+          await changeMembers(context, client, sharedOptions(context, command), operatorKey, request)
+          return 'If a member still runs at its old address, stop it, and start it on its own data directory at the new one.'
+        }
+        if (more.length > 0) throw new NitroError('InvalidArgument', 'several members at once need --operator-key')
+        await client.admin.updateMember(name, address, options)
         return `Now stop ${name}, and start it on its own data directory with --listen ${address}.`
       }),
     )

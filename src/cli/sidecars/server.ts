@@ -34,6 +34,7 @@ export function startServerSidecars(
   const { runner, gateway } = startSidecars(context, {
     member: { dataDir, address: advertise, isPlain: options.tls === 'off' },
     endpoints: [advertise, ...Object.values(options.peers ?? {}), ...(options.join ?? [])],
+    hasPeers: options.peers !== undefined,
     // The gateway and its dashboard believe the member that they are connected to. They end with this one anyway.
     gatewayEndpoints: isBft ? [advertise] : undefined,
     directory: join(resolve(dataDir), 'services'),

@@ -12,6 +12,8 @@ import { sidecarSpawner } from './process.ts'
 export interface SidecarOptions {
   readonly member: Member
   readonly endpoints: readonly string[]
+  /** Whether `endpoints` come from `--peers`. Those of an identity are then left out: the cluster may have moved away from them. */
+  readonly hasPeers?: boolean | undefined
   /** Takes the place of `endpoints`, and of those in its identity, for the gateway. */
   readonly gatewayEndpoints?: readonly string[] | undefined
   /** Holds the runner's data directory and both identity files. */
@@ -83,7 +85,8 @@ export function startSidecars(context: CliContext, options: SidecarOptions): Sid
           if (!isPlain) throw error
         })
         isPlain = identity === undefined
-        const all = [...new Set([...options.endpoints, ...(identity?.endpoints ?? [])])].slice(0, endpointsMax)
+        const stored = options.hasPeers === true ? [] : (identity?.endpoints ?? [])
+        const all = [...new Set([...options.endpoints, ...stored])].slice(0, endpointsMax)
         const endpoints = name === 'gateway' ? (options.gatewayEndpoints ?? all) : all
         return [...args(), '--endpoints', endpoints.join(','), ...(identity === undefined ? [] : ['--identity', path])]
       },

@@ -71,9 +71,10 @@ export function auditedCall(method: string, params: CallParams): Deed | undefine
 function describeChange(signed: unknown): string {
   if (!isBytes(signed)) return ''
   try {
-    const { joining, leaving } = decodeChange(signed)
+    const { joining, leaving, moving = [] } = decodeChange(signed)
     const added = joining.map(({ name, address }) => `add ${name} ${address}`)
-    return [...leaving.map((name) => `remove ${name}`), ...added].join(', ')
+    const moved = moving.map(({ name, address }) => `update ${name} ${address}`)
+    return [...leaving.map((name) => `remove ${name}`), ...added, ...moved].join(', ')
   } catch (error) {
     if (!isNitroError(error)) throw error
     return ''
