@@ -182,8 +182,8 @@ export class Replica {
         if (up) this.linkedTo(name)
         if (!up) this.handshakes.bootstrap?.forget(name)
         else if (this.handshakes.bootstrap !== undefined) this.broadcastFacts()
-        // This node may have formed the cluster while it waited for the proof of a founder, which has then missed its facts.
-        else if (keyProofs !== undefined && this.links.helloOf(name)?.clusterId.length === 0) this.broadcastFacts()
+        // This node may have formed the cluster before the links to a founder were up, which has then missed its facts.
+        else if (this.links.helloOf(name)?.clusterId.length === 0) this.broadcastFacts()
         this.group?.linkChanged(name, up)
       },
       message: (name, channel, kind, payload) => this.message(name, channel, kind, payload),
