@@ -173,6 +173,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
         this.onRoundFailed()
         if (this.connector.isCertificateRefused) this.recoverIdentity()
       },
+      // That cluster may grant the locks of these sessions to others at once.
+      foundOtherCluster: (refusal) => this.sessions.loseAll(refusal),
       login: login && ((connection) => login.on(connection)),
       loginRefused: (error) => this.onRefused(error),
     })

@@ -32,11 +32,17 @@ const hintPauseMs = 5_000
  */
 const spreadMs = 5_000
 
+/** How long the client waits for silent endpoints while others lead to another cluster. A restored cluster may be smaller. */
+const replacedAfterMs = 10_000
+const replacedAdvice = 'if that cluster was restored or recovered, restart this program, or connect a new client'
+
 export interface ConnectorEvents {
   /** A connection is up: requests can be sent. */
   up(connection: Connection): void
   /** A round of dialing failed at every endpoint. Another round follows. */
   roundFailed(): void
+  /** In such a round, some endpoint led to another cluster. */
+  foundOtherCluster?(refusal: NitroError): void
   /** Logs in on a connection before the connection is used. Absent if the client has no user. */
   readonly login?: ((connection: Connection) => Promise<void>) | undefined
   loginRefused?(error: NitroError): void
@@ -61,6 +67,9 @@ export class Connector {
   private clusterId: Uint8Array = emptyBytes
   /** Whether the cluster consists of discovered replicas, which may found a new one without an operator. */
   private isDiscovered = false
+  /** Since when every round of dialing has failed, and has found another cluster. */
+  private foreignSinceMs: number | undefined
+  private hasLoggedReplacement = false
   private hinted = ''
   private readonly hintsBefore = new WeakMap<Connection, LeaderHint>()
   /** A move to a leader that is planned. */
@@ -119,19 +128,32 @@ export class Connector {
   /** Returns `WrongCluster` if another cluster has taken the place of this client's cluster. */
   private replacedError(): NitroError | undefined {
     const reasons = this.settings.endpoints.map((address) => this.reasons.get(address))
-    if (!this.isDiscovered) return reasons.every((one) => one?.code === 'WrongCluster') ? reasons[0] : undefined
     if (reasons.includes(undefined)) return undefined
-    const foreign = reasons.filter(
-      (one) => one?.code === 'WrongCluster' || one?.details['reason'] === 'another authority',
-    )
-    // As long as some endpoint is merely down, the client's own cluster may come back there. But a name of several
-    // machines is more current than the addresses of former members.
-    const refusal =
-      foreign.length === reasons.length ? foreign[0] : foreign.find((one) => one?.details['machines'] !== undefined)
+    const refusal = this.isDiscovered ? refusalOfReplicas(reasons) : this.refusalOfMembers(reasons)
     if (refusal === undefined || refusal.code === 'WrongCluster') return refusal
     const message =
       'the cluster was founded anew or has replaced its authority: connect a new client, with a new invite'
     return new NitroError('WrongCluster', message, { executed: 'no', cause: refusal })
+  }
+
+  private refusalOfMembers(reasons: readonly (NitroError | undefined)[]): NitroError | undefined {
+    if (reasons.every((one) => one?.code === 'WrongCluster')) return reasons[0]
+    const nowMs = this.settings.ports.clock.monotonicMs()
+    return nowMs - (this.foreignSinceMs ?? nowMs) >= replacedAfterMs ? reasons.find(isForeign) : undefined
+  }
+
+  /** Looks for signs of another cluster after a round in which no endpoint served. */
+  private reviewFailedRound(): void {
+    if (this.clusterId.length === 0) return
+    const { endpoints, logger, ports } = this.settings
+    const foreign = endpoints.map((address) => this.reasons.get(address)).filter(isForeign)
+    this.foreignSinceMs = foreign.length === 0 ? undefined : (this.foreignSinceMs ?? ports.clock.monotonicMs())
+    const refusal = foreign.find((one) => one?.code === 'WrongCluster')
+    if (refusal !== undefined) this.events.foundOtherCluster?.(refusal)
+    const replaced = this.hasLoggedReplacement ? undefined : this.replacedError()
+    if (replaced === undefined) return
+    this.hasLoggedReplacement = true
+    logger.error({ code: replaced.code, reason: replaced.message }, 'another cluster has replaced that of this client')
   }
 
   /** The refusal to report when every endpoint has refused for good, so that dialing again would not help. */
@@ -168,6 +190,7 @@ export class Connector {
     if (connection !== undefined) this.adopt(connection)
     else if (!this.stopping.signal.aborted) {
       this.dialLater()
+      this.reviewFailedRound()
       this.events.roundFailed()
     }
   }
@@ -217,7 +240,8 @@ export class Connector {
     // Such a node may become a member of any cluster while the connection lasts.
     if (theirs.clusterId.length === 0)
       return new NitroError('NotBootstrapped', `${theirs.name} belongs to no cluster yet`)
-    return new NitroError('WrongCluster', `${theirs.name} belongs to another cluster than this client was connected to`)
+    const message = `${theirs.name} belongs to another cluster than this client was connected to; ${replacedAdvice}`
+    return new NitroError('WrongCluster', message)
   }
 
   /** Opens an additional session to an address, for one stream. Throws what dialing throws. */
@@ -236,6 +260,8 @@ export class Connector {
     if (name !== undefined) this.names.set(connection, name)
     this.note(name ?? address, undefined)
     this.backoff.reset()
+    this.foreignSinceMs = undefined
+    this.hasLoggedReplacement = false
     this.stallTimeout.allowFor(tookMs)
     this.connections.add(connection)
     return connection
@@ -443,6 +469,19 @@ export class Connector {
       for (const connection of this.connections) connection.close()
     })
   }
+}
+
+function isForeign(reason: NitroError | undefined): boolean {
+  return reason?.code === 'WrongCluster' || reason?.details['reason'] === 'another authority'
+}
+
+/**
+ * As long as some endpoint is merely down, the client's own cluster may come back there. But a name of several machines is
+ * more current than the addresses of former members.
+ */
+function refusalOfReplicas(reasons: readonly (NitroError | undefined)[]): NitroError | undefined {
+  const foreign = reasons.filter(isForeign)
+  return foreign.length === reasons.length ? foreign[0] : foreign.find((one) => one?.details['machines'] !== undefined)
 }
 
 function sameProcess(a: Session, b: Session): boolean {

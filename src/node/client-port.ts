@@ -133,7 +133,11 @@ export class ClientPort {
   /** Tells the client where the leader is, and whether this node is about to leave. */
   sendLeaderHint(leaving: boolean): void {
     if (!this.isClosed) {
-      const hint = { leader: this.options.admin.leaderAddress(), leaving }
+      const leader = this.options.admin.leaderAddress()
+      // A client that came before the cluster had formed does not know its id, and would not notice a restore. One of
+      // release 0.2.0 makes a new handshake only if it is told to leave.
+      const isUninformed = leader !== '' && this.session.local?.clusterId.length === 0
+      const hint = { leader, leaving: leaving || isUninformed }
       this.session.send(frameKinds.leaderHint, encodeLeaderHint(hint))
     }
   }

@@ -2,7 +2,7 @@
  * Runs the handshake on a node's incoming links. Sessions of members go to the replica; each client gets a
  * `ClientPort`, which is tracked here.
  */
-import { NitroError, asNitroError, messageOf } from '../../base/index.ts'
+import { NitroError, asNitroError, equalBytes, latin1, messageOf } from '../../base/index.ts'
 import { acceptSession } from '../../net/index.ts'
 import type { Hello, Link, LinkSecurity } from '../../net/index.ts'
 import { memberCallName } from '../replica/index.ts'
@@ -39,6 +39,8 @@ export class Clients {
   private readonly all = new Set<ClientPort>()
   /** The names of peers whose refusal has been logged, so that their retries are not logged again. */
   private readonly suspects = new Set<string>()
+  /** The start ids of the clients of other clusters that have been logged. */
+  private readonly strangers = new Set<string>()
 
   constructor(options: ClientsOptions) {
     this.options = options
@@ -74,6 +76,7 @@ export class Clients {
       try {
         isForCard = this.awaitsOperator
         certified = this.clientAt(link)
+        this.checkCluster(theirs, link.remote)
         passed = this.passedAt(link)
         return this.options.replica.handshakes.hello('client', link.security, false)
       } catch (error) {
@@ -97,6 +100,21 @@ export class Clients {
       },
       (error: unknown) => logger.debug({ remote: link.remote, reason: messageOf(error) }, 'handshake failed'),
     )
+  }
+
+  /**
+   * Does for clients of release 0.2.0 what later ones do themselves. They would stay with a node that is about to form a
+   * restored cluster, and once it has formed, they wait for their own cluster without an error. Throws `NotBootstrapped`.
+   */
+  private checkCluster({ clusterId, name, startId }: Hello, remote: string): void {
+    if (clusterId.length === 0) return
+    const { ports, replica } = this.options
+    const own = replica.dataDirectory.identity.clusterId
+    if (own === undefined) throw new NitroError('NotBootstrapped', `${replica.options.name} belongs to no cluster yet`)
+    const id = latin1(startId)
+    if (equalBytes(own, clusterId) || this.strangers.has(id) || this.strangers.size === suspectsMax) return
+    this.strangers.add(id)
+    ports.logger.warn({ client: name, remote }, 'a client of another cluster asks here; after a restore, restart it')
   }
 
   private answerReplica(hello: Hello, { page, remote, security }: Link): Hello | NitroError {

@@ -72,6 +72,15 @@ export class Sessions {
     return session
   }
 
+  /** Ends every session as lost before its time, because another cluster has appeared in the place of theirs. */
+  loseAll(cause: NitroError): void {
+    for (const session of this.sessions) {
+      const { lease } = session
+      const message = `lease ${lease} is given up: ${cause.message}`
+      session.end('lost', new NitroError('LeaseLost', message, { details: { lease }, cause }))
+    }
+  }
+
   /** Ends every session as lost, because no more renewals can be sent. */
   close(): void {
     this.closed = true

@@ -134,3 +134,13 @@ test('a restore that is refused for its keys leaves nothing, so the next one fin
   expect(await world.disk('a').list('data')).toEqual([])
   await restore('a')
 })
+
+test('a new volume, which has the folder lost+found, takes a restore and keeps that folder', async () => {
+  await backUp(3, 'a')
+  await world.disk('a').makeDirectory('data/lost+found')
+  await restore('a')
+  const [node] = (await world.form('a')) as [Node]
+  open.add(node)
+  expect((await node.store.range({ countOnly: true })).count).toBe(3)
+  expect(await world.disk('a').list('data')).toContain('lost+found')
+})
