@@ -44,9 +44,9 @@ function aboutMissing({ missing }: MoveFacts): string {
   )
 }
 
-function aboutSigning({ hasOperator, moves }: MoveFacts): string {
+function aboutSigning({ hasOperator, moves, settings }: MoveFacts): string {
   if (!hasOperator)
     return 'this cluster has no operator who could sign new addresses: always start its members with the new --peers'
   const pairs = moves.map(({ name, address }) => `${name} ${address}`).join(' ')
-  return `the member table has outdated addresses: run "nitrostate member update ${pairs} --operator-key FILE"`
+  return `the member table has outdated addresses: run "nitrostate member update ${pairs} --endpoints ${settings.address} --operator-key FILE"`
 }

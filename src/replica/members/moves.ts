@@ -13,6 +13,7 @@
  */
 import { capabilities, messageOf } from '../../../base/index.ts'
 import type { ConfChangeV2 } from '../../../consensus/index.ts'
+import { isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
@@ -75,7 +76,7 @@ export class Moves {
     this.options = options
     const { addressBook, file, member, settings } = options
     const { address, name, peers } = settings
-    this.isListed = settings.hasPeers === true && peers[name] === address
+    this.isListed = settings.hasPeers === true && peers[name] === address && isDialable(address)
     const { self } = this
     if (this.isListed && self !== undefined && self.address !== address && this.settledAt !== address) {
       const others = addressBook.configuration.members.filter((one) => one !== self && this.listedElsewhere(one))
@@ -135,7 +136,7 @@ export class Moves {
   heard(hello: Hello): void {
     const { addressBook, member } = this.options
     const peer = memberByName(addressBook.configuration, hello.name)
-    if (peer === undefined || member.halted) return
+    if (peer === undefined || member.halted || !isDialable(hello.address)) return
     const before = addressBook.addressOf(peer)
     if (hello.address === peer.address) this.forget(peer.id)
     else if (hello.capabilities?.includes(capabilities.announcesAddress) === true)
@@ -219,5 +220,14 @@ export class Moves {
 
   stop(): void {
     this.stopping.abort()
+  }
+}
+
+/** An announced address comes from a peer, and may appear in a command that the log recommends. */
+function isDialable(address: string): boolean {
+  try {
+    return !isWildcard(parseAddress(address).host)
+  } catch {
+    return false
   }
 }

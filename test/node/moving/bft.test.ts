@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { capabilities } from '../../../base/index.ts'
 import { connectSession } from '../../../net/index.ts'
+import type { Hello } from '../../../net/index.ts'
 import { signChange } from '../../../src/replica/index.ts'
 import { change, key, operator } from '../signed-members.ts'
 import { encrypted } from '../trust/bft-world.ts'
@@ -50,7 +51,7 @@ test.each([
   await on('z').store.put('moved', 'yes')
   await world.pass(7_000)
   expect(world.warnings.get('z')).toEqual([
-    expect.stringContaining('"nitrostate member update a b:1 b a:1 c y:1 d z:1 --operator-key FILE"'),
+    expect.stringContaining('"nitrostate member update a b:1 b a:1 c y:1 d z:1 --endpoints z:1 --operator-key FILE"'),
   ])
   await sign(on('z'), moved)
   await world.agreeOn('a=b b=a c=y d=z')
@@ -103,11 +104,9 @@ test('while members of release 0.2.0 may come back, a cluster moves, but takes n
   await expect(sign(on('z'), moved)).rejects.toMatchObject({ code: 'UnsupportedVersion' })
 })
 
-test('a member cannot announce an address in the name of another', async () => {
-  await found()
-  const real = on('d').replica.handshakes.helloTo('a', 'control', undefined)
-  await world.halt(['d'])
-  const hello = { ...real, channel: 'client' as const, address: 'elsewhere:1' }
+/** Sends a hello that announces its address to `a`. */
+async function probeA(given: Hello): Promise<void> {
+  const hello = { ...given, channel: 'client' as const }
   expect(hello.capabilities).toContain(capabilities.announcesAddress)
   const link = await world.network.transport('c').dial('a:1', { timeoutMs: 1_000 })
   const session = await connectSession(link, hello, {
@@ -117,5 +116,24 @@ test('a member cannot announce an address in the name of another', async () => {
   })
   await world.pass(100)
   session.close()
+}
+
+test('a member cannot announce an address in the name of another', async () => {
+  await found()
+  const real = on('d').replica.handshakes.helloTo('a', 'control', undefined)
+  await world.halt(['d'])
+  await probeA({ ...real, address: 'elsewhere:1' })
   expect(on('a').replica.group?.peers.addressOf(4)).toBe('d:1')
 })
+
+test.each(['0.0.0.0:1', 'nowhere', 'x; echo:1'])(
+  'a member that announces the address %s is not followed',
+  async (advertise) => {
+    await found()
+    const { replica } = on('d')
+    await world.halt(['d'])
+    Object.defineProperty(replica, 'address', { value: advertise })
+    await probeA(replica.handshakes.helloTo('a', 'control', undefined))
+    expect(on('a').replica.group?.peers.addressOf(4)).toBe('d:1')
+  },
+)
