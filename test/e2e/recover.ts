@@ -7,10 +7,12 @@ import { join } from 'node:path'
 import { main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { chosenParts } from './harness/parts.ts'
+import { addresses } from './recover/addresses.ts'
+import { clients } from './recover/clients.ts'
 
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
-const parts: Readonly<Record<string, Part>> = {}
+const parts: Readonly<Record<string, Part>> = { addresses, clients }
 
 const { chosen, isShort } = chosenParts('recover', parts)
 await main('recover', async ({ report, directory }) => {
