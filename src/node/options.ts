@@ -28,7 +28,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly listen?: string | undefined
   /** The address at which others reach this node, if it differs from `listen`. */
   readonly advertise?: string | undefined
-  /** All founding members by name, this one included. */
+  /** The addresses of all members by name, this one included: of the founders, or of a cluster whose members have moved. */
   readonly peers?: Readonly<Record<string, string>> | undefined
   /** Addresses of members of a running cluster that this node is to join. */
   readonly join?: readonly string[] | undefined

@@ -51,7 +51,7 @@ export const settings = {
     'peers',
     '--peers <name=host:port,...>',
     'NITROSTATE_PEERS',
-    'all founding members of a new cluster, this node included; the same list on each',
+    'all members of a new cluster, or of one that has moved, this node included; the same list on each',
   ),
   join: setting('list', '--join <host:port,...>', 'NITROSTATE_JOIN', 'members of a running cluster to join'),
   learner: setting(
