@@ -71,11 +71,8 @@ test.each([
   await client.store.collection('m/').put('k', 'after')
   const mirror = await client.store.collection('m/').mirror()
   let ended: unknown
-  client.store
-    .watch({ prefix: 'm/' })
-    [Symbol.asyncIterator]()
-    .next()
-    .catch((error: unknown) => (ended = error))
+  const events = client.store.watch({ prefix: 'm/' })[Symbol.asyncIterator]()
+  events.next().catch((error: unknown) => (ended = error))
   const node = await replace(names)
   await world.pass(1_500)
   expect([session.state, lock.signal.aborted]).toEqual(['lost', true])
@@ -93,11 +90,8 @@ test('a client with an identity learns that the restored cluster has another aut
   const { node, replace } = await backedUp()
   const client = await world.client(all, { identity: await world.identity(node, { user: 'ada', role: 'root' }) })
   let ended: unknown
-  client.store
-    .watch({ prefix: 'm/' })
-    [Symbol.asyncIterator]()
-    .next()
-    .catch((error: unknown) => (ended = error))
+  const events = client.store.watch({ prefix: 'm/' })[Symbol.asyncIterator]()
+  events.next().catch((error: unknown) => (ended = error))
   await replace(['a'])
   await world.pass(15_000)
   expect(ended).toMatchObject({ code: 'WrongCluster', message: expect.stringContaining('new invite') })

@@ -21,6 +21,7 @@ beforeEach(() => {
 afterEach(() => world[Symbol.asyncDispose]())
 
 const on = (host: string): Member => world.at.get(host) as Member
+const expectTable = (table: string, hosts?: string[]): Promise<void> => world.expectTable(table, hosts)
 
 async function sign(at: Member, hosts: Hosts): Promise<void> {
   const { clusterId, epoch } = await at.admin.card()
@@ -54,7 +55,7 @@ test.each([
     expect.stringContaining('"nitrostate member update a b:1 b a:1 c y:1 d z:1 --endpoints z:1 --operator-key FILE"'),
   ])
   await sign(on('z'), moved)
-  await world.agreeOn('a=b b=a c=y d=z')
+  await expectTable('a=b b=a c=y d=z')
   await world.halt()
   for (const [name, host] of Object.entries(moved)) await world.start(name, host)
   await on('y').ready({ timeoutMs: 10_000 })
@@ -67,9 +68,9 @@ test('a member that stays, and is down until the addresses are signed, catches u
   await world.halt()
   await world.serve(hosts, ['b', 'c', 'd'])
   await sign(on('x'), { b: 'x', c: 'y', d: 'z' })
-  await world.agreeOn('a=a! b=x c=y d=z')
+  await expectTable('a=a! b=x c=y d=z')
   await world.serve(old, ['a'])
-  await world.agreeOn('a=a b=x c=y d=z')
+  await expectTable('a=a b=x c=y d=z')
 })
 
 test('a new member joins before the addresses are signed, and another one after', async () => {
@@ -79,7 +80,7 @@ test('a new member joins before the addresses are signed, and another one after'
     await on(name).ready({ timeoutMs: 20_000 })
     if (name === 'e') await sign(on('z'), moved)
   }
-  await world.agreeOn('a=b b=a c=y d=z e=e f=f')
+  await expectTable('a=b b=a c=y d=z e=e f=f')
 })
 
 test('a cluster without an operator serves for as long as it is given the list', async () => {
@@ -95,7 +96,7 @@ test('a signed move is refused if an address is taken, or a name is unknown', as
   await found()
   await expect(sign(on('a'), { a: 'b' })).rejects.toThrow('b has the address b:1')
   await expect(sign(on('a'), { e: 'x' })).rejects.toMatchObject({ code: 'MemberUnknown' })
-  await world.agreeOn('a=a b=b c=c d=d')
+  await expectTable('a=a b=b c=c d=d')
 })
 
 test('while members of release 0.2.0 may come back, a cluster moves, but takes no signed move', async () => {

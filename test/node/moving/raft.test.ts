@@ -15,6 +15,7 @@ beforeEach(() => {
 afterEach(() => world[Symbol.asyncDispose]())
 
 const on = (host: string): Member => world.at.get(host) as Member
+const expectTable = (table: string, hosts?: string[]): Promise<void> => world.expectTable(table, hosts)
 
 async function found(): Promise<void> {
   await world.serve(old)
@@ -42,7 +43,7 @@ test.each([
   await found()
   await world.halt()
   await world.serve(hosts)
-  await world.agreeOn(table)
+  await expectTable(table)
   await world.pass(10_000)
   expect([...world.warnings.values()].flat()).toEqual([])
   await world.halt()
@@ -55,14 +56,14 @@ test.each(['a', 'c'])('%s moves alone while the others run with the old list', a
   await found()
   await world.halt([name])
   await world.serve({ ...old, [name]: 'x' }, [name])
-  await world.agreeOn('a=a b=b c=c'.replace(`=${name}`, '=x'))
+  await expectTable('a=a b=b c=c'.replace(`=${name}`, '=x'))
 })
 
 test('two swap their addresses while the third runs with the old list, and no link is dropped for the wrong member', async () => {
   await found()
   await world.halt(['b', 'c'])
   await world.serve({ a: 'a', b: 'c', c: 'b' }, ['b', 'c'])
-  await world.agreeOn('a=a b=c c=b')
+  await expectTable('a=a b=c c=b')
   expect([...world.warnings.values()].flat().join()).not.toContain('DuplicateName')
   expect(world.warnings.get('a')?.join()).not.toContain(', not ')
 })
@@ -73,11 +74,11 @@ test('a cluster moves over TLS, back again, and takes a new member', async () =>
   for (const [hosts, table] of [[moved, 'a=x b=y c=z'] as const, [old, 'a=a b=b c=c'] as const]) {
     await world.halt()
     await world.serve(hosts)
-    await world.agreeOn(table)
+    await expectTable(table)
   }
   await world.start('d', 'd', { invite: (await on('a').trust.invite({})).invite })
   await on('d').ready()
-  await world.agreeOn('a=a b=b c=c d=d')
+  await expectTable('a=a b=b c=c d=d')
 })
 
 test('a member that has joined and a learner move like founders', async () => {
@@ -87,7 +88,7 @@ test('a member that has joined and a learner move like founders', async () => {
   await world.pass(2_000)
   await world.halt()
   await world.serve(moved)
-  await world.agreeOn('a=x b=y c=z')
+  await expectTable('a=x b=y c=z')
   expect((await on('x').admin.members()).map(({ role }) => role)).toEqual(['voter', 'voter', 'learner'])
 })
 
@@ -103,7 +104,7 @@ test.each(['a', 'c'])('%s is down during the move, and its old address is never 
   }
   expect(world.warnings.get('y')).toEqual([expect.stringContaining(`not found: ${late} at `)])
   await world.serve(moved, [late])
-  await world.agreeOn('a=x b=y c=z')
+  await expectTable('a=x b=y c=z')
   expect(dialed).toEqual([])
 })
 
@@ -111,9 +112,9 @@ test('a member that stays, but is down while the others move, finds them with it
   await found()
   await world.halt()
   await world.serve({ a: 'a', b: 'y', c: 'z' }, ['b', 'c'])
-  await world.agreeOn('a=a! b=y c=z')
+  await expectTable('a=a! b=y c=z')
   await world.serve(old, ['a'])
-  await world.agreeOn('a=a b=y c=z')
+  await expectTable('a=a b=y c=z')
 })
 
 test.each([100, 900, 1_100, 1_300, 1_500])('a power cut %i ms into the move only delays it', async (ms) => {
@@ -127,7 +128,7 @@ test.each([100, 900, 1_100, 1_300, 1_500])('a power cut %i ms into the move only
   }
   await world.halt()
   await world.serve(moved)
-  await world.agreeOn('a=x b=y c=z')
+  await expectTable('a=x b=y c=z')
 })
 
 test('without a majority the log names whom it misses, and no command that needs a majority', async () => {
@@ -154,7 +155,7 @@ test.each([
   await world.halt()
   await world.serve(hosts)
   const others = `a=${hosts.a} b=${hosts.b}`
-  await world.agreeOn(`${others} c=${hosts.c}`)
+  await expectTable(`${others} c=${hosts.c}`)
   await on(hosts.a).admin.updateMember('c', 'w:1')
   await world.pass(1_000)
   await world.halt()
@@ -164,7 +165,7 @@ test.each([
   expect(world.warnings.get(hosts.c)).toEqual([expect.stringContaining('start it with --listen w:1')])
   await world.halt([hosts.c])
   await world.start('c', 'w', { peers: peersAt(hosts) })
-  await world.agreeOn(`${others} c=w`)
+  await expectTable(`${others} c=w`)
 })
 
 test('the founding list does not undo a replacement', async () => {
@@ -178,7 +179,7 @@ test('the founding list does not undo a replacement', async () => {
   const dialed = await watchHosts('c')
   await world.serve(old, ['a', 'b'])
   await world.start('c', 'w', { peers: peersAt(old) })
-  await world.agreeOn('a=a b=b c=w')
+  await expectTable('a=a b=b c=w')
   expect(dialed).toEqual([])
 })
 
@@ -186,7 +187,7 @@ test('a damaged record of moves is ignored', async () => {
   await found()
   await world.halt()
   await world.serve(moved)
-  await world.agreeOn('a=x b=y c=z')
+  await expectTable('a=x b=y c=z')
   await world.halt()
   world.diskOf('a').damage('data/moves', (bytes) => (bytes[10] = (bytes[10] as number) ^ 1))
   await world.serve(moved)
@@ -198,7 +199,7 @@ test('another cluster at a new address is refused, and neither table changes', a
   await world.halt(['a', 'c'])
   await world.start('other', 'z', { name: 'c' })
   await world.serve({ a: 'x', b: 'b', c: 'z' }, ['a'])
-  await world.agreeOn('a=x b=b c=c!', ['x', 'b'])
+  await expectTable('a=x b=b c=c!', ['x', 'b'])
   expect(world.warnings.get('x')?.join()).toContain('belongs to another cluster')
   expect(await world.table('z')).toBe('c=z')
 })
@@ -208,6 +209,6 @@ test.each(['a', 'c'])('a copy of the directory of %s does not displace the runni
   const files = [...world.diskOf(name).image()].filter(([path]) => !/^data\/(?:state|lock)/.test(path))
   await world.start(name, 'x', { peers: peersAt({ ...old, [name]: 'x' }) }, new MemoryFiles({ image: new Map(files) }))
   await world.pass(10_000)
-  await world.agreeOn('a=a b=b c=c', ['a', 'b', 'c'])
+  await expectTable('a=a b=b c=c', ['a', 'b', 'c'])
   expect(world.warnings.get('x')?.join()).toContain(`${name} already runs at ${name}:1`)
 })

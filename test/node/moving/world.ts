@@ -52,7 +52,7 @@ export class MovingWorld extends BftWorld {
 
   /** Stops the members on these hosts, by default all. */
   async halt(hosts = [...this.at.keys()]): Promise<void> {
-    await Promise.all(hosts.map((host) => this.at.get(host)?.close({ transfer: false })))
+    await Promise.all(hosts.map((host) => (this.at.get(host) as Member).close({ transfer: false })))
     for (const host of hosts) this.at.delete(host)
   }
 
@@ -71,7 +71,7 @@ export class MovingWorld extends BftWorld {
   }
 
   /** Waits until these hosts, by default all, have this table. */
-  async agreeOn(table: string, hosts = [...this.at.keys()]): Promise<void> {
+  async expectTable(table: string, hosts = [...this.at.keys()]): Promise<void> {
     let tables: string[] = []
     for (let waitedMs = 0; waitedMs < 15_000; waitedMs += 250) {
       tables = await Promise.all(hosts.map((host) => this.table(host)))
