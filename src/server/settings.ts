@@ -387,7 +387,7 @@ export const settings = {
   ),
   scrubInterval: setting(
     'text',
-    '--scrub-interval <time>',
+    '--scrub-interval <time|off>',
     'NITROSTATE_SCRUB_INTERVAL',
     'time in which all data is read once to find and repair damage, such as 7d, or off (default: 1d)',
   ),

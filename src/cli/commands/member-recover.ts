@@ -23,8 +23,9 @@ interface RecoverFlags {
 }
 
 const examples = `
-Use this only if a majority of the members is gone for good. Stop the others first. Their directories
-are read to the end of their logs, and stay as they are. Writes that only the lost members had are gone.
+Use this only if a majority of the members is gone for good. Stop the others first. Their
+directories are read to the end of their logs, and stay as they are. Writes that only the lost
+members had are gone.
 
 Examples:
   # what does each hold, and which is best?

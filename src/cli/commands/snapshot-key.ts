@@ -5,12 +5,14 @@ import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
 import { diskError, generateBackupKey } from '../../storage/index.ts'
 import { note, type CliContext } from '../context.ts'
+import { printRecord } from '../output.ts'
+import { addSharedOptions, sharedOptions } from '../shared-options.ts'
 
 export function snapshotKeyCommand(context: CliContext): Command {
-  return new Command('key')
+  return addSharedOptions(new Command('key'), ['output'])
     .description('make a key for encrypted backups: write the private key to a file, and print the public key')
     .argument('<file>', 'key file to create, in the format of age-keygen', homePath)
-    .action(async (file: string) => {
+    .action(async (file: string, _options: unknown, command: Command) => {
       const { privateKey, publicKey } = await generateBackupKey()
       const content = `# public key: ${publicKey}\n${privateKey}\n`
       await writeFile(file, content, { flag: 'wx', mode: 0o600, flush: true }).catch((error: unknown) => {
@@ -18,7 +20,7 @@ export function snapshotKeyCommand(context: CliContext): Command {
         if (failure.details['errno'] !== 'EEXIST') throw failure
         throw new NitroError('InvalidArgument', `${file} exists, and backups may depend on it; name another file`)
       })
-      await context.stdout.write(`${publicKey}\n`)
+      await printRecord(context, sharedOptions(context, command).output ?? 'value', { file, publicKey }, 'publicKey')
       await note(context, `Keep ${file} away from the servers and the backups. Without it, no backup can be restored.`)
     })
 }

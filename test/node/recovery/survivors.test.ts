@@ -26,7 +26,7 @@ const till = (step) => ({
   version: 1,
   methods: {
     add(tx) {
-      const total = Number(tx.get('total')?.text() ?? 0) + step
+      const total = Number(new TextDecoder().decode(tx.get('total'))) + step
       tx.put('total', String(total))
       return total
     },
