@@ -3,7 +3,7 @@ import { NitroError, OptionRules, checkObject, hex, systemRandom } from '../../b
 import type { Crypto, Files, Random } from '../../base/index.ts'
 import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
-import { foundingBytes, recoveryName, seedName } from '../replica/index.ts'
+import { foundingBytes, minRevisionName, recoveryName, saveMinRevision, seedName } from '../replica/index.ts'
 import {
   decryptSecret,
   isEtcdSnapshot,
@@ -27,6 +27,7 @@ const restoreRules = new OptionRules<RestoreOptions>({
   peers: 'object',
   keys: 'string',
   keyFile: 'string',
+  minRevision: 'number',
   skipHashCheck: 'boolean',
   onProgress: 'function',
   files: 'object',
@@ -53,6 +54,11 @@ export interface RestoreOptions {
    * new cluster.
    */
   readonly keys?: string | undefined
+  /**
+   * The new cluster continues at this revision at least; the same for all its members. Give a number above the revisions of
+   * any cluster that was restored from this backup before, or their fencing tokens are given out again.
+   */
+  readonly minRevision?: number | undefined
   /** Accepts a database of etcd that has no checksum, such as the file `member/snap/db` of a stopped member. */
   readonly skipHashCheck?: boolean | undefined
   /** Gets the share of a snapshot of etcd that has been converted, from 0 to 1. */
@@ -88,8 +94,17 @@ type Seed = Omit<RestoreResult, 'clusterId'>
 type Ports = { readonly files: Files; readonly crypto: Crypto }
 
 const incarnationBytes = 16
+/** Leaves room for 10^15 further revisions below the greatest safe integer. */
+export const minRevisionMax = 8e15
 /** What a new volume has, and what an interrupted restore and a refused start leave. */
-const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`, recoveryName, lockName])
+const ignoredNames: ReadonlySet<string> = new Set([
+  'lost+found',
+  `${seedName}.tmp`,
+  minRevisionName,
+  `${minRevisionName}.tmp`,
+  recoveryName,
+  lockName,
+])
 
 /**
  * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the
@@ -104,6 +119,9 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const crypto = options.crypto ?? nodeCrypto
   const { file, dataDir, name = 'restored', listen, peers } = options
   checkNewMember(options)
+  const { minRevision = 0 } = options
+  if (!Number.isInteger(minRevision) || minRevision < 0 || minRevision > minRevisionMax)
+    throw new NitroError('InvalidArgument', `minRevision: must be a whole number from 0 to ${minRevisionMax}`)
   const save = (await isEtcdSnapshot(files, file)) ? saveSeedOfEtcd : saveSeed
   const seed = await save(options, { files, crypto })
   const incarnation = (options.random ?? systemRandom).bytes(incarnationBytes)
@@ -155,6 +173,7 @@ async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Prom
   if (keys !== undefined) secret = await secretOf(trust, keys, files)
   else if (encryptedSecret && keyFile !== undefined) secret = await decryptSecret(files, encryptedSecret, keyFile)
   await files.makeDirectory(dataDir)
+  await saveMinRevision(files, dataDir, options.minRevision)
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
   if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
   await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(files, file, keyFile), crypto)
@@ -169,6 +188,7 @@ async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports)
   await checkEmpty(files, dataDir)
   return withEtcdSnapshot(file, { files, crypto, skipHashCheck, onProgress }, async ({ info, chunks }) => {
     await files.makeDirectory(dataDir)
+    await saveMinRevision(files, dataDir, options.minRevision)
     const { revision, records } = await saveSnapshotFile(files, `${dataDir}/${seedName}`, chunks, crypto)
     onProgress?.(1)
     return { revision, records, inviteAnew: [], hadDrawKey: false, etcd: info }

@@ -78,6 +78,39 @@ test('two members restored from one file form a new cluster with its keys, far a
   expect(await world.disk('a').list('data')).not.toContain('seed')
 })
 
+test.each([
+  [5e9, 5e9],
+  [7, 1e9 + 2],
+])('with minRevision %i, the cluster continues after %i', async (minRevision, expected) => {
+  await backUp(2, 'a')
+  const files = world.disk('a')
+  await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name: 'a', listen: 'a:1', files, minRevision })
+  const [node] = (await world.form('a')) as [Node]
+  open.add(node)
+  expect((await node.store.put('new', 'v')).revision).toBe(expected + 1)
+  expect(await files.list('data')).not.toContain('seed-revision')
+})
+
+test('members that were restored with different minRevision do not form a cluster', async () => {
+  await backUp(1, 'a', 'b')
+  const peers = { a: 'a:1', b: 'b:1' }
+  for (const [name, minRevision] of Object.entries({ a: 5e9, b: 6e9 })) {
+    const files = world.disk(name)
+    await restoreSnapshot({
+      file: 'backups/one',
+      dataDir: 'data',
+      name,
+      listen: `${name}:1`,
+      peers,
+      files,
+      minRevision,
+    })
+    open.add(await world.open(name, { peers }))
+  }
+  await world.pass(5_000)
+  expect([...open].map((node) => node.status().clusterId)).toEqual(['', ''])
+})
+
 test('a restore with the wrong keys leaves nothing from which a member could start without them', async () => {
   await backUp(1, 'a')
   const files = world.disk('a')

@@ -128,7 +128,7 @@ function nextSteps({ invocation }: CliContext, result: RecoverResult, flags: Rec
     steps.push(`Publish the new key of draws before the next draw: "${invocation} draw --key".`)
   if (dataDir === undefined) {
     const own = ['--name', 'NAME', '--data-dir', 'DIR', '--listen', 'HOST:PORT', '--peers', 'LIST']
-    const restore = command('snapshot', 'restore', save as string, ...own)
+    const restore = command('snapshot', 'restore', save as string, ...own, '--min-revision', String(result.minRevision))
     const keysNote = keys === undefined ? '' : ` For one of them, add ${shellLine(['--keys', keys])}.`
     return [...steps, `Now restore each new member from the file.${keysNote}\n${restore}`]
   }

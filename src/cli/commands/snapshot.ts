@@ -18,7 +18,7 @@ import {
   withEtcdSnapshot,
 } from '../../storage/index.ts'
 import type { BackupInfo, EtcdSnapshotInfo } from '../../storage/index.ts'
-import { endpoint } from '../arguments.ts'
+import { endpoint, integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { keyFileOption } from '../key-file.ts'
@@ -42,6 +42,7 @@ interface RestoreFlags {
   readonly peers?: Readonly<Record<string, string>>
   readonly keys?: string
   readonly keyFile?: string
+  readonly minRevision?: number
   readonly skipHashCheck?: boolean
 }
 
@@ -164,6 +165,7 @@ function restoreCommand(context: CliContext): Command {
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
     .addOption(keyFileOption())
+    .option('--min-revision <n>', 'continue at this revision at least, if the file was restored before', integer(1))
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const { inviteAnew, hadDrawKey, hasUnusedSecret, etcd, ...own } = await withPercentage(

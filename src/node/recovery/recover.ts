@@ -27,7 +27,7 @@ import {
 } from '../../storage/index.ts'
 import { guardOf } from '../method-guard.ts'
 import { interrupterOf } from '../node-ports.ts'
-import { checkRestoreTarget, restoreSnapshot } from '../restore.ts'
+import { checkRestoreTarget, minRevisionMax, restoreSnapshot } from '../restore.ts'
 import { checkDirectories, checkOneCluster } from './directories.ts'
 import { checkRecoverOptions } from './options.ts'
 import type { RecoverOptions, RecoverResult, Survivor, UnusableDirectory } from './options.ts'
@@ -48,7 +48,7 @@ const neededNames = [
 
 /**
  * Reads the data directories that are left of a cluster, with their logs to the end, and makes the first member of a new
- * cluster from the best one. As after `restoreSnapshot`, the cluster id is new, and revisions continue 10^9 higher.
+ * cluster from the best one. As after `restoreSnapshot`, the cluster id is new, and revisions keep rising.
  * Identities and secrets stay valid. Writes that only the lost members had are gone.
  *
  * Throws `DirectoryLocked` if a node runs on a directory, `WrongCluster` if they belong to several clusters, `StateDamaged`
@@ -159,7 +159,8 @@ class Recovery {
     }
     checkOneCluster(survivors)
     const keys = [...this.directoryOfKeys].find(([publicKeys]) => best.open.sealedFor.has(publicKeys))?.[1]
-    const result = { survivors, unusable, best: best.survivor, keys, restored: undefined }
+    const minRevision = Math.min(Math.max(Math.floor(systemClock.wallMs()), 1) * 1000, minRevisionMax)
+    const result = { minRevision, survivors, unusable, best: best.survivor, keys, restored: undefined }
     if (dataDir === undefined && save === undefined) return result
     const file = save ?? `${scratch}/snapshot`
     await saveSnapshotFile(nodeFiles, file, best.open.chunks())
@@ -167,7 +168,7 @@ class Recovery {
     this.best = undefined
     await nodeFiles.remove(best.copy)
     if (dataDir === undefined) return result
-    return { ...result, restored: await restoreSnapshot({ file, dataDir, name, listen, keys }) }
+    return { ...result, restored: await restoreSnapshot({ file, dataDir, name, listen, keys, minRevision }) }
   }
 
   async close(): Promise<void> {

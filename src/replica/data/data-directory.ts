@@ -49,12 +49,11 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from '../replay/call-journal.ts'
 import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
+import { revisionGapOf } from './seed-revision.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
 
 const incarnationBytes = 16
-/** The revision of a restored state is raised this far above the revision of its backup. */
-const restoredRevisionGap = 1_000_000_000
 const dataNames = ['log', 'state', 'membership', votesFolder]
 
 /** One open data directory. */
@@ -190,7 +189,8 @@ export class DataDirectory {
     const configuration = foundingConfiguration(clusterId, founders)
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
     const parts = await this.create(raftId, async (machine, state, log) => {
-      if (machine.appliedIndex > 0) machine.raiseRevision(restoredRevisionGap)
+      if (machine.appliedIndex > 0)
+        machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
       startRevisions(machine, founders)
       const index = machine.appliedIndex + 1
       const term = machine.appliedTerm + 1

@@ -12,7 +12,7 @@ import { readMembership } from '../members/membership-file.ts'
 /** All that belongs to one member. Whatever else is in the data directory stays where it is. */
 const memberFiles: ReadonlySet<string> = new Set([
   ...['identity', 'keys', 'shares', 'log', 'state', 'membership', 'calls'],
-  ...['divergence', 'interrupted-calls', 'seed', 'seed-deactivated', 'secret'],
+  ...['divergence', 'interrupted-calls', 'seed', 'seed-deactivated', 'seed-revision', 'secret'],
 ])
 /** A power loss may cut a rename between two directories in half, so these small files are copied before they are removed. */
 const copiedFiles: ReadonlySet<string> = new Set(['identity', 'keys', 'shares', 'membership', 'secret'])

@@ -13,6 +13,7 @@ import { SnapshotReceiver, readSnapshotFile } from '../../storage/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { deactivatedName, readDeactivated, saveDeactivated, versionsToDeactivate } from './seed-programs.ts'
+import { minRevisionName, readMinRevision } from './seed-revision.ts'
 
 /** Name of the seed in a data directory. */
 export const seedName = 'seed'
@@ -25,7 +26,7 @@ export async function checkNotAwaitingRestore(
   directory: string,
   names: readonly string[],
 ): Promise<void> {
-  if (names.includes(`${seedName}.tmp`)) {
+  if (names.includes(`${seedName}.tmp`) || (names.includes(minRevisionName) && !names.includes(seedName))) {
     throw new NitroError('InvalidArgument', `the restore into ${directory} has not finished: run it again`)
   }
   if (names.includes(recoveryName)) {
@@ -70,7 +71,9 @@ export async function prepareSeed(
     if (offer.programs.some(({ name }) => name === program)) continue
     logger.warn({ program, version }, 'this node lacks a program of the backup: its keys stay, but it cannot be called')
   }
-  return [hex(sha.digest()), ...namesOf({ programs, flags: [] })].join(' without ')
+  const minRevision = await readMinRevision(files, directory)
+  const backup = `${hex(sha.digest())}${minRevision === 0 ? '' : ` with --min-revision ${minRevision}`}`
+  return [backup, ...namesOf({ programs, flags: [] })].join(' without ')
 }
 
 /** Loads a new machine and its database: from the seed if there is one, and otherwise as empty. Throws `SnapshotInvalid`. */
@@ -99,5 +102,6 @@ export async function removeSeed(files: Files, directory: string): Promise<void>
   if (!(await files.list(directory)).includes(seedName)) return
   await files.remove(`${directory}/${seedName}`)
   await files.remove(`${directory}/${deactivatedName}`)
+  await files.remove(`${directory}/${minRevisionName}`)
   await files.syncDirectory(directory)
 }

@@ -69,6 +69,17 @@ test('the best directory becomes a new cluster on a fresh volume, after an inter
   }
 })
 
+test('a second recovery from the same directory gives out no revision of the first again', async () => {
+  const revisions = []
+  for (const dataDir of [at('first'), at('second')]) {
+    await recoverCluster({ directories: [at('old/ahead')], dataDir, name: 'n1', listen: '127.0.0.1:1' })
+    const node = await openNode({ name: 'n1', dataDir })
+    for (const key of ['x', 'y']) revisions.push((await node.store.put(key, 'v')).revision)
+    await node.close()
+  }
+  expect(revisions[2]).toBeGreaterThan(revisions[1])
+})
+
 test.each([
   [['old/ahead', 'other'], 'target', /WrongCluster.*different clusters/],
   [['old/ahead', 'missing'], 'target', /missing does not exist/],
