@@ -137,10 +137,11 @@ export class Clients {
 
   /**
    * Logs a failed peer authentication. The refusal goes to the dialer, which may be an impostor, so the real member may
-   * never learn of it.
+   * never learn of it. A member of another cluster cannot verify the refusal, and does not log it.
    */
   private suspect(peer: string, { code, message: reason }: NitroError): void {
-    if (code !== 'CertificateInvalid' || this.suspects.has(peer) || this.suspects.size === suspectsMax) return
+    if (code !== 'CertificateInvalid' && code !== 'WrongCluster') return
+    if (this.suspects.has(peer) || this.suspects.size === suspectsMax) return
     this.suspects.add(peer)
     this.options.ports.logger.warn({ peer, code, reason }, 'refused a peer')
   }

@@ -52,7 +52,8 @@ export async function identities(report: Report, directory: string): Promise<voi
     )
 
     await report.check('an old member that comes back is refused, and changes nothing', async () => {
-      await cluster.start('n3').wrote(/WrongCluster/)
+      cluster.start('n3')
+      await server?.wrote(/"peer":"n3","code":"WrongCluster"/)
       await owner.ok(`put app/kept later --data-dir ${target}`)
       const members = await owner.ok(`member list -o value --data-dir ${target}`)
       expect(members === 'n2', `the members are ${members}`)
