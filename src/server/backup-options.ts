@@ -1,10 +1,9 @@
 /** Reads the server's settings for scheduled backups. */
 import type { BackupOptions } from '../node/index.ts'
 import { homePath } from './config-file.ts'
+import { millisecondsOf } from './durations.ts'
 import { invalid, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
 import type { GivenSettings, SettingValue } from './setting-values.ts'
-
-const unitsMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
 type Schedule = Pick<BackupOptions, 'everyMs' | 'cron'>
 
@@ -50,8 +49,8 @@ function readSchedule(given: SettingValue | undefined): Schedule | undefined {
   const text = readText(given)
   if (text === undefined) return undefined
   if (/^@|\s/.test(text)) return { cron: text }
-  const [, count, unit = ''] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? []
-  if (count !== undefined) return { everyMs: Number(count) * (unitsMs[unit] as number) }
+  const everyMs = millisecondsOf(text)
+  if (everyMs >= 1000) return { everyMs }
   throw invalid(
     given,
     `expected an interval such as 30m, 6h or 1d, or a cron expression such as "0 3 * * *", not "${text}"`,

@@ -18,7 +18,7 @@ Examples:
   nitrostate trust revoke ada          # revoke what was issued to ada, open connections included
   nitrostate trust revoke 12           # revoke invite 12
   nitrostate trust require             # end plain text, once every member runs with --tls both
-  nitrostate trust rotate              # begin to replace the authority, without shutting anybody out
+  nitrostate trust rotate              # begin to replace the authority gradually
   nitrostate trust operator-key op.key # make the key that changes the members of a BFT cluster`
 
 export function trustCommand(context: CliContext): Command {
