@@ -12,6 +12,7 @@ import { backups } from './recover/backups.ts'
 import { clients } from './recover/clients.ts'
 import { identities } from './recover/identities.ts'
 import { mistake } from './recover/mistake.ts'
+import { procedures } from './recover/procedures.ts'
 import { rotation } from './recover/rotation.ts'
 import { scrubbing } from './recover/scrubbing.ts'
 import { survivors } from './recover/survivors.ts'
@@ -27,6 +28,7 @@ const parts: Readonly<Record<string, Part>> = {
   mistake,
   scrubbing,
   rotation,
+  procedures,
 }
 
 const { chosen, isShort } = chosenParts('recover', parts)

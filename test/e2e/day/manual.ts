@@ -33,11 +33,16 @@ export class Section {
     this.prose = found.replaceAll(fenced, '').replaceAll('\n', ' ')
   }
 
+  /** All commands in blocks, in their order. */
+  get commands(): readonly Line[] {
+    const found = this.blocks.flatMap(({ language, code }) => (language === '' ? commandsOf(code) : []))
+    return found.map((line) => ({ ...line, from: this.from }))
+  }
+
   /** The first command that has these words: in a block, or else in backquotes. */
   line(words: string): Line {
-    const inBlocks = this.blocks.flatMap(({ language, code }) => (language === '' ? commandsOf(code) : []))
     const inProse = [...this.prose.matchAll(/`([^`]+)`/g)].map(([, text = '']) => ({ text }))
-    const found = [...inBlocks, ...inProse].find(({ text }) => text.includes(words))
+    const found = [...this.commands, ...inProse].find(({ text }) => text.includes(words))
     expect(found !== undefined, `${this.from} has no line with "${words}"`)
     return { ...found, from: this.from }
   }

@@ -20,7 +20,7 @@ export class Substitutions {
   private readonly replaced: ReadonlyMap<string, string>
 
   static async find(): Promise<Substitutions> {
-    return new Substitutions(await freePortsInRow(4), await freePorts(10))
+    return new Substitutions(await freePortsInRow(4), await freePorts(12))
   }
 
   private constructor(row: readonly number[], ports: number[]) {
@@ -34,7 +34,9 @@ export class Substitutions {
       ['127.0.0.1:7411', next()],
       ['localhost:8080', `127.0.0.1:${gateway}`],
       ['10.0.0.1:7401', `127.0.0.1:${first}`],
-      ...['10.0.0.2', '10.0.0.3', '10.0.0.4', '10.0.1.1'].map((host) => [`${host}:7401`, next()] as const),
+      ...['10.0.0.2', '10.0.0.3', '10.0.0.4', '10.0.1.1', '10.0.1.2', '10.0.1.3'].map(
+        (host) => [`${host}:7401`, next()] as const,
+      ),
       ['state.example:7401', `localhost:${first}`],
       ['https://app.example', this.site.origin],
       // The release that the checkout has pinned, not the newest one.
