@@ -54,7 +54,7 @@ class Site {
   }
 
   async stop(...some: string[]): Promise<void> {
-    await Promise.all(some.map((name) => this.servers.get(name)?.stop('SIGKILL')))
+    await Promise.all(some.flatMap((name) => this.servers.get(name)?.stop('SIGKILL') ?? []))
   }
 
   async destroy(...some: string[]): Promise<void> {

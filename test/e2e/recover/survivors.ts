@@ -92,7 +92,8 @@ export async function survivors(report: Report, directory: string, isShort: bool
 
         const recovered = await cluster.client()
         const found = new Map<string, number>()
-        for await (const { key, modRevision } of recovered.store.scan({ prefix: 'round-' })) found.set(key, modRevision)
+        for await (const entry of recovered.store.entries({ prefix: 'round-' }))
+          found.set(entry.keyText(), entry.modRevision)
         for (const [key, revision] of acknowledged) if (held.has(key)) kept.set(key, revision)
         const missing = [...kept].filter(([key, revision]) => found.get(key) !== revision)
         expect(held.size > 0 && missing.length === 0, `of ${held.size} keys in the log, missing: ${missing.join(' ')}`)
