@@ -5,6 +5,7 @@ import type { MemberInfo } from '../api/index.ts'
 import { addressOf, isAbsentLearner } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
 import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
+import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { identityFileFor } from './identity.ts'
 
@@ -54,6 +55,26 @@ export async function followMembers(
   const kept = isKept ? `, so your identity has new addresses: ${endpoints.join(',')}` : '.'
   await note(context, `No member is at ${former.join(', ')} any more${kept}`)
   return members
+}
+
+/**
+ * Adds the voters that the identity lacks. Otherwise an identity that was used while a recovered cluster had one member
+ * would keep depending on that member. Never throws.
+ */
+export async function followNewVoters(
+  context: CliContext,
+  command: Command,
+  identity: Identity,
+  members: readonly MemberInfo[],
+): Promise<void> {
+  const known = identity.content.endpoints
+  // Any other endpoint is a tunnel, a name of the whole cluster, or outdated.
+  if (!known.every((one) => members.some(({ address }) => address === one))) return
+  const added = members.filter(({ role, address }) => role === 'voter' && !known.includes(address))
+  if (added.length === 0) return
+  const endpoints = [...known, ...added.map(({ address }) => address)]
+  if (await saveEndpoints(context, command, identity, endpoints).catch(() => false))
+    await note(context, `Your identity now has the addresses of all voters: ${escapeText(endpoints.join(','))}`)
 }
 
 /** Writes the addresses to the identity's file, and returns whether it did. */

@@ -61,6 +61,19 @@ test('health and status drop an address of the identity that is no member any mo
   }
 }, 30_000)
 
+test('status adds a voter that has joined to the identity, unless --endpoints is given', async () => {
+  const first = await world.node()
+  await writeIdentityFile(at('early.json'), (await world.identity(first, { user: 'ada', role: 'root' })).content)
+  const second = await world.bareNode({ name: 'n2', invite: (await first.trust.invite({})).invite })
+  await until(first, async () => (await first.admin.members()).every(({ role }) => role === 'voter'))
+  const status = ['status', '--identity', at('early.json')]
+  await run(...status, '--endpoints', first.address)
+  expect((await readIdentityFile(at('early.json')))?.endpoints).toEqual([first.address])
+  expect((await run(...status)).err).toContain('Your identity now has the addresses of all voters')
+  expect((await readIdentityFile(at('early.json')))?.endpoints).toEqual([first.address, second.address])
+  expect((await run(...status)).err).toBe('')
+}, 30_000)
+
 test('an identity keeps the name of its cluster, and a member behind that name is shown once', async () => {
   const name = old.address.replace('127.0.0.1', 'peers')
   const former = `127.0.0.1:${(await freePorts(1))[0]}`

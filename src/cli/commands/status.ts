@@ -10,6 +10,7 @@ import { backupNotes } from '../backup-status.ts'
 import { evidenceNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
+import { followNewVoters } from '../endpoint-update.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
 import { printRows, type Row } from '../output.ts'
@@ -72,6 +73,9 @@ export function statusCommand(context: CliContext): Command {
       await hintIfUnreachable(context, shared, probes)
       if (others.length > 0 && members.length > others.length)
         await note(context, `Not asked: ${escapeText(namesOf(others))}; --cluster asks all members.`)
+      const identity = shared.login?.identity
+      if (identity !== undefined && shared.endpoints === identity.content.endpoints)
+        await followNewVoters(context, command, identity, members)
       const isHealthy = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
       if (!isHealthy) throw new ExitWith(exitCodes.unavailable)
     })
