@@ -148,7 +148,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   LogDamaged: replace,
   StateDamaged: 'the member gets its state anew: watch it in "nitrostate status"',
   SnapshotInvalid:
-    'the file is damaged or not a snapshot: save another with "nitrostate snapshot save FILE", or with etcdctl',
+    'the file is damaged or not a snapshot: use another backup, or save one with "nitrostate snapshot save FILE", or with etcdctl',
   DiskFull: 'free space on that disk and try again; see "df -h"',
   DiskFailed: 'check the disk with "dmesg", then try again',
   DirectoryUnusable:

@@ -45,6 +45,7 @@ test('a restore without keys says what is lost, and which flags the server needs
   const { err } = await restore('keyless', old.address)
   expect(err).toMatch(/^Without --keys, the secrets of apps are lost, and these must be invited anew: .*ada/)
   expect(err).toContain('Add --tls on and --services if the old servers had them.')
+  expect(err).toContain('--backup-dir')
 })
 
 test('health and status drop an address of the identity that is no member any more', async () => {

@@ -119,10 +119,14 @@ function nextSteps({ invocation }: CliContext, result: RecoverResult, flags: Rec
   const { dataDir, name, listen, save, programs = [] } = flags
   const { best, keys, restored } = result
   const command = (...words: string[]): string => `  ${invocation} ${shellLine(words)}`
-  if (dataDir === undefined && save === undefined)
-    return ['Nothing was written. To make a new cluster, add --data-dir, --name and --listen.']
+  const isBft = best.consensus === 'bft'
+  if (dataDir === undefined && save === undefined) {
+    const missing = isBft ? '--save FILE, and restore its founders from the file' : '--data-dir, --name and --listen'
+    return [`Nothing was written. To make a new cluster, add ${missing}.`]
+  }
   const steps = [
     'Never start an old member again: the new cluster refuses it, but a majority of them would serve old clients.',
+    `Once the new cluster runs, restart its clients. If it has services, run "${invocation} service host resume".`,
   ]
   if (restored?.hadDrawKey === true)
     steps.push(`Publish the new key of draws before the next draw: "${invocation} draw --key".`)
@@ -140,11 +144,15 @@ function nextSteps({ invocation }: CliContext, result: RecoverResult, flags: Rec
   const start = command(
     ...['server', '--name', name, '--data-dir', dataDir, '--listen', listen],
     ...(best.requiresTls ? ['--tls', 'on'] : []),
-    ...(best.consensus === 'bft' ? ['--consensus', 'bft', '--operator', 'PUBLIC_KEY'] : []),
+    ...(isBft ? ['--consensus', 'bft', '--operator', 'PUBLIC_KEY'] : []),
     ...(programs.length > 0 ? ['--programs', programs.join(',')] : []),
   )
+  const others = isBft
+    ? 'Then start the others with --join, and sign for them with "member add --operator-key".'
+    : 'Then "member add" the others.'
   return [
     ...steps,
-    `Now start the member with its other settings, but without --peers. Then "member add" the others.\n${start}`,
+    'Now start the member without --peers, --join and --invite, but with its other settings, such as --services and --backup-dir.',
+    `${others}\n${start}`,
   ]
 }

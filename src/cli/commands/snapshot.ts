@@ -246,7 +246,7 @@ function startNote(
       : ''
   const more = etcd
     ? etcdNote(etcd)
-    : 'Add --tls on and --services if the old servers had them. If they had --programs, add that too.'
+    : 'Add --tls on and --services if the old servers had them. If they had --programs or --backup-dir, add those too.'
   return `${together}${more} Now start the node:\n  ${invocation} ${line}`
 }
 

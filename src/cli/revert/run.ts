@@ -176,7 +176,7 @@ function otherCluster(id: string, own: string): NitroError {
       'InvalidArgument',
       `the backup is of ${whose}, and this is cluster ${own.slice(0, 8)}; nothing was changed`,
     ),
-    'if it is the right file, add --other-cluster; a restored cluster has another id than its earlier backups',
+    'if it is the right file, add --other-cluster; a restored or recovered cluster has another id than its earlier backups',
   )
 }
 

@@ -58,6 +58,7 @@ test('the best directory becomes a new cluster on a fresh volume, after an inter
   const { code, err } = await recover(at('old/ahead'), at('old/behind'), ...member, '--save', at('saved.snap'))
   expect(code, err).toBe(0)
   expect(err).toContain(`server --name n1 --data-dir ${at('new')} --listen 127.0.0.1:1`)
+  expect(err).toMatch(/restart its clients.*service host resume.*--backup-dir/s)
   expect(imageOf(at('old'))).toEqual(before)
   expect((await runInHarness(['snapshot', 'verify', at('saved.snap')])).out).toMatch(/revision +2\n/)
   const node = await openNode({ name: 'n1', dataDir: at('new') })
@@ -67,6 +68,15 @@ test('the best directory becomes a new cluster on a fresh volume, after an inter
   } finally {
     await node.close()
   }
+})
+
+test('the advice for a BFT cluster names --save and the key of the operator', async () => {
+  const node = await openNode({ name: 'n1', dataDir: at('bft'), consensus: 'bft', sizes: { logSegmentBytes: 1 << 16 } })
+  await node.ready()
+  await node.close()
+  expect((await recover(at('bft'))).err).toContain('add --save FILE')
+  const { err } = await recover(at('bft'), '--data-dir', at('bft-new'), '--name', 'n1', '--listen', '127.0.0.1:1')
+  expect(err).toContain('member add --operator-key')
 })
 
 test.each([
