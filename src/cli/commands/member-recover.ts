@@ -1,6 +1,7 @@
 /** `nitrostate member recover`: makes a new cluster from the data directories that are left when a majority is lost. */
+import { existsSync } from 'node:fs'
 import { Command, Option } from 'commander'
-import { isNitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
 import { loadPrograms, recoverCluster } from '../../node/index.ts'
 import type { RecoverResult, Survivor } from '../../node/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
@@ -54,6 +55,9 @@ export function recoverCommand(context: CliContext): Command {
     .option('--up-to <index>', 'apply no later entry, if one of them cannot be applied', integer(1))
     .addHelpText('after', examples)
     .action(async (directories: readonly string[], flags: RecoverFlags, command: Command) => {
+      // It may be the last backup of the lost cluster.
+      if (flags.save !== undefined && existsSync(flags.save))
+        throw new NitroError('InvalidArgument', `${flags.save} exists already; give --save the name of a new file`)
       const result = await recoverCluster({
         ...flags,
         directories: directories.map(homePath),

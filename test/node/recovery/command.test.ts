@@ -94,6 +94,13 @@ test.each([
   expect(imageOf(root)).toEqual(before)
 })
 
+test('--save does not overwrite a file', async () => {
+  writeFileSync(at('last.snap'), 'the last backup')
+  const { code, err } = await recover(at('old/ahead'), '--save', at('last.snap'))
+  expect(err).toContain('last.snap exists already')
+  expect([code, readFileSync(at('last.snap'), 'utf8')]).toEqual([2, 'the last backup'])
+})
+
 test('a directory on which a node of this process runs is refused, and the node keeps its lock', async () => {
   const node = await openNode({ name: 'n1', dataDir: at('running') })
   try {
