@@ -19,7 +19,7 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
       ? takenAdvice(options)
       : replaceCommands(options, 'Next, while the other members have a quorum:'),
   LogDamaged: (options) =>
-    `A vote or an acknowledged write may be gone, so this node must not take part as it is. ${replaceAdvice(options)}`,
+    `A vote or an acknowledged write may be gone, so this node must not take part as it is. ${recoverAdvice(options)}${replaceAdvice(options)}`,
   Removed: removedAdvice,
   WrongCluster: (options) =>
     `The directory ${options.dataDir} belongs to another cluster than the one at these addresses. ` +
@@ -167,6 +167,11 @@ function takenAdvice(options: ServerOptions): string {
 
 function silentAdvice(options: ServerOptions): string {
   return `See whether the other members answer, then start this node again:\n  nitrostate status --endpoints ${others(options)}`
+}
+
+function recoverAdvice(options: ServerOptions): string {
+  const command = `"nitrostate member recover ${directory(options)}"`
+  return `If it is the only member, or a majority is lost for good, ${command} can save its state. `
 }
 
 function replaceAdvice(options: ServerOptions): string {

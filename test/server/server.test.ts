@@ -145,6 +145,13 @@ test('advice leads on: to another directory, and around the one that a removed m
   expect(await explained('Removed')).toMatch(/\n {2}mv data\/n1 data\/n1.removed\n {2}nitrostate member add n1 /)
 })
 
+test('a node with a damaged log is told how to save its state if no quorum can replace it', async () => {
+  const host = new FakeHost()
+  const open = (): Promise<FakeNode> => Promise.reject(new NitroError('LogDamaged', 'no'))
+  await runServer(resolveServerOptions({ flags }), host, { open })
+  expect(host.written).toContain('"nitrostate member recover data/n1" can save its state')
+})
+
 test('the old directory of a replaced member is told that it is not needed, and never how to take the successor out', async () => {
   const explained = async (message: string): Promise<string> => {
     const host = new FakeHost()
