@@ -45,6 +45,7 @@ test('a restore without keys says what is lost, and which flags the server needs
   const { err } = await restore('keyless', old.address)
   expect(err).toMatch(/^Without --keys, the secrets of apps are lost, and these must be invited anew: .*ada/)
   expect(err).toContain('Add --tls on and --services if the old servers had them.')
+  expect(err).toContain('--backup-dir')
 })
 
 test('health and status drop an address of the identity that is no member any more', async () => {
@@ -59,6 +60,19 @@ test('health and status drop an address of the identity that is no member any mo
     expect(err).toBe(`No member is at ${former} any more, so your identity has new addresses: ${old.address}\n`)
     expect([code, out.includes(former), await remembered()]).toEqual([0, false, [old.address]])
   }
+}, 30_000)
+
+test('status adds a voter that has joined to the identity, unless --endpoints is given', async () => {
+  const first = await world.node()
+  await writeIdentityFile(at('early.json'), (await world.identity(first, { user: 'ada', role: 'root' })).content)
+  const second = await world.bareNode({ name: 'n2', invite: (await first.trust.invite({})).invite })
+  await until(first, async () => (await first.admin.members()).every(({ role }) => role === 'voter'))
+  const status = ['status', '--identity', at('early.json')]
+  await run(...status, '--endpoints', first.address)
+  expect((await readIdentityFile(at('early.json')))?.endpoints).toEqual([first.address])
+  expect((await run(...status)).err).toContain('Your identity now has the addresses of all voters')
+  expect((await readIdentityFile(at('early.json')))?.endpoints).toEqual([first.address, second.address])
+  expect((await run(...status)).err).toBe('')
 }, 30_000)
 
 test('an identity keeps the name of its cluster, and a member behind that name is shown once', async () => {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
-import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
+import { Cluster, expect, nitrostate, within } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
@@ -29,17 +29,21 @@ function keysInLog(dataDir: string, round: number): Set<string> {
   return new Set(readdirSync(folder).flatMap((name) => readFileSync(join(folder, name), 'latin1').match(key) ?? []))
 }
 
-/** Writes until a request fails. Returns the revisions of the acknowledged keys, which fill while it runs. */
-function startLoad(client: Client, round: number): ReadonlyMap<string, number> {
-  const acknowledged = new Map<string, number>()
+/**
+ * Writes until a request fails, and notes the revision of each acknowledged key. Resolves at the moment of an answer, which
+ * is before the followers know that its entry is committed.
+ */
+function startLoad(client: Client, round: number, acknowledged: Map<string, number>): Promise<void> {
+  let reached = (): void => undefined
   const write = async (writer: number): Promise<never> => {
     for (let at = 0; ; at++) {
       const key = `round-${round}/${writer}/${at};`
       acknowledged.set(key, (await client.store.put(key, 'value')).revision)
+      if (acknowledged.size > 500 + 37 * round) reached()
     }
   }
   for (let writer = 0; writer < writers; writer++) write(writer).catch(() => undefined)
-  return acknowledged
+  return new Promise((resolve) => (reached = resolve))
 }
 
 async function tokenOf({ sync }: Client): Promise<number> {
@@ -69,8 +73,8 @@ export async function survivors(report: Report, directory: string, isShort: bool
         const old = cluster
         const client = await old.client()
         const token = await tokenOf(client)
-        const acknowledged = startLoad(client, round)
-        await until('the load runs', () => acknowledged.size > 500 + 37 * round, { everyMs: 5 })
+        const acknowledged = new Map<string, number>()
+        await within('the load runs', startLoad(client, round, acknowledged))
         const lost = names.filter((name) => name !== survivor)
         await Promise.all(lost.map((name) => old.server(name).kill()))
         for (const name of lost) old.wipe(name)

@@ -58,6 +58,7 @@ test('the best directory becomes a new cluster on a fresh volume, after an inter
   const { code, err } = await recover(at('old/ahead'), at('old/behind'), ...member, '--save', at('saved.snap'))
   expect(code, err).toBe(0)
   expect(err).toContain(`server --name n1 --data-dir ${at('new')} --listen 127.0.0.1:1`)
+  expect(err).toMatch(/restart its clients.*service host resume.*--backup-dir/s)
   expect(imageOf(at('old'))).toEqual(before)
   expect((await runInHarness(['snapshot', 'verify', at('saved.snap')])).out).toMatch(/revision +2\n/)
   const node = await openNode({ name: 'n1', dataDir: at('new') })
@@ -80,6 +81,15 @@ test('a second recovery from the same directory gives out no revision of the fir
   expect(revisions[2]).toBeGreaterThan(revisions[1])
 })
 
+test('the advice for a BFT cluster names --save and the key of the operator', async () => {
+  const node = await openNode({ name: 'n1', dataDir: at('bft'), consensus: 'bft', sizes: { logSegmentBytes: 1 << 16 } })
+  await node.ready()
+  await node.close()
+  expect((await recover(at('bft'))).err).toContain('add --save FILE')
+  const { err } = await recover(at('bft'), '--data-dir', at('bft-new'), '--name', 'n1', '--listen', '127.0.0.1:1')
+  expect(err).toContain('member add --operator-key')
+})
+
 test.each([
   [['old/ahead', 'other'], 'target', /WrongCluster.*different clusters/],
   [['old/ahead', 'missing'], 'target', /missing does not exist/],
@@ -93,6 +103,13 @@ test.each([
   expect(err).toMatch(message)
   expect(code).not.toBe(0)
   expect(imageOf(root)).toEqual(before)
+})
+
+test('--save does not overwrite a file', async () => {
+  writeFileSync(at('last.snap'), 'the last backup')
+  const { code, err } = await recover(at('old/ahead'), '--save', at('last.snap'))
+  expect(err).toContain('last.snap exists already')
+  expect([code, readFileSync(at('last.snap'), 'utf8')]).toEqual([2, 'the last backup'])
 })
 
 test('a directory on which a node of this process runs is refused, and the node keeps its lock', async () => {
