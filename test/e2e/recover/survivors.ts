@@ -74,7 +74,7 @@ export async function survivors(report: Report, directory: string, isShort: bool
         const client = await old.client()
         const token = await tokenOf(client)
         const acknowledged = new Map<string, number>()
-        await within('the load runs', startLoad(client, round, acknowledged))
+        await within(60_000, 'the load runs', startLoad(client, round, acknowledged))
         const lost = names.filter((name) => name !== survivor)
         await Promise.all(lost.map((name) => old.server(name).kill()))
         for (const name of lost) old.wipe(name)
