@@ -10,7 +10,7 @@ import { NitroError, equalBytes, hex, isNitroError, latin1 } from '../../../base
 import type { Entry } from '../../../consensus/index.ts'
 import { flagsUpTo } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import { discardState, openLog, openState, readIdentity } from '../../storage/index.ts'
+import { discardState, incarnationOfLog, openLog, openState, readIdentity, salvageLog } from '../../storage/index.ts'
 import type { DurableLog, Identity, StateDirectory } from '../../storage/index.ts'
 import { MemberKeys } from '../data/member-keys.ts'
 import { newMachine, replayFounding } from '../data/new-machine.ts'
@@ -26,6 +26,8 @@ import { CallJournal } from '../replay/call-journal.ts'
 import { chunksOf } from '../snapshots/backup.ts'
 import type { SurvivorOptions, SurvivorPorts } from './options.ts'
 import { Replay } from './replay.ts'
+
+type Position = Pick<Entry, 'index' | 'term'>
 
 /** What a member's directory holds when its log has been applied to the end. */
 export interface SurvivorData {
@@ -86,6 +88,8 @@ class SurvivorReader {
   private readonly ports: SurvivorPorts
   private readonly warnings: string[] = []
   private identity: Identity | undefined
+  /** From the identity, or else from the log. */
+  private incarnation: Uint8Array | undefined
   private consensus: Consensus = 'raft'
   private commit = 0
 
@@ -101,6 +105,8 @@ class SurvivorReader {
       if (!isNitroError(error, 'IdentityLost')) throw error
       return undefined
     })
+    this.incarnation = this.identity?.incarnation ?? (await incarnationOfLog({ ...ports, directory }))
+    if (this.identity === undefined) this.warnings.push('the identity file is missing or damaged')
     this.consensus = await protocolOf(ports.files, directory, this.identity?.bootstrap)
     const log = await this.openLog()
     try {
@@ -112,18 +118,14 @@ class SurvivorReader {
     }
   }
 
+  /** Undefined if the log is damaged. */
   private async openLog(): Promise<DurableLog | undefined> {
-    const { directory, identity, ports } = this
-    const loss = 'so only the state is read, which lacks the last writes'
-    if (identity === undefined) {
-      this.warnings.push(`the identity file is missing or damaged, ${loss}`)
-      return undefined
-    }
+    const { directory, incarnation, ports } = this
+    if (incarnation === undefined) return undefined
     try {
-      return await openLog({ ...ports, directory, incarnation: identity.incarnation, create: false })
+      return await openLog({ ...ports, directory, incarnation, create: false })
     } catch (error) {
       if (!isNitroError(error, 'LogDamaged')) throw error
-      this.warnings.push(`the log is damaged, ${loss}`)
       return undefined
     }
   }
@@ -164,7 +166,11 @@ class SurvivorReader {
   private async entriesAfter(machine: Machine, log: DurableLog | undefined): Promise<readonly Entry[]> {
     const state = { index: machine.appliedIndex, term: machine.appliedTerm }
     this.commit = state.index
-    if (log === undefined) return []
+    const written = log === undefined ? await this.salvagedEntries(state) : this.entriesOfLog(log, state)
+    return this.consensus === 'bft' ? [...written, ...(await this.entriesOfVotes(written.at(-1) ?? state))] : written
+  }
+
+  private entriesOfLog(log: DurableLog, state: Position): readonly Entry[] {
     if (state.index + 1 < log.firstIndex()) {
       this.warnings.push(`the state ends at entry ${state.index}, before the log begins, so the log cannot be used`)
       return []
@@ -173,13 +179,25 @@ class SurvivorReader {
     const continues = log.term(state.index) === state.term && state.index < log.lastIndex()
     const found = continues ? log.entries(state.index + 1, log.lastIndex() + 1, Number.MAX_SAFE_INTEGER) : []
     const written = typeof found === 'string' ? [] : found
-    const last = written.at(-1) ?? state
-    this.commit = Math.max(state.index, Math.min(log.hardState.commit, last.index))
-    return this.consensus === 'bft' ? [...written, ...(await this.entriesOfVotes(last))] : written
+    this.commit = Math.max(state.index, Math.min(log.hardState.commit, state.index + written.length))
+    return written
   }
 
-  private async entriesOfVotes(last: Pick<Entry, 'index' | 'term'>): Promise<readonly Entry[]> {
-    const location = voteLogLocation({ ...this.options, dataDir: this.directory }, this.identity as Identity)
+  private async salvagedEntries(state: Position): Promise<readonly Entry[]> {
+    const { directory, incarnation, ports } = this
+    const salvaged = incarnation && (await salvageLog({ ...ports, directory }, incarnation, state))
+    const { entries = [], commit = 0, lastIndex = 0 } = salvaged ?? {}
+    const end = state.index + entries.length
+    this.commit = Math.max(state.index, Math.min(commit, end))
+    const loss = lastIndex > end ? `entries ${end + 1} to ${lastIndex} are lost` : 'later writes may be missing'
+    this.warnings.push(`the log is damaged, and is used up to entry ${end}: ${loss}`)
+    return entries
+  }
+
+  private async entriesOfVotes(last: Position): Promise<readonly Entry[]> {
+    const { incarnation } = this
+    if (incarnation === undefined) return []
+    const location = voteLogLocation({ ...this.options, dataDir: this.directory }, { incarnation })
     try {
       return await (await this.simplex()).unwrittenEntries(this.ports, location, last)
     } catch (error) {
@@ -194,7 +212,7 @@ class SurvivorReader {
   }
 
   private async replay(machine: Machine, entries: readonly Entry[]): Promise<void> {
-    const { directory, identity, options, ports } = this
+    const { directory, incarnation, options, ports } = this
     const { programs, sizes, upTo } = options
     const applied = entries.filter(({ index }) => index <= upTo)
     if (applied.length < entries.length)
@@ -202,7 +220,7 @@ class SurvivorReader {
     if (machine.appliedIndex > upTo)
       this.warnings.push(`the state already has the entries up to ${machine.appliedIndex}, which cannot be left out`)
     const configure = this.consensus === 'bft' ? (await this.simplex()).applyBlock : keepConfiguration
-    const reportFile = identity && new ReportFile(ports.files, directory, identity.incarnation)
+    const reportFile = incarnation && new ReportFile(ports.files, directory, incarnation)
     await reportFile?.read().catch((error: unknown) => {
       if (!isNitroError(error, 'DataCorrupt')) throw error
       this.warnings.push('the list of skipped calls is damaged, so such calls run again')

@@ -97,6 +97,12 @@ export function decodeSegmentHeader(
   }
 }
 
+/** The incarnation that a segment names; undefined if its header is not valid. */
+export function segmentIncarnation(crypto: Crypto, bytes: Uint8Array): Uint8Array | undefined {
+  const incarnation = Uint8Array.from(bytes.subarray(8, 24))
+  return typeof decodeSegmentHeader(crypto, incarnation, bytes) === 'string' ? undefined : incarnation
+}
+
 /** The checksum that the first record holds as `previous`: it ties the log to its incarnation. */
 export function firstChain(crypto: Crypto, incarnation: Uint8Array): number {
   return crypto.crc32(incarnation)

@@ -167,8 +167,8 @@ test('the entries after a given index can be left out', async () => {
 })
 
 test.each([
-  ['log/witness', 1, /log is damaged/],
-  ['identity', 1, /identity file is missing or damaged/],
+  ['log/witness', 2, /log is damaged/],
+  ['identity', 2, /identity file is missing or damaged/],
   ['state/current', 2, /rebuilt from the log/],
 ])('with a damaged %s, the rest is read and the loss is named', async (file, keys, warning) => {
   const [node] = await form(['a'])
@@ -177,6 +177,30 @@ test.each([
   await node.store.put('only in the log', 'v')
   await cutPower()
   world.disk('a').damage(`data/${file}`, (bytes) => bytes.fill(7))
+  expect((await read('a')).data).toMatchObject({ keys, warnings: [expect.stringMatching(warning)] })
+})
+
+const flipByteOf = (text, offset) => (bytes) => {
+  bytes[Buffer.from(bytes).indexOf(text) + offset] ^= 1
+  return bytes
+}
+const zeroBefore = (text) => (bytes) => bytes.fill(0, 0, Buffer.from(bytes).indexOf(text))
+const zeroFrom = (text) => (bytes) => bytes.fill(0, Buffer.from(bytes).indexOf(text))
+
+test.each([
+  ['a wrong byte in an entry that the state has', flipByteOf('older', 0), 5, /later writes may be missing/],
+  ['zeros in place of its beginning', zeroBefore('older'), 5, /later writes may be missing/],
+  ['a wrong byte in an entry that the state lacks', flipByteOf('second', 0), 3, /entries \d+ to \d+ are lost/],
+  ['a wrong header of such an entry', flipByteOf('second', -72), 3, /entries \d+ to \d+ are lost/],
+  ['zeros in place of its end', zeroFrom('third'), 4, /are lost/],
+])('a log with %s is used as far as it continues the state', async (_, damage, keys, warning) => {
+  const [node] = await form(['a'])
+  for (const key of ['older', 'flushed']) await node.store.put(key, 'v')
+  await world.pass(1_000)
+  for (const key of ['first', 'second', 'third']) await node.store.put(key, 'v')
+  await world.pass(30)
+  await cutPower()
+  world.disk('a').damage('data/log/wal-000000000001', damage)
   expect((await read('a')).data).toMatchObject({ keys, warnings: [expect.stringMatching(warning)] })
 })
 
