@@ -3,6 +3,7 @@
  * state database and snapshots, with real and in-memory implementations of the disk ports.
  */
 export { copyDirectory, holdDirectory, isWithin } from './adapters/directory-copy.ts'
+export { temporaryFolder } from './adapters/temporary-folder.ts'
 export { levelFactory } from './adapters/level.ts'
 export { nodeCrypto } from './adapters/node-crypto.ts'
 export { diskError, nodeFiles } from './adapters/node-files.ts'

@@ -1,6 +1,26 @@
 /** The checks of the directories of a recovery, which refuse mistakes before anything is read or written. */
+import { basename, dirname } from 'node:path'
 import { NitroError, hex } from '../../../base/index.ts'
+import { recoveryName } from '../../replica/index.ts'
 import { isWithin, nodeFiles, readIdentity } from '../../storage/index.ts'
+
+/** Leaves out each path that leads to the same directory as an earlier one. */
+export async function distinctDirectories(paths: readonly string[]): Promise<readonly string[]> {
+  const distinct: string[] = []
+  for (const path of paths) {
+    const same = distinct.map(async (one) => (await isWithin(path, one)) && isWithin(one, path))
+    if (!(await Promise.all(same)).includes(true)) distinct.push(path)
+  }
+  return distinct
+}
+
+/** Throws `InvalidArgument`. An existing file may be the last backup, so it is never replaced. */
+export async function checkBackupPath(save: string, dataDir: string | undefined): Promise<void> {
+  if (save.endsWith('/') || (await nodeFiles.list(dirname(save))).includes(basename(save)))
+    throw new NitroError('InvalidArgument', `cannot save to ${save}: name a file that does not exist yet`)
+  if (dataDir !== undefined && ((await isWithin(save, dataDir)) || (await isWithin(dataDir, save))))
+    throw new NitroError('InvalidArgument', `cannot save to ${save}: name a file outside of ${dataDir}`)
+}
 
 /** Throws `NotFound`, `InvalidArgument`, and `WrongCluster` if the directories belong to several clusters. */
 export async function checkDirectories(directories: readonly string[], targets: readonly string[]): Promise<void> {
@@ -8,7 +28,7 @@ export async function checkDirectories(directories: readonly string[], targets: 
   for (const directory of directories) {
     if (!(await holdsMember(directory))) throw await noMember(directory)
     for (const target of targets) {
-      if (!(await isWithin(target, directory))) continue
+      if (!(await isWithin(target, directory)) && !(await isWithin(directory, `${target}/${recoveryName}`))) continue
       const advice = `${directory} must stay as it is, so name a place outside of it, or move it aside first`
       throw new NitroError('InvalidArgument', `cannot recover into ${target}: ${advice}`)
     }

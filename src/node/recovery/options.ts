@@ -13,7 +13,7 @@ export interface RecoverOptions {
   /** That member's name and address. Omit both for a replica that will start with `discover`. */
   readonly name?: string | undefined
   readonly listen?: string | undefined
-  /** A backup file to write, from which several members can be restored. */
+  /** A backup file to write, from which several members can be restored. It must not exist. */
   readonly save?: string | undefined
   /** As the old members were opened with. */
   readonly programs?: readonly Program[] | undefined

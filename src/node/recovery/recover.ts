@@ -2,20 +2,24 @@
  * Recovers a cluster that has lost its majority for good. Each directory that is left is copied and read to the end of its
  * log. The best one becomes a backup, which is restored as any other.
  */
-import { tmpdir } from 'node:os'
-import { basename, dirname } from 'node:path'
 import {
   NitroError,
-  hex,
   isNitroError,
+  latin1,
   silentLogger,
   silentMetrics,
   systemClock,
-  systemRandom,
   systemScheduler,
 } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { defaultCallTimeoutMs, defaultSizes, isAhead, openSurvivor, recoveryName } from '../../replica/index.ts'
+import {
+  MemberKeys,
+  defaultCallTimeoutMs,
+  defaultSizes,
+  isAhead,
+  openSurvivor,
+  recoveryName,
+} from '../../replica/index.ts'
 import type { OpenSurvivor } from '../../replica/index.ts'
 import {
   copyDirectory,
@@ -24,18 +28,19 @@ import {
   nodeCrypto,
   nodeFiles,
   saveSnapshotFile,
+  temporaryFolder,
 } from '../../storage/index.ts'
 import { guardOf } from '../method-guard.ts'
 import { interrupterOf } from '../node-ports.ts'
-import { checkRestoreTarget, restoreSnapshot } from '../restore.ts'
-import { checkDirectories, checkOneCluster } from './directories.ts'
+import { restoreSnapshot } from '../restore.ts'
+import { checkBackupPath, checkDirectories, checkOneCluster, distinctDirectories } from './directories.ts'
 import { checkRecoverOptions } from './options.ts'
 import type { RecoverOptions, RecoverResult, Survivor, UnusableDirectory } from './options.ts'
+import { Target } from './target.ts'
 
-/** The files and folders of a data directory that recovery reads. */
+/** The files and folders of a data directory that recovery copies. The member's private keys are not among them. */
 const neededNames = [
   'identity',
-  'keys',
   'log',
   'state',
   'votes',
@@ -57,28 +62,29 @@ const neededNames = [
  */
 export async function recoverCluster(options: RecoverOptions): Promise<RecoverResult> {
   checkRecoverOptions(options)
-  const { dataDir, name, listen, save } = options
-  const directories = [...new Set(options.directories)]
+  const { dataDir, save } = options
+  const directories = await distinctDirectories(options.directories)
   await checkDirectories(
     directories,
-    [dataDir, save].filter((target) => target !== undefined),
+    [dataDir, save].filter((path) => path !== undefined),
   )
-  if (dataDir !== undefined) await checkRestoreTarget({ dataDir, name, listen }, nodeFiles)
-  const isNew = dataDir !== undefined && !(await nodeFiles.list(dirname(dataDir))).includes(basename(dataDir))
-  const recovery = new Recovery(options)
+  if (save !== undefined) await checkBackupPath(save, dataDir)
+  const target = dataDir === undefined ? undefined : await Target.check(dataDir, options)
+  const temporary = await temporaryFolder('nitrostate-recovery-')
+  const recovery = new Recovery(options, target, temporary.path)
   try {
-    await recovery.lock(directories)
+    await recovery.open(directories)
     for (const directory of directories) await recovery.read(directory)
     return await recovery.finish()
   } finally {
-    await recovery.close()
-    if (isNew && (await nodeFiles.list(dataDir)).length === 0) await nodeFiles.remove(dataDir)
+    await recovery.close().finally(() => temporary.remove())
   }
 }
 
 class Recovery {
   private readonly options: RecoverOptions
-  private readonly lockFolder = temporaryFolder()
+  private readonly target: Target | undefined
+  private readonly temporary: string
   /** Holds the copies. It lies on the disk of the result, which needs about as much room. */
   private readonly scratch: string
   private readonly locks: Kv[] = []
@@ -88,30 +94,35 @@ class Recovery {
   /** By the public keys of their members. */
   private readonly directoryOfKeys = new Map<string, string>()
   private copies = 0
+  private isComplete = false
 
-  constructor(options: RecoverOptions) {
-    const { dataDir, save } = options
+  constructor(options: RecoverOptions, target: Target | undefined, temporary: string) {
+    const { save } = options
     this.options = options
-    if (dataDir !== undefined) this.scratch = `${dataDir}/${recoveryName}`
-    else this.scratch = save === undefined ? temporaryFolder() : `${save}.${recoveryName}`
+    this.target = target
+    this.temporary = temporary
+    this.scratch = target?.scratch ?? (save === undefined ? `${temporary}/copies` : `${save}.${recoveryName}`)
   }
 
-  async lock(directories: readonly string[]): Promise<void> {
+  /** Takes the locks, and removes what an interrupted recovery has left. */
+  async open(directories: readonly string[]): Promise<void> {
     for (const [at, directory] of directories.entries()) {
-      const lock = await holdDirectory(directory, `${this.lockFolder}/${at}`)
+      const lock = await holdDirectory(directory, `${this.temporary}/lock-${at}`)
       if (lock !== undefined) this.locks.push(lock)
     }
+    await (this.target?.open() ?? nodeFiles.remove(this.scratch))
   }
 
   async read(directory: string): Promise<void> {
     this.options.onReading?.(directory)
-    // An interrupted recovery has left its copies.
-    if (this.copies === 0) await nodeFiles.remove(this.scratch)
+    // The keys count even if the state beside them is unusable.
+    const publicKeys = (await MemberKeys.read(nodeFiles, directory))?.pair.publicKeys
+    if (publicKeys !== undefined) this.directoryOfKeys.set(latin1(publicKeys), directory)
     const copy = `${this.scratch}/${++this.copies}`
     await copyDirectory(directory, neededNames, copy)
     let open: OpenSurvivor
     try {
-      open = await this.open(copy)
+      open = await this.openCopy(copy, publicKeys)
     } catch (error) {
       if (!isNitroError(error)) throw error
       if (error.code !== 'StateDamaged') throw explained(error, directory)
@@ -120,7 +131,6 @@ class Recovery {
     }
     const found = { survivor: { directory, ...open.data }, open, copy }
     this.survivors.push(found.survivor)
-    if (open.publicKeys !== undefined) this.directoryOfKeys.set(open.publicKeys, directory)
     const isBest = this.best === undefined || isAhead(found.survivor, this.best.survivor)
     const other = isBest ? this.best : found
     if (isBest) this.best = found
@@ -128,14 +138,14 @@ class Recovery {
     if (other !== undefined) await nodeFiles.remove(other.copy)
   }
 
-  private open(copy: string): Promise<OpenSurvivor> {
+  private openCopy(copy: string, publicKeys: Uint8Array | undefined): Promise<OpenSurvivor> {
     const { limits = {}, checkPrograms = false, acceptChangedResults = false, upTo = Infinity } = this.options
     const { callTimeoutMs = defaultCallTimeoutMs } = this.options
     const programs = (this.options.programs ?? []).filter((program) => program.isDeployed !== true)
     const calls = { programs, checkPrograms, callTimeoutMs }
     return openSurvivor(
       copy,
-      { ...calls, limits, acceptChangedResults, upTo, sizes: defaultSizes },
+      { ...calls, limits, acceptChangedResults, upTo, publicKeys, sizes: defaultSizes },
       {
         clock: systemClock,
         scheduler: systemScheduler,
@@ -167,19 +177,20 @@ class Recovery {
     this.best = undefined
     await nodeFiles.remove(best.copy)
     if (dataDir === undefined) return result
-    return { ...result, restored: await restoreSnapshot({ file, dataDir, name, listen, keys }) }
+    const restored = await restoreSnapshot({ file, dataDir, name, listen, keys })
+    this.isComplete = true
+    return { ...result, restored }
   }
 
   async close(): Promise<void> {
-    await this.best?.open.close()
-    if (this.copies > 0) await nodeFiles.remove(this.scratch)
-    for (const lock of this.locks) await lock.close()
-    await nodeFiles.remove(this.lockFolder)
+    try {
+      await this.best?.open.close()
+      if (this.target !== undefined) await this.target.close(this.isComplete)
+      else if (this.copies > 0) await nodeFiles.remove(this.scratch)
+    } finally {
+      for (const lock of this.locks) await lock.close()
+    }
   }
-}
-
-function temporaryFolder(): string {
-  return `${tmpdir()}/nitrostate-recovery-${hex(systemRandom.bytes(8))}`
 }
 
 /** The usual advice of these errors is for a node that starts. */

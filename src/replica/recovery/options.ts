@@ -9,6 +9,8 @@ export interface SurvivorOptions extends Omit<MachineSettings, 'consensus' | 'fl
   readonly acceptChangedResults: boolean
   /** The last entry to apply. */
   readonly upTo: number
+  /** The member's public keys, by which it is named if its identity file is lost. */
+  readonly publicKeys?: Uint8Array | undefined
 }
 
 export interface SurvivorPorts extends Pick<

@@ -6,13 +6,12 @@
  *
  * Reading changes the directory, so callers pass a copy.
  */
-import { NitroError, equalBytes, hex, isNitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, equalBytes, hex, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import { flagsUpTo } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { discardState, incarnationOfLog, openLog, openState, readIdentity, salvageLog } from '../../storage/index.ts'
 import type { DurableLog, Identity, StateDirectory } from '../../storage/index.ts'
-import { MemberKeys } from '../data/member-keys.ts'
 import { newMachine, replayFounding } from '../data/new-machine.ts'
 import { protocolOf } from '../data/protocol.ts'
 import { blockReader, loadMachine } from '../data/state-reader.ts'
@@ -55,8 +54,7 @@ export interface SurvivorData {
 /** A directory that has been read. It must be closed. */
 export interface OpenSurvivor {
   readonly data: SurvivorData
-  /** The member's public keys, and those for which the state has a copy of the cluster secret; as latin1. */
-  readonly publicKeys: string | undefined
+  /** The public keys for which the state has a copy of the cluster secret; as latin1. */
   readonly sealedFor: ReadonlySet<string>
   /** The whole state, as the chunks of a backup. */
   chunks(): AsyncIterable<Uint8Array>
@@ -246,7 +244,7 @@ class SurvivorReader {
     if (alarms.record.alarm !== undefined) warnings.push("the members' states differed, and this one may be wrong")
     const { appliedIndex: index, appliedTerm: term, revision, trust } = machine
     const configuration = decodeConfiguration(machine.configuration)
-    const publicKeys = (await MemberKeys.read(ports.files, directory))?.pair.publicKeys
+    const { publicKeys } = this.options
     const listed = configuration.members.find(({ keys }) => keys && publicKeys && equalBytes(keys, publicKeys))
     const data: SurvivorData = {
       member: this.identity?.name ?? listed?.name ?? '',
@@ -265,7 +263,6 @@ class SurvivorReader {
     const state = this.state as StateDirectory
     return {
       data,
-      publicKeys: publicKeys && latin1(publicKeys),
       sealedFor: new Set(trust.seals.keys()),
       async *chunks() {
         const view = state.snapshot()

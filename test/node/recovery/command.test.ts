@@ -1,5 +1,7 @@
 /** `member recover` on real directories: what it reports and makes, and that a refusal changes nothing. */
+import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -108,4 +110,74 @@ test('a directory without a usable state is named, and the other one is used', a
   const alone = await recover(at('broken'), '--data-dir', at('nothing'))
   expect(alone.err).toMatch(/no directory has a usable state, so restore a backup/)
   expect(existsSync(at('nothing'))).toBe(false)
+})
+
+test.each([[['keys']], [['keys', 'secret', 'seed.tmp']], [['keys', 'secret', 'seed', 'identity']]])(
+  'a recovery that was killed after it had written %j can be run again',
+  async (names) => {
+    const dataDir = at(`killed-${names.length}`)
+    mkdirSync(join(dataDir, 'recovery.tmp'), { recursive: true })
+    for (const name of names) writeFileSync(join(dataDir, name), 'unfinished')
+    await recoverCluster({ directories: [at('old/ahead')], dataDir })
+    expect(readdirSync(dataDir)).toEqual(['identity', 'seed'])
+  },
+)
+
+test('a second attempt that fails leaves the directory unfinished, so that no empty cluster starts on it', async () => {
+  mkdirSync(at('twice/recovery.tmp'), { recursive: true })
+  mkdirSync(at('stateless/state'), { recursive: true })
+  writeFileSync(at('stateless/identity'), 'damaged')
+  const recovering = recoverCluster({ directories: [at('stateless')], dataDir: at('twice') })
+  await expect(recovering).rejects.toMatchObject({ code: 'StateDamaged' })
+  await expect(openNode({ dataDir: at('twice') })).rejects.toThrow('has not finished: run it again')
+})
+
+test('of two recoveries into one directory, the second is refused', async () => {
+  const dataDir = at('shared')
+  let second
+  const onReading = () =>
+    void (second ??= recoverCluster({ directories: [at('other')], dataDir }).catch((error) => error))
+  const { best } = await recoverCluster({ directories: [at('old/ahead'), at('old/behind')], dataDir, onReading })
+  expect(best.keys).toBe(2)
+  expect(await second).toBeInstanceOf(Error)
+  expect(readdirSync(dataDir)).toEqual(['identity', 'seed'])
+})
+
+test.each([
+  ['other/identity', /does not exist yet/],
+  ['other', /does not exist yet/],
+  ['target/backup.snap', /outside of/],
+])('saving to %s is refused, and changes nothing', async (file, message) => {
+  const before = imageOf(root)
+  const { err } = await recover(at('old/ahead'), '--save', at(file), '--data-dir', at('target'))
+  expect(err).toMatch(message)
+  expect(imageOf(root)).toEqual(before)
+})
+
+test('a directory that is spelled in two ways is read once', async () => {
+  const { survivors } = await recoverCluster({ directories: [at('old/ahead'), `${at('old')}/./ahead/`] })
+  expect(survivors).toHaveLength(1)
+})
+
+test('the keys of a directory without a usable state still decrypt the cluster secret', async () => {
+  const node = await openNode({ name: 'n1', dataDir: at('secured'), listen: '127.0.0.1:0', tls: 'on' })
+  await node.ready()
+  await node.store.put('k', 'v')
+  await node.close()
+  mkdirSync(at('keys-only/state'), { recursive: true })
+  cpSync(at('secured/identity'), at('keys-only/identity'))
+  cpSync(at('secured/keys'), at('keys-only/keys'))
+  rmSync(at('secured/keys'))
+  const { keys } = await recoverCluster({ directories: [at('secured'), at('keys-only')] })
+  expect(keys).toBe(at('keys-only'))
+})
+
+test('the temporary folder of a process that is killed is removed', async () => {
+  const source = new URL('../../../src/storage/adapters/temporary-folder.ts', import.meta.url)
+  const script = `console.log((await (await import('${source.href}')).temporaryFolder('killed-')).path)`
+  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script])
+  const path = String(await once(child.stdout, 'data')).trim()
+  expect(existsSync(path)).toBe(true)
+  child.kill('SIGKILL')
+  await expect.poll(() => existsSync(path), { timeout: 20_000 }).toBe(false)
 })
