@@ -28,6 +28,7 @@ const long = [
   'test/node/replicas/voters.test.ts',
   'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',
+  'test/node/recovery/endless-work.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',
   'test/cli/dev.test.ts',
   'test/cli/bft-draws.test.ts',

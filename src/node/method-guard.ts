@@ -27,8 +27,11 @@ const processWarnings: Pick<Logger, 'warn'> = {
     process.emitWarning(message, { type: 'NitroStateWarning', detail: JSON.stringify(fields) }),
 }
 
-/** The guard of a node with these options. A node without programs has none, and leaves the process untouched. */
-export function guardOf(options: NodeOptions, logger: Logger, clock: Clock): MethodGuard | undefined {
+/**
+ * The guard of a node with these options. A node without programs has none, and leaves the process untouched. `restart`
+ * replaces the advice that is printed when endless work ends the process.
+ */
+export function guardOf(options: NodeOptions, logger: Logger, clock: Clock, restart?: string): MethodGuard | undefined {
   const { programs = [], checkPrograms = false, ports } = options
   if (programs.every((program) => program.isDeployed === true)) return undefined
   if (ports?.guard === undefined) guardModuleExports(checkPrograms)
@@ -38,14 +41,14 @@ export function guardOf(options: NodeOptions, logger: Logger, clock: Clock): Met
     inner,
     logger === silentLogger ? processWarnings : logger,
     clock,
-    leftoversOf(options, logger),
+    leftoversOf(options, logger, restart),
   )
 }
 
 /** Under virtual time nothing is watched, and only the real file system can save a call. */
-function leftoversOf(options: NodeOptions, logger: Logger): NodeLeftovers | undefined {
+function leftoversOf(options: NodeOptions, logger: Logger, restart: string | undefined): NodeLeftovers | undefined {
   const { callTimeoutMs = defaultCallTimeoutMs, dataDir, ports = {} } = options
   const { scheduler = systemScheduler, files = nodeFiles } = ports
   if (scheduler !== systemScheduler) return undefined
-  return new NodeLeftovers(files === nodeFiles ? dataDir : undefined, callTimeoutMs, logger)
+  return new NodeLeftovers(files === nodeFiles ? dataDir : undefined, callTimeoutMs, logger, restart)
 }

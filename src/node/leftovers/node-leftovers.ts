@@ -11,8 +11,16 @@ export class NodeLeftovers {
   readonly saved: SavedCalls | undefined
   private readonly limitMs: number
   private readonly logger: Logger
+  /** What the operator is to do when the process has ended. */
+  private readonly restart: string
 
-  constructor(dataDir: string | undefined, limitMs: number, logger: Logger) {
+  constructor(
+    dataDir: string | undefined,
+    limitMs: number,
+    logger: Logger,
+    restart = 'stop the caller, and start this node again',
+  ) {
+    this.restart = restart
     this.saved = dataDir === undefined ? undefined : new SavedCalls(dataDir, limitMs, logger)
     this.limitMs = limitMs
     this.logger = logger
@@ -39,7 +47,7 @@ export class NodeLeftovers {
 
   /** Returns the advice for the operator. */
   private save(call: KeptCall | undefined): string {
-    const restart = 'stop the caller, and start this node again'
+    const { restart } = this
     if (call === undefined) return restart
     try {
       this.saved?.save(call)

@@ -36,20 +36,11 @@ import { restoreSnapshot } from '../restore.ts'
 import { checkBackupPath, checkDirectories, checkOneCluster, distinctDirectories } from './directories.ts'
 import { checkRecoverOptions } from './options.ts'
 import type { RecoverOptions, RecoverResult, Survivor, UnusableDirectory } from './options.ts'
+import { removeCopies, savedCallsFolder } from './scratch.ts'
 import { Target } from './target.ts'
 
 /** The files and folders of a data directory that recovery copies. The member's private keys are not among them. */
-const neededNames = [
-  'identity',
-  'log',
-  'state',
-  'votes',
-  'epochs',
-  'calls',
-  'interrupted-calls',
-  'saved-calls',
-  'divergence',
-]
+const neededNames = ['identity', 'log', 'state', 'votes', 'epochs', 'calls', 'interrupted-calls', 'divergence']
 
 /**
  * Reads the data directories that are left of a cluster, with their logs to the end, and makes the first member of a new
@@ -110,7 +101,7 @@ class Recovery {
       const lock = await holdDirectory(directory, `${this.temporary}/lock-${at}`)
       if (lock !== undefined) this.locks.push(lock)
     }
-    await (this.target?.open() ?? nodeFiles.remove(this.scratch))
+    await (this.target?.open() ?? removeCopies(this.scratch))
   }
 
   async read(directory: string): Promise<void> {
@@ -122,7 +113,7 @@ class Recovery {
     await copyDirectory(directory, neededNames, copy)
     let open: OpenSurvivor
     try {
-      open = await this.openCopy(copy, publicKeys)
+      open = await this.openCopy(copy, await savedCallsFolder(this.scratch, directory), publicKeys)
     } catch (error) {
       if (!isNitroError(error)) throw error
       if (error.code !== 'StateDamaged') throw explained(error, directory)
@@ -138,9 +129,11 @@ class Recovery {
     if (other !== undefined) await nodeFiles.remove(other.copy)
   }
 
-  private openCopy(copy: string, publicKeys: Uint8Array | undefined): Promise<OpenSurvivor> {
+  private openCopy(copy: string, savedCalls: string, publicKeys: Uint8Array | undefined): Promise<OpenSurvivor> {
     const { limits = {}, checkPrograms = false, acceptChangedResults = false, upTo = Infinity } = this.options
-    const { callTimeoutMs = defaultCallTimeoutMs } = this.options
+    const { callTimeoutMs = defaultCallTimeoutMs, dataDir, save } = this.options
+    const isKept = dataDir !== undefined || save !== undefined
+    const restart = isKept ? 'run the same recovery again' : 'add --data-dir or --save, and run the recovery twice'
     const programs = (this.options.programs ?? []).filter((program) => program.isDeployed !== true)
     const calls = { programs, checkPrograms, callTimeoutMs }
     return openSurvivor(
@@ -154,7 +147,7 @@ class Recovery {
         crypto: nodeCrypto,
         logger: silentLogger,
         metrics: silentMetrics,
-        guard: guardOf({ ...calls, dataDir: copy }, silentLogger, systemClock),
+        guard: guardOf({ ...calls, dataDir: savedCalls }, silentLogger, systemClock, restart),
         interrupter: interrupterOf(calls),
       },
     )

@@ -9,6 +9,7 @@ import { levelFactory, lockDirectory, lockName, nodeFiles } from '../../storage/
 import { checkRestoreTarget } from '../restore.ts'
 import { restoredSecretName } from '../trust/reconciler.ts'
 import type { RecoverOptions } from './options.ts'
+import { removeCopies } from './scratch.ts'
 
 /** The files of a restore. The identity makes them valid, so it is removed first. */
 const restoredNames = ['identity', seedName, restoredSecretName, 'keys'].flatMap((name) => [name, `${name}.tmp`])
@@ -45,7 +46,7 @@ export class Target {
     await nodeFiles.makeDirectory(this.scratch)
     this.lock = await lockDirectory(nodeFiles, levelFactory, this.scratch)
     await this.removeRestored()
-    await this.removeCopies()
+    await removeCopies(this.scratch)
   }
 
   /** After a failure the directory is as it was: missing, empty, or marked as unfinished. */
@@ -53,7 +54,7 @@ export class Target {
     if (this.lock === undefined) return
     try {
       if (!isComplete) await this.removeRestored()
-      await this.removeCopies()
+      await removeCopies(this.scratch)
     } finally {
       await this.lock.close()
     }
@@ -63,10 +64,5 @@ export class Target {
 
   private async removeRestored(): Promise<void> {
     for (const name of restoredNames) await nodeFiles.remove(`${this.dataDir}/${name}`)
-  }
-
-  private async removeCopies(): Promise<void> {
-    for (const name of await nodeFiles.list(this.scratch))
-      if (name !== lockName) await nodeFiles.remove(`${this.scratch}/${name}`)
   }
 }

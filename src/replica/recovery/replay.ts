@@ -75,13 +75,7 @@ export class Replay implements CallControl, CallObserver {
     const { machine } = this.parts
     await this.compileModules()
     machine.startEntry(index, term, data)
-    while (!(await this.runCommands())) {
-      this.interrupted.push(machine.interruptedCall as MethodCall)
-      await new Promise<void>((resolve, reject) => {
-        recover(machine, this.ports.interrupter, reject)
-        this.ports.interrupter?.run(resolve, reject)
-      })
-    }
+    while (!(await this.runCommands()));
     machine.finishEntry()
   }
 
@@ -95,9 +89,13 @@ export class Replay implements CallControl, CallObserver {
         resolve(true)
       }
       if (interrupter === undefined) return work()
-      interrupter.run(work, (error) =>
-        error instanceof Interruption && machine.interruptedCall !== undefined ? resolve(false) : reject(error),
-      )
+      interrupter.run(work, (error) => {
+        if (!(error instanceof Interruption) || machine.interruptedCall === undefined) return reject(error)
+        this.interrupted.push(machine.interruptedCall)
+        // This must not wait for a promise: those that the call left behind run first, and have no limit until it has ended.
+        recover(machine, interrupter, reject)
+        interrupter.run(() => resolve(false), reject)
+      })
     })
   }
 
