@@ -8,7 +8,7 @@
  */
 import { NitroError, equalBytes, hex, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import { flagsUpTo } from '../../../execution/index.ts'
+import { flagsUpTo, signedBatchesFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { discardState, incarnationOfLog, openLog, openState, readIdentity, salvageLog } from '../../storage/index.ts'
 import type { DurableLog, Identity, StateDirectory } from '../../storage/index.ts'
@@ -70,7 +70,18 @@ export async function openSurvivor(
   options: SurvivorOptions,
   ports: SurvivorPorts,
 ): Promise<OpenSurvivor> {
-  const reader = new SurvivorReader(directory, options, ports)
+  const reader = new SurvivorReader(directory, options, ports, 'raft')
+  try {
+    return await readOrClose(reader)
+  } catch (error) {
+    // A member of a BFT cluster that has lost its votes and its log is recognized only by this flag.
+    const missing = isNitroError(error, 'UnsupportedVersion') ? String(error.details['missing']).split(', ') : []
+    if (reader.consensus === 'bft' || !missing.includes(`flag ${signedBatchesFlag}`)) throw error
+    return readOrClose(new SurvivorReader(directory, options, ports, 'bft'))
+  }
+}
+
+async function readOrClose(reader: SurvivorReader): Promise<OpenSurvivor> {
   try {
     return await reader.read()
   } catch (error) {
@@ -80,6 +91,8 @@ export async function openSurvivor(
 }
 
 class SurvivorReader {
+  /** It changes to BFT if the directory has any sign of that. */
+  consensus: Consensus
   state: StateDirectory | undefined
   private readonly directory: string
   private readonly options: SurvivorOptions
@@ -88,10 +101,10 @@ class SurvivorReader {
   private identity: Identity | undefined
   /** From the identity, or else from the log. */
   private incarnation: Uint8Array | undefined
-  private consensus: Consensus = 'raft'
   private commit = 0
 
-  constructor(directory: string, options: SurvivorOptions, ports: SurvivorPorts) {
+  constructor(directory: string, options: SurvivorOptions, ports: SurvivorPorts, consensus: Consensus) {
+    this.consensus = consensus
     this.directory = directory
     this.options = options
     this.ports = ports
@@ -105,8 +118,9 @@ class SurvivorReader {
     })
     this.incarnation = this.identity?.incarnation ?? (await incarnationOfLog({ ...ports, directory }))
     if (this.identity === undefined) this.warnings.push('the identity file is missing or damaged')
-    this.consensus = await protocolOf(ports.files, directory, this.identity?.bootstrap)
+    const protocol = await protocolOf(ports.files, directory, this.identity?.bootstrap)
     const log = await this.openLog()
+    if (protocol === 'bft' || (log !== undefined && hasBlocks(log))) this.consensus = 'bft'
     try {
       const machine = await this.load(log)
       await this.replay(machine, await this.entriesAfter(machine, log))
@@ -187,7 +201,8 @@ class SurvivorReader {
     const { entries = [], commit = 0, lastIndex = 0 } = salvaged ?? {}
     const end = state.index + entries.length
     this.commit = Math.max(state.index, Math.min(commit, end))
-    const loss = lastIndex > end ? `entries ${end + 1} to ${lastIndex} are lost` : 'later writes may be missing'
+    const loss =
+      lastIndex > end ? `later writes are lost, at least to entry ${lastIndex}` : 'later writes may be missing'
     this.warnings.push(`the log is damaged, and is used up to entry ${end}: ${loss}`)
     return entries
   }
@@ -275,6 +290,12 @@ class SurvivorReader {
       close: () => state.close(),
     }
   }
+}
+
+function hasBlocks(log: DurableLog): boolean {
+  if (log.lastIndex() < log.firstIndex()) return false
+  const entries = log.entries(log.firstIndex(), log.lastIndex() + 1, Number.MAX_SAFE_INTEGER)
+  return typeof entries !== 'string' && entries.some(({ type }) => type === 'block')
 }
 
 /** On Raft the machine never reads the member table, and the new cluster replaces it. */

@@ -190,8 +190,8 @@ const zeroFrom = (text) => (bytes) => bytes.fill(0, Buffer.from(bytes).indexOf(t
 test.each([
   ['a wrong byte in an entry that the state has', flipByteOf('older', 0), 5, /later writes may be missing/],
   ['zeros in place of its beginning', zeroBefore('older'), 5, /later writes may be missing/],
-  ['a wrong byte in an entry that the state lacks', flipByteOf('second', 0), 3, /entries \d+ to \d+ are lost/],
-  ['a wrong header of such an entry', flipByteOf('second', -72), 3, /entries \d+ to \d+ are lost/],
+  ['a wrong byte in an entry that the state lacks', flipByteOf('second', 0), 3, /later writes are lost/],
+  ['a wrong header of such an entry', flipByteOf('second', -72), 3, /later writes are lost/],
   ['zeros in place of its end', zeroFrom('third'), 4, /are lost/],
 ])('a log with %s is used as far as it continues the state', async (_, damage, keys, warning) => {
   const [node] = await form(['a'])
@@ -203,6 +203,19 @@ test.each([
   world.disk('a').damage('data/log/wal-000000000001', damage)
   expect((await read('a')).data).toMatchObject({ keys, warnings: [expect.stringMatching(warning)] })
 })
+
+test.each([[['votes']], [['votes', 'log']]])(
+  'a member of a BFT cluster that has lost %j is still read',
+  async (names) => {
+    const [node] = await form(['a', 'b', 'c', 'd'], { consensus: 'bft' })
+    await node.store.put('k', 'v')
+    await world.pass(3_000)
+    await cutPower()
+    // The identity may name the operator, which only BFT has.
+    for (const name of [...names, 'identity']) await world.disk('a').remove(`data/${name}`)
+    expect((await read('a')).data).toMatchObject({ consensus: 'bft', keys: 1 })
+  },
+)
 
 test('a learner that joined later is a survivor too, and none of the old members is in the new cluster', async () => {
   const [node] = await form(['a'])
