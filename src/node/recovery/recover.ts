@@ -68,7 +68,11 @@ export async function recoverCluster(options: RecoverOptions): Promise<RecoverRe
     for (const directory of directories) await recovery.read(directory)
     return await recovery.finish()
   } finally {
-    await recovery.close().finally(() => temporary.remove())
+    try {
+      await recovery.close()
+    } finally {
+      await temporary.remove()
+    }
   }
 }
 

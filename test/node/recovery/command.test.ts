@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openNode, recoverCluster } from '../../../src/index.ts'
+import { levelFactory, lockDirectory, nodeFiles } from '../../../src/storage/index.ts'
 import { runInHarness } from '../../cli/harness.ts'
 
 let root
@@ -132,15 +133,13 @@ test('a second attempt that fails leaves the directory unfinished, so that no em
   await expect(openNode({ dataDir: at('twice') })).rejects.toThrow('has not finished: run it again')
 })
 
-test('of two recoveries into one directory, the second is refused', async () => {
-  const dataDir = at('shared')
-  let second
-  const onReading = () =>
-    void (second ??= recoverCluster({ directories: [at('other')], dataDir }).catch((error) => error))
-  const { best } = await recoverCluster({ directories: [at('old/ahead'), at('old/behind')], dataDir, onReading })
-  expect(best.keys).toBe(2)
-  expect(await second).toBeInstanceOf(Error)
-  expect(readdirSync(dataDir)).toEqual(['identity', 'seed'])
+test('a directory that another recovery writes to is refused, and keeps its copies', async () => {
+  mkdirSync(at('shared/recovery.tmp/1'), { recursive: true })
+  const lock = await lockDirectory(nodeFiles, levelFactory, at('shared/recovery.tmp'))
+  const recovering = recoverCluster({ directories: [at('other')], dataDir: at('shared') })
+  await expect(recovering).rejects.toMatchObject({ code: 'DirectoryLocked' })
+  await lock.close()
+  expect(existsSync(at('shared/recovery.tmp/1'))).toBe(true)
 })
 
 test.each([
