@@ -3,6 +3,7 @@
  * state database and snapshots, with real and in-memory implementations of the disk ports.
  */
 export { copyDirectory, holdDirectory, isWithin } from './adapters/directory-copy.ts'
+export { temporaryFolder } from './adapters/temporary-folder.ts'
 export { levelFactory } from './adapters/level.ts'
 export { nodeCrypto } from './adapters/node-crypto.ts'
 export { diskError, nodeFiles } from './adapters/node-files.ts'
@@ -17,6 +18,7 @@ export type { DurableLog, LogBatch } from './log/log.ts'
 export { lockDirectory, lockName } from './lock.ts'
 export { openLog } from './log/open.ts'
 export type { LogOptions } from './log/open.ts'
+export { incarnationOfLog, salvageLog } from './log/salvage.ts'
 export { MemoryFiles } from './memory/files.ts'
 export type { MemoryDelay } from './memory/files.ts'
 export { MemoryKvFactory } from './memory/kv.ts'

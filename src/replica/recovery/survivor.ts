@@ -6,13 +6,12 @@
  *
  * Reading changes the directory, so callers pass a copy.
  */
-import { NitroError, equalBytes, hex, isNitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, equalBytes, hex, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import { flagsUpTo } from '../../../execution/index.ts'
+import { flagsUpTo, signedBatchesFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import { discardState, openLog, openState, readIdentity } from '../../storage/index.ts'
+import { discardState, incarnationOfLog, openLog, openState, readIdentity, salvageLog } from '../../storage/index.ts'
 import type { DurableLog, Identity, StateDirectory } from '../../storage/index.ts'
-import { MemberKeys } from '../data/member-keys.ts'
 import { newMachine, replayFounding } from '../data/new-machine.ts'
 import { protocolOf } from '../data/protocol.ts'
 import { blockReader, loadMachine } from '../data/state-reader.ts'
@@ -26,6 +25,8 @@ import { CallJournal } from '../replay/call-journal.ts'
 import { chunksOf } from '../snapshots/backup.ts'
 import type { SurvivorOptions, SurvivorPorts } from './options.ts'
 import { Replay } from './replay.ts'
+
+type Position = Pick<Entry, 'index' | 'term'>
 
 /** What a member's directory holds when its log has been applied to the end. */
 export interface SurvivorData {
@@ -53,8 +54,7 @@ export interface SurvivorData {
 /** A directory that has been read. It must be closed. */
 export interface OpenSurvivor {
   readonly data: SurvivorData
-  /** The member's public keys, and those for which the state has a copy of the cluster secret; as latin1. */
-  readonly publicKeys: string | undefined
+  /** The public keys for which the state has a copy of the cluster secret; as latin1. */
   readonly sealedFor: ReadonlySet<string>
   /** The whole state, as the chunks of a backup. */
   chunks(): AsyncIterable<Uint8Array>
@@ -70,7 +70,18 @@ export async function openSurvivor(
   options: SurvivorOptions,
   ports: SurvivorPorts,
 ): Promise<OpenSurvivor> {
-  const reader = new SurvivorReader(directory, options, ports)
+  const reader = new SurvivorReader(directory, options, ports, 'raft')
+  try {
+    return await readOrClose(reader)
+  } catch (error) {
+    // A member of a BFT cluster that has lost its votes and its log is recognized only by this flag.
+    const missing = isNitroError(error, 'UnsupportedVersion') ? String(error.details['missing']).split(', ') : []
+    if (reader.consensus === 'bft' || !missing.includes(`flag ${signedBatchesFlag}`)) throw error
+    return readOrClose(new SurvivorReader(directory, options, ports, 'bft'))
+  }
+}
+
+async function readOrClose(reader: SurvivorReader): Promise<OpenSurvivor> {
   try {
     return await reader.read()
   } catch (error) {
@@ -80,16 +91,20 @@ export async function openSurvivor(
 }
 
 class SurvivorReader {
+  /** It changes to BFT if the directory has any sign of that. */
+  consensus: Consensus
   state: StateDirectory | undefined
   private readonly directory: string
   private readonly options: SurvivorOptions
   private readonly ports: SurvivorPorts
   private readonly warnings: string[] = []
   private identity: Identity | undefined
-  private consensus: Consensus = 'raft'
+  /** From the identity, or else from the log. */
+  private incarnation: Uint8Array | undefined
   private commit = 0
 
-  constructor(directory: string, options: SurvivorOptions, ports: SurvivorPorts) {
+  constructor(directory: string, options: SurvivorOptions, ports: SurvivorPorts, consensus: Consensus) {
+    this.consensus = consensus
     this.directory = directory
     this.options = options
     this.ports = ports
@@ -101,8 +116,11 @@ class SurvivorReader {
       if (!isNitroError(error, 'IdentityLost')) throw error
       return undefined
     })
-    this.consensus = await protocolOf(ports.files, directory, this.identity?.bootstrap)
+    this.incarnation = this.identity?.incarnation ?? (await incarnationOfLog({ ...ports, directory }))
+    if (this.identity === undefined) this.warnings.push('the identity file is missing or damaged')
+    const protocol = await protocolOf(ports.files, directory, this.identity?.bootstrap)
     const log = await this.openLog()
+    if (protocol === 'bft' || (log !== undefined && hasBlocks(log))) this.consensus = 'bft'
     try {
       const machine = await this.load(log)
       await this.replay(machine, await this.entriesAfter(machine, log))
@@ -112,18 +130,14 @@ class SurvivorReader {
     }
   }
 
+  /** Undefined if the log is damaged. */
   private async openLog(): Promise<DurableLog | undefined> {
-    const { directory, identity, ports } = this
-    const loss = 'so only the state is read, which lacks the last writes'
-    if (identity === undefined) {
-      this.warnings.push(`the identity file is missing or damaged, ${loss}`)
-      return undefined
-    }
+    const { directory, incarnation, ports } = this
+    if (incarnation === undefined) return undefined
     try {
-      return await openLog({ ...ports, directory, incarnation: identity.incarnation, create: false })
+      return await openLog({ ...ports, directory, incarnation, create: false })
     } catch (error) {
       if (!isNitroError(error, 'LogDamaged')) throw error
-      this.warnings.push(`the log is damaged, ${loss}`)
       return undefined
     }
   }
@@ -164,7 +178,11 @@ class SurvivorReader {
   private async entriesAfter(machine: Machine, log: DurableLog | undefined): Promise<readonly Entry[]> {
     const state = { index: machine.appliedIndex, term: machine.appliedTerm }
     this.commit = state.index
-    if (log === undefined) return []
+    const written = log === undefined ? await this.salvagedEntries(state) : this.entriesOfLog(log, state)
+    return this.consensus === 'bft' ? [...written, ...(await this.entriesOfVotes(written.at(-1) ?? state))] : written
+  }
+
+  private entriesOfLog(log: DurableLog, state: Position): readonly Entry[] {
     if (state.index + 1 < log.firstIndex()) {
       this.warnings.push(`the state ends at entry ${state.index}, before the log begins, so the log cannot be used`)
       return []
@@ -173,13 +191,26 @@ class SurvivorReader {
     const continues = log.term(state.index) === state.term && state.index < log.lastIndex()
     const found = continues ? log.entries(state.index + 1, log.lastIndex() + 1, Number.MAX_SAFE_INTEGER) : []
     const written = typeof found === 'string' ? [] : found
-    const last = written.at(-1) ?? state
-    this.commit = Math.max(state.index, Math.min(log.hardState.commit, last.index))
-    return this.consensus === 'bft' ? [...written, ...(await this.entriesOfVotes(last))] : written
+    this.commit = Math.max(state.index, Math.min(log.hardState.commit, state.index + written.length))
+    return written
   }
 
-  private async entriesOfVotes(last: Pick<Entry, 'index' | 'term'>): Promise<readonly Entry[]> {
-    const location = voteLogLocation({ ...this.options, dataDir: this.directory }, this.identity as Identity)
+  private async salvagedEntries(state: Position): Promise<readonly Entry[]> {
+    const { directory, incarnation, ports } = this
+    const salvaged = incarnation && (await salvageLog({ ...ports, directory }, incarnation, state))
+    const { entries = [], commit = 0, lastIndex = 0 } = salvaged ?? {}
+    const end = state.index + entries.length
+    this.commit = Math.max(state.index, Math.min(commit, end))
+    const loss =
+      lastIndex > end ? `later writes are lost, at least to entry ${lastIndex}` : 'later writes may be missing'
+    this.warnings.push(`the log is damaged, and is used up to entry ${end}: ${loss}`)
+    return entries
+  }
+
+  private async entriesOfVotes(last: Position): Promise<readonly Entry[]> {
+    const { incarnation } = this
+    if (incarnation === undefined) return []
+    const location = voteLogLocation({ ...this.options, dataDir: this.directory }, { incarnation })
     try {
       return await (await this.simplex()).unwrittenEntries(this.ports, location, last)
     } catch (error) {
@@ -194,7 +225,7 @@ class SurvivorReader {
   }
 
   private async replay(machine: Machine, entries: readonly Entry[]): Promise<void> {
-    const { directory, identity, options, ports } = this
+    const { directory, incarnation, options, ports } = this
     const { programs, sizes, upTo } = options
     const applied = entries.filter(({ index }) => index <= upTo)
     if (applied.length < entries.length)
@@ -202,7 +233,7 @@ class SurvivorReader {
     if (machine.appliedIndex > upTo)
       this.warnings.push(`the state already has the entries up to ${machine.appliedIndex}, which cannot be left out`)
     const configure = this.consensus === 'bft' ? (await this.simplex()).applyBlock : keepConfiguration
-    const reportFile = identity && new ReportFile(ports.files, directory, identity.incarnation)
+    const reportFile = incarnation && new ReportFile(ports.files, directory, incarnation)
     await reportFile?.read().catch((error: unknown) => {
       if (!isNitroError(error, 'DataCorrupt')) throw error
       this.warnings.push('the list of skipped calls is damaged, so such calls run again')
@@ -228,7 +259,7 @@ class SurvivorReader {
     if (alarms.record.alarm !== undefined) warnings.push("the members' states differed, and this one may be wrong")
     const { appliedIndex: index, appliedTerm: term, revision, trust } = machine
     const configuration = decodeConfiguration(machine.configuration)
-    const publicKeys = (await MemberKeys.read(ports.files, directory))?.pair.publicKeys
+    const { publicKeys } = this.options
     const listed = configuration.members.find(({ keys }) => keys && publicKeys && equalBytes(keys, publicKeys))
     const data: SurvivorData = {
       member: this.identity?.name ?? listed?.name ?? '',
@@ -247,7 +278,6 @@ class SurvivorReader {
     const state = this.state as StateDirectory
     return {
       data,
-      publicKeys: publicKeys && latin1(publicKeys),
       sealedFor: new Set(trust.seals.keys()),
       async *chunks() {
         const view = state.snapshot()
@@ -260,6 +290,12 @@ class SurvivorReader {
       close: () => state.close(),
     }
   }
+}
+
+function hasBlocks(log: DurableLog): boolean {
+  if (log.lastIndex() < log.firstIndex()) return false
+  const entries = log.entries(log.firstIndex(), log.lastIndex() + 1, Number.MAX_SAFE_INTEGER)
+  return typeof entries !== 'string' && entries.some(({ type }) => type === 'block')
 }
 
 /** On Raft the machine never reads the member table, and the new cluster replaces it. */
