@@ -299,12 +299,11 @@ export class ClientPort {
   /** The public keys for which a call of root asks for the cluster secret. Throws `PermissionDenied`, `InvalidArgument`. */
   private async secretFor(params: CallParams): Promise<readonly string[] | undefined> {
     const { admin, auditRecorder, auth } = this.options
-    const actor = this.login.actorOf(params)
     return allowSecret(
       params['secretFor'],
-      (operation, work) => auditRecorder.during(actor, operation, work),
+      (operation, work) => auditRecorder.during(this.login.actorOf(params), operation, work),
       () => {
-        if (admin.isBft && auth.enabled && actor.by !== 'owner') throw secretIsForOwner()
+        if (admin.isBft && auth.enabled && this.login.actorOf(params).by !== 'owner') throw secretIsForOwner()
       },
     )
   }

@@ -63,6 +63,7 @@ test('each promise about nodes and clients has a checker', () => {
     'progress',
     'convergence',
     'nodes stay up',
+    'damage is repaired',
     'requests end in time',
     'refusals match shortages',
     'nothing left behind',
