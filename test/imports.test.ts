@@ -23,17 +23,18 @@ const allowed: Readonly<Record<string, string>> = {
   'src/api': 'base types:crdt types:execution',
   'src/documents': 'base src/waiting crdt net/gossip src/api types:execution node:worker_threads',
   'src/draws': 'base @noble/curves @noble/hashes node:os node:worker_threads',
-  'src/wire': 'base src/api net types:consensus types:execution msgpackr',
+  'src/proofs': 'base consensus types:execution',
+  'src/wire': 'base src/proofs src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/tracing src/api src/documents types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/client':
-    'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage types:execution',
+    'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution',
   'src/storage':
     'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
-  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage',
+  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
+    'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica src/proofs ' +
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
@@ -67,10 +68,10 @@ const allowed: Readonly<Record<string, string>> = {
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
+    'src/proofs src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
+    'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
@@ -86,7 +87,9 @@ const publicFiles = new Set(['index.ts', 'codec.ts'])
 
 /** Further files that other folders may import: entries for one platform, code that is loaded on demand, and lists that users do not get. */
 const furtherEntries = new Set([
+  'consensus/simplex/codec.ts',
   'consensus/simplex/index.ts',
+  'consensus/simplex/types.ts',
   'crdt/internal.ts',
   'execution/format/document-codec.ts',
   'execution/format/draw-codec.ts',
@@ -116,6 +119,10 @@ const furtherEntries = new Set([
   'src/platform/gateway/http/listening.ts',
   'src/platform/mesh/web.ts',
   'src/node/trust/operator-certificates.ts',
+  'src/proofs/block-proof.ts',
+  'src/proofs/epochs.ts',
+  'src/proofs/member-table.ts',
+  'src/proofs/signed-change.ts',
   'src/replica/modules/index.ts',
   'src/replica/simplex/index.ts',
   'src/platform/runner/client.ts',
@@ -333,7 +340,7 @@ describe('the client', () => {
   const keys = 'reserved|sync-key|document-key|principal|bounds|cut-reads|error-messages'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
-    String.raw`^(?:consensus/(?!.*codec\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
+    String.raw`^(?:consensus/(?!.*codec\.ts$|simplex/types\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
 
@@ -358,6 +365,23 @@ describe('the client', () => {
     expect(held.filter((path) => path.startsWith('src/client/'))).not.toEqual([])
     expect(held.filter((path) => serverOnly.test(path))).toEqual([])
     expect(output?.imports.map(({ path }) => path).filter((path) => serverPackages.has(path))).toEqual([])
+  })
+
+  test('the code that verifies proofs holds no server code, and needs nothing of Node', async () => {
+    const { metafile } = await build({
+      absWorkingDir: root,
+      entryPoints: ['src/proofs/*.ts'],
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      platform: 'browser',
+      outdir: 'dist',
+      logLevel: 'silent',
+    })
+    const held = Object.values(metafile.outputs).flatMap(heldIn)
+    expect(held).toContain('src/proofs/epochs.ts')
+    expect(held.filter((path) => serverOnly.test(path))).toEqual([])
   })
 
   let page: ReturnType<typeof buildPage> | undefined

@@ -1,4 +1,4 @@
-/** Reads what the machine must know of the member table, which `src/replica/members/configuration.ts` encodes. */
+/** Reads what the machine must know of the member table, which `src/proofs/member-table.ts` encodes. */
 import { ByteReader } from '../../base/index.ts'
 
 const keyedFormat = 2

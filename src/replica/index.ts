@@ -6,6 +6,7 @@ export {
   encodeConfiguration,
   foundingBytes,
   isClaimed,
+  isMemberName,
   memberById,
   memberByName,
   memberRole,
@@ -16,7 +17,7 @@ export type { GroupParts } from './data/group-parts.ts'
 export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
-export { defaultCallTimeoutMs, isMemberName } from './ports/options.ts'
+export { defaultCallTimeoutMs } from './ports/options.ts'
 export { type Memory, type MemoryMode, type MemoryUsage, memoryModes } from './ports/memory.ts'
 export { type Interrupter, Interruption } from './ports/interrupter.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
@@ -33,9 +34,9 @@ export {
 } from './members/membership.ts'
 export { decodeFrame as decodeDivergenceFrame, encodeFrame as encodeDivergenceFrame } from './divergence/frames.ts'
 export { choiceText, signChoice } from './divergence/signed-choice.ts'
-export { decodeChange, fingerprintOf, movesMembers, signChange } from './members/signed-change.ts'
+export { decodeChange, fingerprintOf, movesMembers, signChange } from '../proofs/signed-change.ts'
 export { newKeyOrderText } from './draws/key-renewal.ts'
-export type { SetChange } from './members/signed-change.ts'
+export type { SetChange } from '../proofs/signed-change.ts'
 export type { Folded, Folding, FoldSource } from './ports/folding.ts'
 export { defaultTiming } from './ports/ports.ts'
 export type { ObservedMember, ReplicaObserver, ReplicaPorts, ReplicaSizes, ReplicaTiming } from './ports/ports.ts'

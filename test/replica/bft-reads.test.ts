@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { equalBytes } from '../../base/index.ts'
 import type { Simplex } from '../../consensus/simplex/index.ts'
-import type { Epochs } from '../../src/replica/simplex/epochs.ts'
+import type { Epochs } from '../../src/proofs/epochs.ts'
 import { QuorumReads } from '../../src/replica/simplex/reads.ts'
 import { seededRandom } from '../net/schedulers.ts'
 

@@ -8,10 +8,10 @@ import {
   operatorEntry,
   sortFounders,
 } from '../../src/replica/members/configuration.ts'
-import { signChange } from '../../src/replica/members/signed-change.ts'
+import { signChange } from '../../src/proofs/signed-change.ts'
 import { VoterSet } from '../../src/replica/simplex/voter-set.ts'
 import type { VoterSetOptions } from '../../src/replica/simplex/voter-set.ts'
-import { Epochs } from '../../src/replica/simplex/epochs.ts'
+import { openEpochs } from '../../src/replica/simplex/epochs-file.ts'
 import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
 
 const pairOf = (seed: number): ReturnType<typeof nodeKeys.pair> => nodeKeys.pair(new Uint8Array(32).fill(seed))
@@ -59,12 +59,12 @@ test('a member that finds the end of an epoch while a peer proves it writes both
   } as unknown as VoterSetOptions)
   await electorate.open()
   const end = endOfFirst()
-  const known = await Epochs.open(files, 'data', founders, { crypto: nodeCrypto, verify })
+  const known = await openEpochs(files, 'data', founders, { crypto: nodeCrypto, verify })
   known.learn(end)
   electorate.reader(2).proof(known.proof)
   await electorate.prove(end)
   expect(failed).not.toHaveBeenCalled()
   expect(electorate.isProven(end)).toBe(true)
-  const again = await Epochs.open(files, 'data', undefined, { crypto: nodeCrypto, verify })
+  const again = await openEpochs(files, 'data', undefined, { crypto: nodeCrypto, verify })
   expect(hex(again.proof)).toBe(hex(known.proof))
 })

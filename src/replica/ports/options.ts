@@ -3,6 +3,7 @@ import { fromHex } from '../../../base/index.ts'
 import { flagsUpTo, manifestOf } from '../../../execution/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
+import { isMemberName } from '../../proofs/member-table.ts'
 import { bad } from './discovery-options.ts'
 import type { DiscoveryOptions } from './discovery-options.ts'
 import type { MemoryMode } from './memory.ts'
@@ -92,13 +93,6 @@ export interface ReplicaSettings {
   readonly sizes?: Partial<ReplicaSizes> | undefined
   readonly watchMemory?: MemoryMode | undefined
   readonly minFreeDiskBytes?: number | undefined
-}
-
-const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
-
-/** Whether a member may have this name: 1 to 63 letters, digits, dots, dashes or underscores. */
-export function isMemberName(name: string): boolean {
-  return namePattern.test(name)
 }
 
 /** Fills in defaults. Throws `InvalidArgument`. */

@@ -5,9 +5,9 @@
  */
 import { NitroError, equalBytes } from '../../../base/index.ts'
 import type { Block, Content } from '../../../consensus/simplex/index.ts'
-import { isRefusal } from '../members/signed-change.ts'
+import { isRefusal } from '../../proofs/signed-change.ts'
 import type { Batches } from './batches.ts'
-import type { Epochs } from './epochs.ts'
+import type { Epochs } from '../../proofs/epochs.ts'
 import type { ProposalDelay } from './proposal-delay.ts'
 
 interface ChangeRequest {

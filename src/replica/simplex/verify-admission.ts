@@ -7,7 +7,8 @@ import { nodeKeys } from '../../storage/index.ts'
 import type { DataDirectory } from '../data/data-directory.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Admission } from '../members/formation.ts'
-import { Epochs } from './epochs.ts'
+import { Epochs } from '../../proofs/epochs.ts'
+import { saveEpochs } from './epochs-file.ts'
 
 /**
  * Verifies an admission's proof from the founding list to the newest member table, which must contain this process.
@@ -30,7 +31,7 @@ export async function verifyAdmission({ id, proof }: Admission, dataDirectory: D
   const isOwn = own !== undefined && equalBytes(own.incarnation, identity.incarnation)
   if (!isOwn || !equalBytes(own.keys ?? new Uint8Array(0), keys.pair.publicKeys))
     throw untrustedError(`do not know ${identity.name} by its keys`)
-  await epochs.save(ports.files, options.dataDir)
+  await saveEpochs(ports.files, options.dataDir, epochs)
   return { id, proof, configuration: table }
 }
 

@@ -2,7 +2,7 @@
  * Tracks the voters of a BFT cluster: the known epochs, the pending membership change, and the applied member table.
  * The proof of a new membership is durable before that membership takes effect.
  */
-import { NitroError, equalBytes } from '../../../base/index.ts'
+import { NitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { FinalBlock } from '../../../consensus/simplex/index.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -12,8 +12,10 @@ import type { Configuration, Founder } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { PendingChange } from './pending-change.ts'
-import { changeIn } from './block-proof.ts'
-import { Epochs, fixedMembershipMessage } from './epochs.ts'
+import { changeIn } from '../../proofs/block-proof.ts'
+import { fixedMembershipMessage } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/epochs.ts'
+import { openEpochs, saveEpochs } from './epochs-file.ts'
 import type { BftOutbox, FrameHandlers } from './outbox.ts'
 import type { Signing } from './signatures.ts'
 
@@ -49,7 +51,7 @@ export class VoterSet {
 
   async open(): Promise<void> {
     const { dataDir, founders, ports, verify } = this.options
-    this.epochs = await Epochs.open(ports.files, dataDir, founders, { crypto: ports.crypto, verify })
+    this.epochs = await openEpochs(ports.files, dataDir, founders, { crypto: ports.crypto, verify })
     this.provenEpoch = this.epochs.newest
     this.isOpen = true
   }
@@ -87,7 +89,7 @@ export class VoterSet {
     const { dataDir, ports } = this.options
     this.saving = this.saving.then(async () => {
       const { newest } = this.epochs
-      await this.epochs.save(ports.files, dataDir)
+      await saveEpochs(ports.files, dataDir, this.epochs)
       this.provenEpoch = newest
     })
     return this.saving
@@ -115,9 +117,9 @@ export class VoterSet {
 
   /** Verifies a peer's membership proof, and adopts it if it is newer. Throws `MalformedFrame` if it is invalid. */
   private acceptProof(proof: Uint8Array): void {
-    const { events, peers, ports, verify } = this.options
-    const epochs = Epochs.read(proof, { crypto: ports.crypto, verify })
-    if (epochs.newest <= this.epochs.newest || !equalBytes(epochs.clusterId, this.epochs.clusterId)) return
+    const { events, peers } = this.options
+    const epochs = this.epochs.extendedBy(proof)
+    if (epochs === this.epochs) return
     this.epochs = epochs
     this.changes.ended()
     this.save().catch((error: unknown) => events.failed(error))

@@ -2,16 +2,11 @@
  * Encodes a finalized BFT block together with its certificate, as stored in the log and in the proof that an epoch has
  * ended.
  */
-import { ByteReader, NitroError, emptyBytes } from '../../../base/index.ts'
-import type { ByteWriter } from '../../../base/index.ts'
-import {
-  decodeBlock,
-  decodeCertificate,
-  encodeBlock,
-  encodeCertificate,
-  nextIndexOf,
-} from '../../../consensus/simplex/index.ts'
-import type { Base, Block, FinalBlock } from '../../../consensus/simplex/index.ts'
+import { ByteReader, NitroError, emptyBytes } from '../../base/index.ts'
+import type { ByteWriter } from '../../base/index.ts'
+import { decodeBlock, decodeCertificate, encodeBlock, encodeCertificate } from '../../consensus/simplex/codec.ts'
+import { nextIndexOf } from '../../consensus/simplex/types.ts'
+import type { Base, Block, FinalBlock } from '../../consensus/simplex/index.ts'
 
 const tailMax = 4096
 

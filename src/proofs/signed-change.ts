@@ -8,11 +8,10 @@
  *
  * A change names the epoch that it ends, so it can't be replayed.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError, hex } from '../../../base/index.ts'
-import type { Crypto } from '../../../base/index.ts'
-import { isMemberName } from '../ports/options.ts'
-import { memberByName, wasRemoved } from './configuration.ts'
-import type { Configuration, Founder, Member } from './configuration.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError, hex } from '../../base/index.ts'
+import type { Crypto } from '../../base/index.ts'
+import { isMemberName, memberByName, removedMax, wasRemoved } from './member-table.ts'
+import type { Configuration, Founder, Member } from './member-table.ts'
 
 const domain = 'nitrostate members 1'
 const signatureBytes = 64
@@ -140,8 +139,6 @@ export function tableAfter(before: Configuration, { joining, leaving, moving = [
     confState: { ...before.confState, voters: members.map(({ id }) => id) },
   }
 }
-
-const removedMax = 64
 
 function checkNew(before: Configuration, members: readonly Member[], one: Member): void {
   const { address, incarnation, name } = one
