@@ -108,6 +108,8 @@ export const errorCodes = {
   ),
   CertificateRevoked: row(false, 'no', 'The certificate was revoked: its holder needs a new invite.'),
   EncryptionRequired: row(false, 'no', 'The node accepts no plain text, or a secret would be unencrypted.'),
+  SignatureRequired: row(false, 'no', 'The cluster takes this command only if its user has signed it.'),
+  ReceiptInvalid: row(false, 'maybe', "A receipt or a member's answer failed verification."),
   // availability
   Unavailable: row(true, 'no', 'No leader, or no endpoint could be reached, before the deadline.'),
   Timeout: row(true, 'maybe', 'The deadline passed before an answer came.'),

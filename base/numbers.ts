@@ -19,6 +19,7 @@ export const flagNumbers = {
   signedBatches: 12,
   jobs: 13,
   rotation: 14,
+  signedCommands: 15,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -35,6 +36,7 @@ export const programNumbers = {
   draws: 10,
   modules: 11,
   cluster: 12,
+  signed: 13,
 } as const
 
 /**
@@ -53,6 +55,7 @@ export const programFlags: Readonly<Record<keyof typeof programNumbers, number>>
   draws: flagNumbers.draws,
   modules: flagNumbers.wasm,
   cluster: flagNumbers.settings,
+  signed: flagNumbers.signedCommands,
 }
 
 /** Kinds of messages between members; clients and meshes send `gossip`, too. */
@@ -76,6 +79,7 @@ export const memberFrames = {
   replicaStatus: 48,
   cosign: 49,
   keyProof: 51,
+  receipts: 52,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -153,6 +157,7 @@ export const capabilities = {
   discovery: 10,
   requiresTls: 11,
   announcesAddress: 12,
+  signedFrames: 13,
 } as const
 
 /**

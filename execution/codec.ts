@@ -35,6 +35,7 @@ export {
   leaseMethods,
   sessionIdBytes,
   sessionMethods,
+  signedMethods,
   streamMethods,
   syncMethods,
   trustMethods,
@@ -111,6 +112,7 @@ export { featureName, notOnBftMessage } from './format/error-messages.ts'
 export { decodeResult, errorResult, explainedResult, okResult, okStatus, withoutMessage } from './format/result.ts'
 export type { Result } from './format/result.ts'
 export { datedOpen, decodeSessionResult, encodeCancelArgs, encodeSessionArgs } from './format/session-codec.ts'
+export * from './format/signed-codec.ts'
 export * from './format/stream-codec.ts'
 export * from './format/stream-event-codec.ts'
 export {

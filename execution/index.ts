@@ -41,6 +41,7 @@ export type { Cosigned, CosignedCommand, CosignedMethod } from './format/cosigne
 export { membersVersionOf } from './format/member-table.ts'
 export {
   authFlag,
+  bftOnlyFlags,
   documentsFlag,
   drawsFlag,
   flagsNeedingSignatures,
@@ -49,6 +50,7 @@ export {
   programsFlag,
   settingsFlag,
   signedBatchesFlag,
+  signedCommandsFlag,
   streamsFlag,
   trustFlag,
   wasmFlag,
@@ -78,6 +80,7 @@ export type { Authority, Device, Holder, Invite, TrustRecord } from './trust/rec
 export { isRoleOfMany } from './programs/trust.ts'
 export { builtinCommand, findBuiltinCommand, findBuiltinQuery } from './dispatch/all.ts'
 export type { BuiltinMethod } from './dispatch/all.ts'
+export { checkOrder } from './dispatch/orders.ts'
 export { noFlag } from './dispatch/row.ts'
 export type { CommandRow } from './dispatch/row.ts'
 export { memberMethods } from './dispatch/trust.ts'

@@ -143,7 +143,7 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format fuel keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
+    'format fuel keys leases sessions signed sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
     'ports members replay data commands health snapshots scrub divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',

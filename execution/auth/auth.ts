@@ -43,6 +43,8 @@ export class Auth {
   signingKey: Uint8Array = emptyBytes
   /** What has been written since billing last reset this. */
   writtenBytes = 0
+  /** While users must sign their commands: the role that unsigned commands keep, or '' for none. */
+  unsignedRole: string | undefined
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
   private readonly records = new HashedRecords('users and roles')
@@ -70,6 +72,14 @@ export class Auth {
     if (!this.enabled) return
     this.enabled = false
     this.signingKey = emptyBytes
+    this.changed()
+  }
+
+  /** Sets {@link unsignedRole}. The role need not exist, since a member could delete it before the order arrives. */
+  requireSignatures(unsignedRole: string | undefined): void {
+    if (unsignedRole === root) throw lockout('with the role root, unsigned commands could still do everything')
+    checkLength(unsignedRole ?? '')
+    this.unsignedRole = unsignedRole
     this.changed()
   }
 

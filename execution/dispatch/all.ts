@@ -14,6 +14,7 @@ import { leaseTable } from './lease.ts'
 import { modulesTable } from './modules.ts'
 import type { CommandRow, QueryRow, Row, Table } from './row.ts'
 import { sessionTable } from './session.ts'
+import { signedTable } from './signed.ts'
 import { streamsTable } from './streams.ts'
 import { syncTable } from './sync.ts'
 import { systemTable } from './system.ts'
@@ -32,6 +33,7 @@ export const tables: Readonly<Record<Builtin, Table>> = {
   draws: drawsTable,
   modules: modulesTable,
   cluster: clusterTable,
+  signed: signedTable,
 } satisfies { readonly [Name in Builtin]: Table<MethodCodes[Name]> }
 
 /** The row of a built-in method, with the name of its program. */

@@ -3,7 +3,7 @@
  * flag, where they report that there are no users.
  */
 import type { authMethods } from '../format/command.ts'
-import { authFlag } from '../format/flags.ts'
+import { authFlag, signedCommandsFlag } from '../format/flags.ts'
 import {
   addRole,
   addUser,
@@ -18,6 +18,7 @@ import {
   grantRole,
   listRoles,
   listUsers,
+  requireSignatures,
   revokePermission,
   revokeRole,
   status,
@@ -50,6 +51,14 @@ export const authTable: Table<typeof authMethods> = {
     roleDelete: { number: 9, flag: authFlag, bft: true, permission: rootOnly, handler: deleteRole },
     roleGrantPermission: { number: 10, flag: authFlag, bft: true, permission: rootOnly, handler: grantPermission },
     roleRevokePermission: { number: 11, flag: authFlag, bft: true, permission: rootOnly, handler: revokePermission },
+    requireSignatures: {
+      number: 12,
+      flag: signedCommandsFlag,
+      bft: true,
+      permission: rootOnly,
+      operatorsOnly: true,
+      handler: requireSignatures,
+    },
   },
   queries: {
     status: { flag: noFlag, bft: true, permission: rootOnly, handler: status },

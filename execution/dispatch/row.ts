@@ -10,6 +10,7 @@ import type { Makers } from '../fuel/makers.ts'
 import type { Modules } from '../modules/modules.ts'
 import type { TxnContext } from '../programs/txn.ts'
 import type { Sessions } from '../sessions/sessions.ts'
+import type { Sender } from '../signed/sender.ts'
 import type { Settings } from '../space/settings.ts'
 import type { Trust } from '../trust/trust.ts'
 
@@ -23,6 +24,8 @@ export interface BuiltinContext extends TxnContext {
   readonly makers: Makers
   readonly buckets: Buckets
   readonly modules: Modules
+  /** Who has signed the command, if anybody has. */
+  readonly sender: Sender
   readonly sessions: Sessions
   readonly settings: Settings
   readonly trust: Trust
@@ -53,6 +56,13 @@ export interface CommandRow<MethodNumber extends number = number> extends Row {
   readonly proposalPermission?: PermissionCheck
   /** Only the owner of a member's process may send the command, even while authentication is disabled. */
   readonly membersOnly?: true
+  /** The command runs only as an order of the operators. */
+  readonly operatorsOnly?: true
+  /**
+   * In a frame, the command needs no session, no permission, and no key that the cluster knows. Its handler must check
+   * `sender.signer` itself, and a replay must change nothing.
+   */
+  readonly needsNoKey?: true
   /** Checks everything before it changes anything. A `NitroError` that it throws is the answer; any other error halts every member. */
   readonly handler: (context: BuiltinContext, args: ByteReader, isFromOwner: boolean) => Answer
 }

@@ -20,7 +20,8 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules, cluster } = programNumbers
+const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules, cluster, signed } =
+  programNumbers
 
 /** The built-in programs of this release by code. */
 export const builtins = {
@@ -36,6 +37,7 @@ export const builtins = {
   draws,
   modules,
   cluster,
+  signed,
 } as const
 
 /** The name of a built-in program. */
@@ -69,6 +71,7 @@ export const authMethods = {
   roleDelete: 9,
   roleGrantPermission: 10,
   roleRevokePermission: 11,
+  requireSignatures: 12,
 } as const
 
 /** Methods of the trust program by code. */
@@ -103,6 +106,9 @@ export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 /** Methods of the cluster program by code. */
 export const clusterMethods = { configure: 1, initialize: 2, report: 3, setFuel: 4 } as const
 
+/** Methods of the signed program by code. */
+export const signedMethods = { frame: 1, query: 2 } as const
+
 /** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {
   readonly kv: typeof kvMethods
@@ -117,6 +123,7 @@ export interface MethodCodes {
   readonly draws: typeof drawMethods
   readonly modules: typeof moduleMethods
   readonly cluster: typeof clusterMethods
+  readonly signed: typeof signedMethods
 }
 
 const methodCodes: MethodCodes = {
@@ -132,6 +139,7 @@ const methodCodes: MethodCodes = {
   draws: drawMethods,
   modules: moduleMethods,
   cluster: clusterMethods,
+  signed: signedMethods,
 }
 
 /** Builds an array indexed by program code, with the result of `make` for each program and 0 for unused codes. */

@@ -50,6 +50,7 @@ const featureNames: ReadonlyMap<string, string> = new Map([
   ['trust', 'invites or certificates'],
   ['modules', 'deployed programs'],
   ['cluster', 'cluster settings'],
+  ['signed', 'signed commands'],
 ])
 
 /** What the manual calls the feature of a built-in program, in the plural. */

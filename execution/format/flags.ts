@@ -52,8 +52,21 @@ export const jobsFlag = flagNumbers.jobs
 /** Gradual rotation of the certificate authority. */
 export const rotationFlag = flagNumbers.rotation
 
+/** Commands that users sign, and orders of the operators. Like {@link signedBatchesFlag}, it is never on in a Raft cluster. */
+export const signedCommandsFlag = flagNumbers.signedCommands
+
+/** The flags that only BFT members offer. */
+export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
+
 /** The flags whose features trust a single member unless {@link signedBatchesFlag} is on. BFT has them only together with it. */
-export const flagsNeedingSignatures: readonly number[] = [authFlag, trustFlag, documentsFlag, drawsFlag, wasmFlag]
+export const flagsNeedingSignatures: readonly number[] = [
+  authFlag,
+  trustFlag,
+  documentsFlag,
+  drawsFlag,
+  wasmFlag,
+  signedCommandsFlag,
+]
 
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
@@ -91,12 +104,17 @@ export const knownFlags: readonly Flag[] = [
       'Events of streams can be delayed, groups can let keys wait and be rewound, and retention runs on idle streams.',
   },
   { number: rotationFlag, summary: 'The authority and the cluster secret can be rotated gradually.' },
+  {
+    number: signedCommandsFlag,
+    summary:
+      'On BFT only: the log takes commands that their users have signed, verified reads, and orders of the operators.',
+  },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */
 export function flagsUpTo(last = Infinity, consensus: 'raft' | 'bft' = 'raft'): readonly number[] {
   const known = knownFlags.map(({ number }) => number)
-  if (consensus === 'raft') return known.filter((flag) => flag <= last && flag !== signedBatchesFlag)
+  if (consensus === 'raft') return known.filter((flag) => flag <= last && !bftOnlyFlags.includes(flag))
   if (last >= signedBatchesFlag) return known.filter((flag) => flag <= last)
   // BFT needs the members' keys, so their flag can't be held back.
   return known.filter((flag) => flag === productKeysFlag || (flag <= last && !flagsNeedingSignatures.includes(flag)))
@@ -104,8 +122,8 @@ export function flagsUpTo(last = Infinity, consensus: 'raft' | 'bft' = 'raft'): 
 
 /** The flags of a new cluster that starts from a backup, which may be of the other protocol. */
 export function restoredFlags(flags: readonly number[], isBft: boolean): readonly number[] {
+  if (!isBft) return flags.filter((flag) => !bftOnlyFlags.includes(flag))
   const others = flags.filter((flag) => flag !== signedBatchesFlag)
-  if (!isBft) return others
   const needsSignatures = flags.some((flag) => flagsNeedingSignatures.includes(flag))
   return needsSignatures ? [...others, signedBatchesFlag].sort((a, b) => a - b) : flags
 }

@@ -43,6 +43,7 @@ const surcharges: Readonly<Record<Builtin, readonly [command: number, byte: numb
   draws: [50_000, 20],
   modules: [50_000, 20],
   cluster: [50_000, 20],
+  signed: [5_000, 0],
 }
 const surchargesByCode = byCode((program) => surcharges[program])
 

@@ -24,7 +24,10 @@ export class Builtins {
   run(entry: Uint8Array, header: CommandHeader): Answer {
     const row = builtinCommand(header)
     this.requireFlag(row)
-    const isFromOwner = header.callerAt >= 0 && header.callerAt === header.callerEnd
+    const { isOrder } = this.context.sender
+    const isFromOwner = isOrder || (header.callerAt >= 0 && header.callerAt === header.callerEnd)
+    if (row.operatorsOnly === true && !isOrder)
+      throw new NitroError('PermissionDenied', 'only the operators can order this, with their signatures')
     if (row.membersOnly === true && !isFromOwner)
       throw new NitroError('PermissionDenied', 'only members may send this command')
     return row.handler(this.context, new ByteReader(entry, header.argsAt, header.argsEnd), isFromOwner)

@@ -10,6 +10,7 @@
  * call throws the same error.
  */
 import {
+  NitroError,
   OptionRules,
   assert,
   checksum32,
@@ -19,8 +20,9 @@ import {
   isNitroError,
   plainBytes,
 } from '../../base/index.ts'
-import type { Hash128, NitroError } from '../../base/index.ts'
+import type { Hash128 } from '../../base/index.ts'
 import { Activation } from '../programs/activation.ts'
+import { answerBytes } from '../format/answer-codec.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import { Auth } from '../auth/auth.ts'
 import { MachineGate } from './machine-gate.ts'
@@ -28,6 +30,7 @@ import type { Caller } from '../format/principal.ts'
 import { Billing } from './billing.ts'
 import { Builtins } from './builtins.ts'
 import { CommandHeader, builtins, decodeCommandHeader, systemMethods } from '../format/command.ts'
+import { checkOrder } from '../dispatch/orders.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
 import { restoredFlags } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
@@ -385,6 +388,29 @@ export class Machine {
     assert(this.entry !== undefined && this.position === this.count, 'every command of the entry has been executed')
     this.entry = undefined
     this.finish(this.entryIndex, this.entryTerm, this.logTime, 0)
+  }
+
+  /**
+   * Runs a command that the operators have signed, and returns its result. Call it for each order of a change, directly
+   * before the {@link applyConfiguration} of that change, so that no flush or hash falls between them. Throws
+   * `UnsupportedFormat` for a command of a later release: the node must stop.
+   */
+  runOrder(command: Uint8Array): Uint8Array {
+    assert(this.entry === undefined && this.loader === undefined, 'orders run between entries')
+    if (this.damage !== undefined) throw this.damage
+    const { sender } = this.parts
+    const bytes = plainBytes(command)
+    sender.isOrder = true
+    try {
+      if (!this.activation.flagOn(flagNumbers.signedCommands))
+        throw new NitroError('UnknownProgram', '', { details: { program: 'signed' } })
+      return answerBytes(this.builtins.run(bytes, checkOrder(bytes)))
+    } catch (thrown) {
+      if (isNitroError(thrown, 'UnsupportedFormat')) throw thrown
+      return this.resultOf(thrown, false)
+    } finally {
+      sender.isOrder = false
+    }
   }
 
   /** Applies a configuration entry: the driver's bytes become the configuration. */

@@ -19,6 +19,7 @@ import { Leases } from '../leases/leases.ts'
 import { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import { Sessions } from '../sessions/sessions.ts'
+import { Sender } from '../signed/sender.ts'
 import { HistoryTrimmer } from '../space/history-trimmer.ts'
 import { encodeSpaceMetadata } from '../space/metadata.ts'
 import { Settings } from '../space/settings.ts'
@@ -42,6 +43,7 @@ export interface MachineParts {
   readonly makers: Makers
   readonly buckets: Buckets
   readonly meter: Meter
+  readonly sender: Sender
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -82,6 +84,7 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
     makers,
     buckets: new Buckets(makers),
     meter: new Meter(),
+    sender: new Sender(),
     sessions,
     leases,
     retention,

@@ -2,14 +2,15 @@
  * The handlers of the built-in auth program, which manages users, roles and permissions. The caller's permission has
  * already been checked.
  */
-import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, latin1, utf8 } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
-import { root } from '../auth/auth.ts'
+import { displayName, root } from '../auth/auth.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { readPermission, rootPermission, writePermissions } from '../format/permission.ts'
 import { productKeysFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
-import { okStatus } from '../format/result.ts'
+import { okResult, okStatus } from '../format/result.ts'
+import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
 
@@ -105,6 +106,19 @@ export function revokePermission({ auth }: AuthContext, args: ByteReader): Uint8
   args.finish()
   auth.revokePermission(name, range)
   return revisionOf(auth)
+}
+
+export function requireSignatures({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const { isRequired, except = '' } = decodeSignatureRule(args.rest())
+  auth.requireSignatures(isRequired ? latin1(utf8(except)) : undefined)
+  return revisionOf(auth)
+}
+
+export function signatureRule({ auth: { unsignedRole } }: AuthContext, args: Uint8Array): Uint8Array {
+  new ByteReader(args).finish()
+  return okResult(
+    encodeSignatureRule({ isRequired: unsignedRole !== undefined, except: displayName(unsignedRole ?? '') }),
+  )
 }
 
 export function status({ auth }: AuthContext, args: Uint8Array): Uint8Array {

@@ -29,6 +29,7 @@ const frozen = {
     settings: 10,
     programs: 11,
     signedBatches: 12,
+    signedCommands: 15,
   },
   programNumbers: {
     kv: 1,
@@ -43,6 +44,7 @@ const frozen = {
     draws: 10,
     modules: 11,
     cluster: 12,
+    signed: 13,
   },
   programFlags: {
     kv: 0,

@@ -210,6 +210,6 @@ describe('a backup', () => {
   test('of Raft has signatures and fuel on BFT from the start', () => {
     const harness = new MachineHarness()
     activateAll(harness.machine)
-    expect(restored(harness, bftOptions)).toEqual(asNew)
+    expect(restored(harness, bftOptions)).toEqual([flagsUpTo(14, 'bft'), asNew[1]])
   })
 })

@@ -5,6 +5,7 @@
 import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import {
   authFlag,
+  bftOnlyFlags,
   builtinCommand,
   checkCommand,
   datedOpen,
@@ -13,7 +14,6 @@ import {
   findBuiltinQuery,
   noFlag,
   notOnBftMessage,
-  signedBatchesFlag,
   streamsFlag,
 } from '../../../execution/index.ts'
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
@@ -149,7 +149,7 @@ export class Intake {
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
   requireAvailable({ bft, flag, program }: BuiltinMethod): void {
     if (this.options.isBft && !bft) throw notWithBft(program)
-    if (!this.options.isBft && flag === signedBatchesFlag)
+    if (!this.options.isBft && bftOnlyFlags.includes(flag))
       throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has this command')
     if (flag !== noFlag) this.requireFlag(flag, program)
   }

@@ -58,6 +58,7 @@ export const errorStatuses: Readonly<Partial<Record<ErrorCode, Row>>> = {
   CertificateInvalid: ['unauthenticated'],
   CertificateRevoked: ['unauthenticated'],
   PermissionDenied: ['permissionDenied'],
+  SignatureRequired: ['permissionDenied'],
   EncryptionRequired: ['failedPrecondition', 426],
   Unavailable: ['unavailable'],
   Closed: ['unavailable'],

@@ -109,6 +109,7 @@ const byCode: Partial<Record<ErrorCode, Refusal>> = {
   NoPasswordUser: 'noPasswordUser',
   PermissionNotGiven: 'permissionNotGiven',
   PermissionDenied: 'permissionDenied',
+  SignatureRequired: 'permissionDenied',
   RoleNotGranted: 'roleNotGranted',
   PermissionNotGranted: 'permissionNotGranted',
   AuthNotEnabled: 'authNotEnabled',
