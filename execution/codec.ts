@@ -172,6 +172,7 @@ export {
 export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } from './format/txn-codec.ts'
 export { decodeAdmitted, encodeTrustArgs, trustFields } from './format/trust-codec.ts'
 export type { Admitted, InviteArgs, InviteKind, SealedSecret } from './format/trust-codec.ts'
+export * from './format/trust-keys-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'
 export { checkedChanges, decodeSettings, decodeUsage, settingNames, settingRanges } from './format/cluster-codec.ts'
 export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'

@@ -1,7 +1,8 @@
 /** The dispatch table and permission checks of the trust program (certificate authority and invites). */
+import { latin1, utf8 } from '../../base/index.ts'
 import { mayRunnerInvite, runner } from '../auth/runner-invites.ts'
 import type { trustMethods } from '../format/command.ts'
-import { rotationFlag, trustFlag } from '../format/flags.ts'
+import { rotationFlag, signedCommandsFlag, trustFlag } from '../format/flags.ts'
 import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'
 import {
   admit,
@@ -18,7 +19,8 @@ import {
   switchAuthority,
   touchDevice,
 } from '../programs/trust.ts'
-import { rootOnly } from './permissions.ts'
+import { addKey, allowAuthority, listInvites, redeem, removeKey, review } from '../programs/user-keys.ts'
+import { anyUser, rootOnly } from './permissions.ts'
 import type { PermissionCheck, Table } from './row.ts'
 
 /** Root may invite anybody, and a runner the services that it starts. */
@@ -27,6 +29,13 @@ const mayInvite: PermissionCheck = (gate, caller, args) => {
   else gate.root(caller)
 }
 
+/** Root manages all keys, and users their own. */
+const mayChangeKey: PermissionCheck = (gate, caller, args) => {
+  if (latin1(utf8(trustFields(args.rest()).text('user'))) === caller.name) gate.user(caller)
+  else gate.root(caller)
+}
+
+const signing = { flag: signedCommandsFlag, bft: true } as const
 const rotationStep = { flag: rotationFlag, bft: true, permission: rootOnly, membersOnly: true } as const
 
 export const trustTable: Table<typeof trustMethods> = {
@@ -44,8 +53,15 @@ export const trustTable: Table<typeof trustMethods> = {
     renewed: { number: 11, ...rotationStep, handler: recordRenewed },
     switch: { number: 12, ...rotationStep, handler: switchAuthority },
     retire: { number: 13, ...rotationStep, handler: retireAuthority },
+    addKey: { number: 14, ...signing, permission: mayChangeKey, handler: addKey },
+    removeKey: { number: 15, ...signing, permission: mayChangeKey, handler: removeKey },
+    redeem: { number: 16, ...signing, permission: anyUser, needsNoKey: true, handler: redeem },
+    allowAuthority: { number: 17, ...signing, permission: rootOnly, handler: allowAuthority },
   },
-  queries: {},
+  queries: {
+    invites: { ...signing, permission: rootOnly, handler: listInvites },
+    review: { ...signing, permission: rootOnly, handler: review },
+  },
 }
 
 /** The numbers of the methods of the trust program that only members call. */

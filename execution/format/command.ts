@@ -89,6 +89,10 @@ export const trustMethods = {
   renewed: 11,
   switch: 12,
   retire: 13,
+  addKey: 14,
+  removeKey: 15,
+  redeem: 16,
+  allowAuthority: 17,
 } as const
 
 /** Methods of the documents program by code. */

@@ -15,6 +15,8 @@
  *   renewed  records that a holder has a certificate of the new authority           -> nothing
  *   switch   makes members use the new authority                                    -> nothing
  *   retire   ends the trust in the previous authority                               -> nothing
+ *
+ * `trust-keys-codec.ts` has the methods for users' keys.
  */
 import { Fields, decodeValue, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -79,8 +81,10 @@ export interface InviteArgs {
   readonly kind: InviteKind
   /** The user or service; empty for a member. */
   readonly name: string
-  /** SHA-256 of the secret in the invite. */
+  /** SHA-256 of the secret in the invite; empty if only its key can redeem it. */
   readonly hash: Uint8Array
+  /** The public half of the invite's key, if it has one. It needs `signedCommandsFlag`. */
+  readonly key?: Uint8Array
   /** How often the invite can be redeemed; 0 for no limit. */
   readonly uses: number
   /** How long the invite is valid, in ms of log time; 0 for no expiry. */

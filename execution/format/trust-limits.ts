@@ -7,6 +7,9 @@ export const trustLimits = {
   /** How often one invite can be redeemed. */
   uses: 1_000,
   devices: 20_000,
+  /** Keys with which users sign commands. */
+  userKeys: 100_000,
+  keysOfUser: 1_000,
   /** Public keys, certificates and sealed keys, each. */
   keyBytes: 4_096,
   /** Earlier authorities whose invites and ids still lead to the present one. */

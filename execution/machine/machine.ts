@@ -107,7 +107,7 @@ export class Machine {
   readonly activation: Activation
   /** Users, roles and permissions. */
   readonly auth: Auth = new Auth()
-  readonly trust: Trust = new Trust()
+  readonly trust: Trust = new Trust(this.auth)
   /** The permission checks. */
   readonly gate: MachineGate
   /** The error with which this machine has failed permanently, if any. */

@@ -47,7 +47,8 @@ export function deleteUser({ auth, trust }: AuthContext, args: ByteReader): Uint
   const name = args.latin1()
   args.finish()
   auth.deleteUser(name)
-  // The certificates of a deleted user must not count for a later user of the same name.
+  // The certificates and keys of a deleted user must not count for a later user of the same name.
+  trust.removeKeysOf(name)
   if (trust.authority !== undefined) trust.revoke(`user/${new ByteReader(bytes, at, end).string()}`)
   return revisionOf(auth)
 }

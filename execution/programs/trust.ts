@@ -2,30 +2,22 @@
  * The command handlers of the built-in trust program: create the certificate authority, invite, admit and revoke, and
  * set up the users and roles of invited services. The caller's permission has already been checked.
  */
-import {
-  NitroError,
-  emptyBytes,
-  encodeValue,
-  isServiceName,
-  keyTags,
-  latin1,
-  prefixEnd,
-  utf8,
-} from '../../base/index.ts'
-import type { ByteReader, Fields, Value } from '../../base/index.ts'
+import { NitroError, emptyBytes, isServiceName, keyTags, latin1, prefixEnd, utf8 } from '../../base/index.ts'
+import type { ByteReader, Fields } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
-import { signedBatchesFlag } from '../format/flags.ts'
-import { okResult } from '../format/result.ts'
+import { authLimits } from '../format/auth-limits.ts'
+import { signedBatchesFlag, signedCommandsFlag } from '../format/flags.ts'
 import { inviteArgsOf, lineageOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
 import { isProductKey } from '../format/reserved.ts'
-import type { Times, Trust } from '../trust/trust.ts'
+import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
 import type { TxnContext } from './txn.ts'
+import { answer, keyIn, timesOf } from './user-keys.ts'
 
 interface TrustContext extends TxnContext {
   readonly activation: Activation
@@ -70,7 +62,10 @@ export function rotate(context: TrustContext, args: ByteReader): Uint8Array {
     throw new NitroError('LimitExceeded', `predecessors: at most ${limit}`, {
       details: { name: 'predecessors', limit },
     })
-  context.trust.rotate({ epoch: fields.count('epoch'), certificate, key, seals: sealsOf(fields), lineage })
+  context.trust.rotate(
+    { epoch: fields.count('epoch'), certificate, key, seals: sealsOf(fields), lineage },
+    timesOf(context),
+  )
   return answer({})
 }
 
@@ -102,7 +97,9 @@ function checkKeys({ activation }: TrustContext, fields: Fields, ...more: readon
 
 export function invite(context: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
-  const request = inviteArgsOf(fields)
+  // Without the flag the field means nothing, as in releases that do not know it.
+  const hasKey = context.activation.flagOn(signedCommandsFlag) && fields.has('key')
+  const request = { ...inviteArgsOf(fields), ...(hasKey && { key: keyIn(fields) }) }
   checkInvite(context.auth, request)
   const number = context.trust.invite(request, timesOf(context))
   prepareUser(context.auth, request)
@@ -164,16 +161,14 @@ export function setAccount({ auth }: TrustContext, args: ByteReader): Uint8Array
   return answer({})
 }
 
-function answer(value: Value): Uint8Array {
-  return okResult(encodeValue(value))
-}
-
-function timesOf({ leases, sync }: TxnContext): Times {
-  return { logTime: leases.logTime, wallTime: sync.wallTime }
-}
-
 /** Throws what {@link prepareUser} would throw, before anything has changed. */
-function checkInvite(auth: Auth, { kind, name, role }: InviteArgs): void {
+function checkInvite(auth: Auth, { kind, name, role, hash, key }: InviteArgs): void {
+  if (auth.unsignedRole !== undefined && (key === undefined || hash.length > 0))
+    throw new NitroError('SignatureRequired', 'an invite must have a key, and no secret')
+  if (key !== undefined && kind === 'member')
+    throw new NitroError('InvalidArgument', 'an invite for a machine has no key')
+  // An invite that outlived its failed command could give a key to whoever gets this name later.
+  if (key !== undefined) checkNewUser(auth, latin1(utf8(name)))
   if (kind === 'member') return
   if (name === '') throw new NitroError('UserEmpty', 'the invite needs the name of a user or service')
   // Service names contain a slash, and the names of people do not.
@@ -182,6 +177,13 @@ function checkInvite(auth: Auth, { kind, name, role }: InviteArgs): void {
     throw new NitroError('InvalidArgument', '', { details: { name } })
   }
   if (role !== '' && role !== root) auth.role(latin1(utf8(role)))
+}
+
+function checkNewUser({ users }: Auth, user: string): void {
+  if (user.length > authLimits.nameBytes) throw new NitroError('InvalidArgument', 'the name of the user is too long')
+  const { users: limit } = authLimits
+  if (!users.has(user) && users.size >= limit)
+    throw new NitroError('LimitExceeded', `authUsers: at most ${limit}`, { details: { name: 'authUsers', limit } })
 }
 
 /** Makes the invited user, if there is none, and gives it its role. */

@@ -1,8 +1,8 @@
 /**
  * The types and stored format of the cluster's trust records: the certificate authority, sealed secrets, invites,
- * certificate holders and devices.
+ * certificate holders, devices and users' keys.
  *
- *   key    't', then 'c' | 'k' public keys | 'i' number | 'h' holder | 'd' device id
+ *   key    't', then 'c' | 'k' public keys | 'i' number | 'h' holder | 'd' device id | 'u' public key, user
  *   value  u8 format 1, a canonical map, 16 bytes: hash of the key and everything before
  */
 import {
@@ -21,6 +21,7 @@ import {
 import type { Value } from '../../base/index.ts'
 import { kindOf, lineageOf } from '../format/trust-codec.ts'
 import type { InviteKind, Lineage } from '../format/trust-codec.ts'
+import { userKeyBytes } from '../format/trust-keys-codec.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { damaged } from '../keys/record.ts'
 
@@ -40,6 +41,8 @@ export interface Authority {
   readonly lineage?: Lineage
   /** Present while a rotation is under way. Its epoch is one less. */
   readonly previous?: PreviousAuthority
+  /** While signatures are required, members may replace or rotate this authority only before this log time. */
+  readonly changeUntilMs?: number
 }
 
 /** The authority that is being replaced by a rotation, and is still trusted. */
@@ -56,9 +59,12 @@ export interface Invite {
   readonly number: number
   readonly kind: InviteKind
   readonly name: string
+  /** The hash of its secret. Empty if only its key can redeem it. */
   readonly hash: Uint8Array
+  /** The public half of its key, if it has one. */
+  readonly key?: Uint8Array
   readonly uses: number
-  /** The ids of the parties that have redeemed the invite. Not recorded for invites with unlimited uses. */
+  /** The ids of the parties that have redeemed the invite. With unlimited uses, only those that got a key. */
   readonly takers: readonly Uint8Array[]
   /** The log time at which the invite expires; 0 for never. */
   readonly endMs: number
@@ -88,6 +94,17 @@ export interface Device {
   readonly usedMs: number
 }
 
+/** A key with which a user signs commands. */
+export interface UserKey {
+  /** The latin1 of the name's bytes. */
+  readonly user: string
+  readonly key: Uint8Array
+  /** The number of the invite by which the key came; 0 if it was added. */
+  readonly invite: number
+  /** The wall time at which it came. */
+  readonly addedMs: number
+}
+
 /** A record of trust, as it is stored. */
 export type TrustRecord =
   | { readonly kind: 'authority'; readonly authority: Authority }
@@ -95,6 +112,7 @@ export type TrustRecord =
   | { readonly kind: 'invite'; readonly invite: Invite }
   | { readonly kind: 'holder'; readonly holder: Holder }
   | { readonly kind: 'device'; readonly device: Device }
+  | { readonly kind: 'userKey'; readonly userKey: UserKey }
 
 const recordFormat = 1
 const prefix = 0x74
@@ -117,6 +135,8 @@ export function trustRecordKey(record: TrustRecord): string {
       return `th${latin1(utf8(record.holder.name))}`
     case 'device':
       return `td${record.device.id}`
+    case 'userKey':
+      return `tu${latin1(record.userKey.key)}${record.userKey.user}`
   }
 }
 
@@ -139,6 +159,8 @@ function contentOf(record: TrustRecord): object {
       return record.holder
     case 'device':
       return record.device
+    case 'userKey':
+      return { invite: record.userKey.invite, addedMs: record.userKey.addedMs }
   }
 }
 
@@ -173,6 +195,7 @@ function read(key: string, fields: Fields): TrustRecord {
         sinceMs: fields.count('sinceMs'),
         ...(fields.has('lineage') && { lineage: lineageOf(fields.within('lineage')) }),
         ...(fields.has('previous') && { previous: readPrevious(fields.within('previous')) }),
+        ...(fields.has('changeUntilMs') && { changeUntilMs: fields.number('changeUntilMs') }),
       }
       return { kind: 'authority', authority }
     }
@@ -191,6 +214,13 @@ function read(key: string, fields: Fields): TrustRecord {
       const device = { id: name, user: fields.text('user'), key: fields.bytes('key'), usedMs: fields.count('usedMs') }
       return { kind: 'device', device }
     }
+    case 'u': {
+      const owned = { user: name.slice(userKeyBytes), key: fromLatin1(name.slice(0, userKeyBytes)) }
+      return {
+        kind: 'userKey',
+        userKey: { ...owned, invite: fields.count('invite'), addedMs: fields.count('addedMs') },
+      }
+    }
     default:
       throw damaged('a trust record under an impossible key')
   }
@@ -206,6 +236,7 @@ function readInvite(fields: Fields): Invite {
     kind: kindOf(fields),
     name: fields.text('name'),
     hash: fields.bytes('hash'),
+    ...(fields.has('key') && { key: fields.bytes('key') }),
     uses: fields.count('uses'),
     takers: fields.list('takers', (one) => new Fields({ one }, 'an invite').bytes('one')),
     // The sum of log time and a very long lifetime is no safe integer.

@@ -1,10 +1,13 @@
 /**
  * The replicated state of the cluster's certificate authority: its key, the cluster secret sealed for each member,
- * invites, certificate holders and devices. Issued certificates are not stored, only their serial numbers. Revocation
- * covers all of a holder's certificates up to a serial number.
+ * invites, certificate holders, devices and users' keys. Issued certificates are not stored, only their serial numbers.
+ * Revocation covers all of a holder's certificates up to a serial number.
+ *
+ * Users' keys do not depend on the authority, whose private key every member knows.
  */
-import { NitroError, equalBytes, fromLatin1, latin1 } from '../../base/index.ts'
+import { NitroError, equalBytes, fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
+import type { Auth } from '../auth/auth.ts'
 import type {
   AdmitArgs,
   FoundArgs,
@@ -14,10 +17,13 @@ import type {
   SealArgs,
   SealedSecret,
 } from '../format/trust-codec.ts'
+import { keyIdOf } from '../format/trust-keys-codec.ts'
+import type { ListedInvite, RedeemArgs } from '../format/trust-keys-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { decodeTrustRecord, encodeTrustRecord, trustRecordKey } from './record.ts'
 import type { Authority, Device, Holder, Invite, TrustRecord } from './record.ts'
+import { UserKeys } from './user-keys.ts'
 
 /** The part of the trust state that is kept in the metadata. */
 export interface TrustMetadata {
@@ -38,6 +44,8 @@ const dayMs = 86_400_000
 const expiredInviteRetentionMs = 7 * dayMs
 /** How long a device may go unused. */
 export const deviceIdleMs: number = 30 * dayMs
+/** How long members may take to change the authority after an administrator has allowed it. */
+const authorityChangeMs = 600_000
 
 /** The trust state of a machine. */
 export class Trust {
@@ -55,19 +63,35 @@ export class Trust {
   readonly invites = new Map<number, Invite>()
   readonly holders = new Map<string, Holder>()
   readonly devices = new Map<string, Device>()
+  readonly keys: UserKeys = new UserKeys()
+  /** The standing invites (see {@link isStanding}), by {@link standingId}. */
+  private readonly standingInvites = new Map<string, Invite>()
   private readonly records = new HashedRecords('records of trust')
+  private readonly auth: Pick<Auth, 'unsignedRole'>
 
-  /** Undefined as long as there is no authority: such a state is written and hashed as in releases without this program. */
+  constructor(auth: Pick<Auth, 'unsignedRole'>) {
+    this.auth = auth
+  }
+
+  private get areSignaturesRequired(): boolean {
+    return this.auth.unsignedRole !== undefined
+  }
+
+  /** Undefined as long as there are no records: such a state is written and hashed as in releases without this program. */
   get standing(): TrustMetadata | undefined {
-    if (this.authority === undefined) return undefined
+    if (!this.hasRecords) return undefined
     const { isRequired, serial, records } = this
     return { isRequired, serial, recordCount: records.count, recordSum: records.sum }
   }
 
-  /** Installs a new authority, and drops all invites, certificates and sealed secrets of the previous one. */
+  /**
+   * Installs a new authority, and drops all certificates and sealed secrets of the previous one. It drops the invites too,
+   * unless signatures are required: then no member may end an invite. Throws `SignatureRequired`.
+   */
   found({ epoch, certificate, key, seals, required }: FoundArgs, { logTime }: Times): void {
     if (epoch !== (this.authority?.epoch ?? 0) + 1) return
-    for (const invite of this.invites.values()) this.remove({ kind: 'invite', invite })
+    this.mustBeAllowedToChange(logTime)
+    if (!this.areSignaturesRequired) for (const invite of this.invites.values()) this.remove({ kind: 'invite', invite })
     for (const holder of this.holders.values()) this.remove({ kind: 'holder', holder })
     for (const [keys, secret] of this.seals) this.remove({ kind: 'seal', keys, secret })
     const sinceMs = this.authority?.sinceMs ?? logTime
@@ -79,16 +103,30 @@ export class Trust {
 
   /**
    * Begins a rotation: installs a new authority and secret, and keeps the present authority in use beside it. Throws
-   * `NotFound`, and `Conflict` during a rotation or if another authority came first.
+   * `NotFound`, `SignatureRequired`, and `Conflict` during a rotation or if another authority came first.
    */
-  rotate({ epoch, certificate, key, seals, lineage }: RotateArgs): void {
+  rotate({ epoch, certificate, key, seals, lineage }: RotateArgs, { logTime }: Times): void {
     const present = this.mustBeFounded()
     if (present.previous !== undefined || epoch !== present.epoch + 1) throw conflict('another rotation')
+    this.mustBeAllowedToChange(logTime)
     const previous = { certificate: present.certificate, key: present.key, isInUse: true }
     const own = { epoch, certificate: certificate.slice(), key: key.slice(), sinceMs: present.sinceMs }
     this.put({ kind: 'authority', authority: { ...own, lineage, previous } })
     for (const [keys, secret] of this.seals) this.remove({ kind: 'seal', keys, secret })
     this.keepSeals(seals)
+  }
+
+  /** Lets members replace or rotate the present authority for a while, although signatures are required. */
+  allowAuthority(logTime: number): void {
+    if (this.authority === undefined || !this.areSignaturesRequired) return
+    this.put({ kind: 'authority', authority: { ...this.authority, changeUntilMs: logTime + authorityChangeMs } })
+  }
+
+  /** Another authority shuts out every client that knows the present one, so a single member must not decide on it. */
+  private mustBeAllowedToChange(logTime: number): void {
+    if (this.authority === undefined || !this.areSignaturesRequired) return
+    if (logTime >= (this.authority.changeUntilMs ?? 0))
+      throw new NitroError('SignatureRequired', 'only an administrator who signs can have the authority changed')
   }
 
   /** Notes that a holder has stored a certificate of the new authority. No effect outside that rotation. */
@@ -141,16 +179,18 @@ export class Trust {
     }
   }
 
-  /** Adds an invite and returns its number. Throws `LimitExceeded`, `NotFound`. */
-  invite({ kind, name, hash, uses, ttlMs, learner }: InviteArgs, { logTime, wallTime }: Times): number {
+  /** Adds an invite and returns its number. Throws `LimitExceeded`, `NotFound`, `Conflict`. */
+  invite({ kind, name, hash, key, uses, ttlMs, learner }: InviteArgs, { logTime, wallTime }: Times): number {
     this.mustBeFounded()
+    if (key !== undefined && this.standingInvites.has(standingId(latin1(utf8(name)), key)))
+      throw new NitroError('Conflict', 'another invite has this key', { details: { reason: 'the key is in use' } })
     this.removeExpired(logTime, wallTime)
     checkCount('invites', this.invites.size + 1)
     checkCount('uses', uses)
     const number = ++this.serial
     const endMs = ttlMs === 0 ? 0 : logTime + ttlMs
     const invite = { number, kind, name, hash: hash.slice(), uses, takers: [], endMs, learner, isRevoked: false }
-    this.put({ kind: 'invite', invite })
+    this.put({ kind: 'invite', invite: key === undefined ? invite : { ...invite, key: key.slice() } })
     return number
   }
 
@@ -171,6 +211,8 @@ export class Trust {
   admit({ number, hash, taker, endMs, device }: AdmitArgs, { logTime }: Times): Invite & { readonly serial: number } {
     const invite = this.invites.get(number)
     if (invite === undefined || !equalBytes(invite.hash, hash)) throw invalid('unknown')
+    if (isKeyOnly(invite)) throw invalid('unknown')
+    if (this.areSignaturesRequired) throw invalid('unsigned')
     if (invite.isRevoked) throw invalid('revoked')
     let isNew = false
     if (invite.uses === 0 || !invite.takers.some((one) => equalBytes(one, taker))) {
@@ -183,6 +225,102 @@ export class Trust {
     if (isNew) this.put({ kind: 'invite', invite: { ...invite, takers: [...invite.takers, taker.slice()] } })
     const holder = `user/${invite.name}`
     return { ...invite, serial: endMs === 0 ? 0 : this.issued({ holder, basis: 0, endMs }) }
+  }
+
+  /**
+   * Gives the invited user a key, if `signer` is the key of the invite. A repetition never brings back a key that was
+   * removed. Throws `InviteInvalid`, `LimitExceeded`, `InvalidArgument`.
+   */
+  redeem(
+    { number, key, isDevice }: RedeemArgs,
+    signer: { readonly name: string; readonly publicKey: Uint8Array },
+    times: Times,
+  ): void {
+    const invite = this.invites.get(number)
+    const isSigner = invite?.key !== undefined && equalBytes(invite.key, signer.publicKey)
+    if (!isSigner || latin1(utf8(invite.name)) !== signer.name) throw invalid('unknown')
+    if (invite.isRevoked) throw invalid('revoked')
+    if (this.isVoid(invite)) throw invalid('unsigned')
+    const taker = keyIdOf(key)
+    const isRepeated = invite.takers.some((one) => equalBytes(one, taker))
+    if (isRepeated && !this.isKeyOf(signer.name, key)) throw invalid('used up')
+    if (!isRepeated) {
+      if (invite.endMs !== 0 && invite.endMs <= times.logTime) throw invalid('expired')
+      if (invite.takers.length >= (invite.uses || trustLimits.uses)) throw invalid('used up')
+      this.checkRoomForKey(signer.name, key)
+    }
+    // Anybody can name any public key, so a device that is in use stays with its user.
+    const known = this.devices.get(latin1(taker))
+    if (isDevice && (known === undefined || known.usedMs + deviceIdleMs <= times.logTime))
+      this.addDevice(invite, latin1(taker), key, times.logTime)
+    if (isRepeated) return
+    this.addKey(signer.name, key, number, times)
+    this.put({ kind: 'invite', invite: { ...invite, takers: [...invite.takers, taker] } })
+  }
+
+  /** Whether an invite has stopped working because signatures are required: a member has made it, or knows its hash. */
+  isVoid(invite: Invite): boolean {
+    return this.areSignaturesRequired && !isKeyOnly(invite)
+  }
+
+  /** Whether this key may sign for a user, whose name is given as the latin1 of its bytes. */
+  isKeyOf(user: string, key: Uint8Array): boolean {
+    if (this.keys.find(user, key) !== undefined) return true
+    const invite = this.standingInvites.get(standingId(user, key))
+    return invite !== undefined && !invite.isRevoked && !this.isVoid(invite)
+  }
+
+  /** Gives a user a key, unless the user has it. Throws `LimitExceeded`. */
+  addKey(user: string, key: Uint8Array, invite: number, { wallTime }: Times): void {
+    if (this.keys.find(user, key) !== undefined) return
+    this.checkRoomForKey(user, key)
+    this.put({ kind: 'userKey', userKey: { user, key: key.slice(), invite, addedMs: wallTime } })
+  }
+
+  private checkRoomForKey(user: string, key: Uint8Array): void {
+    if (this.keys.find(user, key) !== undefined) return
+    checkCount('keysOfUser', this.keys.countOf(user) + 1)
+    checkCount('userKeys', this.keys.size + 1)
+  }
+
+  /** Takes a key from a user, and with it the device that logs in by it. Throws `NotFound`. */
+  removeKey(user: string, key: Uint8Array): void {
+    const userKey = this.keys.find(user, key)
+    if (userKey === undefined) throw new NitroError('NotFound', 'the user has no such key')
+    this.remove({ kind: 'userKey', userKey })
+    const device = this.devices.get(latin1(keyIdOf(key)))
+    if (device !== undefined && latin1(utf8(device.user)) === user) this.remove({ kind: 'device', device })
+  }
+
+  removeKeysOf(user: string): void {
+    for (const userKey of this.keys.of(user)) this.remove({ kind: 'userKey', userKey })
+  }
+
+  /** The invites that only their keys can redeem, and that are neither revoked nor used up. */
+  keyOnlyInvites(): readonly (Invite & { readonly key: Uint8Array })[] {
+    return this.sortedInvites()
+      .filter(isKeyOnly)
+      .filter(({ isRevoked, uses, takers }) => !isRevoked && (uses === 0 || takers.length < uses))
+  }
+
+  listInvites(logTime: number): readonly ListedInvite[] {
+    return this.sortedInvites().map((invite) => {
+      const { number, kind, name, uses, takers } = invite
+      const state = stateOf(invite, logTime)
+      return {
+        number,
+        kind,
+        name,
+        uses,
+        used: takers.length,
+        state: state === 'open' && this.isVoid(invite) ? 'revoked' : state,
+      }
+    })
+  }
+
+  /** Stored invites are loaded in the order of their keys, which puts 10 before 2. */
+  private sortedInvites(): readonly Invite[] {
+    return [...this.invites.values()].sort((a, b) => a.number - b.number)
   }
 
   private addDevice({ kind, name: user }: Invite, id: string, key: Uint8Array, logTime: number): void {
@@ -219,7 +357,7 @@ export class Trust {
     return serial <= (this.holders.get(holder)?.revoked ?? 0)
   }
 
-  /** Revokes all certificates, invites and devices of a holder. */
+  /** Revokes all certificates, invites, devices and keys of a holder. */
   revoke(name: string): void {
     const holder = this.holders.get(name)
     if (holder !== undefined) this.put({ kind: 'holder', holder: { ...holder, revoked: this.serial } })
@@ -228,6 +366,7 @@ export class Trust {
       if (invite.kind !== 'member' && invite.name === user) this.put({ kind: 'invite', invite: revoked(invite) })
     }
     for (const device of [...this.devices.values()]) if (device.user === user) this.remove({ kind: 'device', device })
+    this.removeKeysOf(latin1(utf8(user)))
   }
 
   /** Throws `NotFound`. */
@@ -284,15 +423,27 @@ export class Trust {
   private keep(record: TrustRecord): void {
     if (record.kind === 'authority') this.authority = record.authority
     else if (record.kind === 'seal') this.seals.set(record.keys, record.secret)
-    else if (record.kind === 'invite') this.invites.set(record.invite.number, record.invite)
+    else if (record.kind === 'invite') this.keepInvite(record.invite)
+    else if (record.kind === 'userKey') this.keys.add(record.userKey)
     else if (record.kind === 'holder') this.holders.set(record.holder.name, record.holder)
     else this.devices.set(record.device.id, record.device)
+  }
+
+  private keepInvite(invite: Invite): void {
+    this.invites.set(invite.number, invite)
+    if (isStanding(invite)) this.standingInvites.set(standingId(latin1(utf8(invite.name)), invite.key), invite)
+  }
+
+  private dropInvite(invite: Invite): void {
+    this.invites.delete(invite.number)
+    if (isStanding(invite)) this.standingInvites.delete(standingId(latin1(utf8(invite.name)), invite.key))
   }
 
   private remove(record: TrustRecord): void {
     this.version++
     if (record.kind === 'seal') this.seals.delete(record.keys)
-    else if (record.kind === 'invite') this.invites.delete(record.invite.number)
+    else if (record.kind === 'invite') this.dropInvite(record.invite)
+    else if (record.kind === 'userKey') this.keys.delete(record.userKey)
     else if (record.kind === 'holder') this.holders.delete(record.holder.name)
     else if (record.kind === 'device') this.devices.delete(record.device.id)
     this.records.delete(trustRecordKey(record))
@@ -304,6 +455,28 @@ export class Trust {
   }
 }
 
+function isKeyOnly(invite: Invite): invite is Invite & { readonly key: Uint8Array } {
+  return invite.key !== undefined && invite.hash.length === 0
+}
+
+/**
+ * Whether an invite admits a service any number of times, for ever. Its own key then signs for the service, because a
+ * new key for each start of a process would fill the state.
+ */
+function isStanding(invite: Invite): invite is Invite & { readonly key: Uint8Array } {
+  return invite.key !== undefined && invite.kind === 'service' && invite.uses === 0 && invite.endMs === 0
+}
+
+function standingId(user: string, key: Uint8Array): string {
+  return latin1(key) + user
+}
+
+function stateOf({ isRevoked, endMs, uses, takers }: Invite, logTime: number): ListedInvite['state'] {
+  if (isRevoked) return 'revoked'
+  if (endMs !== 0 && endMs <= logTime) return 'expired'
+  return uses > 0 && takers.length >= uses ? 'used up' : 'open'
+}
+
 function revoked(invite: Invite): Invite {
   return { ...invite, isRevoked: true }
 }
@@ -313,7 +486,7 @@ function dayOf(logTime: number): number {
   return logTime - (logTime % dayMs)
 }
 
-function invalid(reason: 'unknown' | 'revoked' | 'expired' | 'used up'): NitroError {
+function invalid(reason: 'unknown' | 'revoked' | 'expired' | 'used up' | 'unsigned'): NitroError {
   return new NitroError('InviteInvalid', `the invite is ${reason}`, { details: { reason } })
 }
 
