@@ -209,3 +209,14 @@ test('an owner hears when a run of its outcomes is over, because those of anothe
   applier.push(handOut(1, { index: 1, term: 1, type: 'normal', data: builder.finish(1, 0) }))
   expect(heard).toEqual(['a1', 'a2', 'a3', 'a over', 'b1', 'b over'])
 })
+
+test('a state that is ahead of the core acknowledges no entry that the core has not handed out', () => {
+  const { applier } = setUp()
+  applier.push(handOut(1, noop(1)))
+  const ahead = newMachine()
+  for (const index of [1, 2, 3]) ahead.skipEntry(index, 1)
+  applier.exchange(ahead)
+  expect(applier.acknowledgedIndex).toBe(1)
+  applier.push(handOut(2, noop(2)))
+  expect(applier.acknowledgedIndex).toBe(2)
+})

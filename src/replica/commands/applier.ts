@@ -49,6 +49,11 @@ export class Applier {
   machine: Machine | undefined
   /** Commands applied by this process. */
   commands = 0
+  /**
+   * The end of the last finished run; 0 before the first. The core may still read all later entries, even if a state
+   * from a peer contains them already.
+   */
+  acknowledgedIndex = 0
   /** Whether applying waits in the middle of an entry, at a call that was interrupted. */
   isBlocked = false
   private readonly unblocked = new ChangeSignal()
@@ -119,13 +124,6 @@ export class Applier {
   /** The number of entries that are queued and not yet applied. */
   get backlog(): number {
     return this.work.reduce((sum, run) => sum + run.entries.length, 0) - this.position
-  }
-
-  /**
-   * The last index before the unfinished runs. The core considers all later entries unapplied, and may still read them.
-   */
-  get acknowledgedIndex(): number {
-    return (this.work[0]?.entries[0]?.index ?? Infinity) - 1
   }
 
   /** Queues a run of committed entries, and applies as much of it in this turn as the time slice allows. */
@@ -258,6 +256,7 @@ export class Applier {
       if (this.position < run.entries.length) continue
       this.position = 0
       this.work.shift()
+      this.acknowledgedIndex = run.entries.at(-1)?.index ?? this.acknowledgedIndex
       this.events.done(run)
     }
   }

@@ -246,10 +246,11 @@ export class StoredState {
   }
 
   private flushed(): void {
-    const { applier, ports } = this.options
+    const { applier, parts, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    this.compactableIndex = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
+    const acknowledgedIndex = Math.max(applier.acknowledgedIndex, parts.position.index)
+    this.compactableIndex = Math.min(this.flusher.durable.index, acknowledgedIndex)
     this.compactLog(this.compactableIndex)
   }
 

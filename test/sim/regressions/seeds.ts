@@ -6,7 +6,8 @@
 export const foundBugs: readonly { readonly seed: number; readonly found: string }[] = [
   {
     seed: 1023,
-    found: 'forwarded commands waited for ever when both links of the leader were lost in turn (forwarding)',
+    found:
+      'forwarded commands waited for ever when both links of the leader were lost in turn (forwarding); a repaired member dropped entries that the core had not handed out (test/replica/applier.test.ts)',
   },
   { seed: 129, found: 'a damaged copy of the member table was never written anew (member-table)' },
   { seed: 202, found: 'a stale leader refused for good a process that had been let in (stale-refusal)' },
