@@ -2,7 +2,16 @@
  * The state machine's metadata record and its codec: the applied index, revisions, and the counts and hash sums that
  * verify all other records. Every flush writes it in the same batch as the data.
  */
-import { ByteReader, ByteWriter, NitroError, emptyBytes, hash128, hash128Into, isNitroError } from '../../base/index.ts'
+import {
+  ByteReader,
+  ByteWriter,
+  NitroError,
+  emptyBytes,
+  hash128,
+  flagNumbers,
+  hash128Into,
+  isNitroError,
+} from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { AuthMetadata } from '../auth/auth.ts'
 import { emptyProgramSet, readProgramSet, writeProgramSet } from '../format/program-set.ts'
@@ -24,10 +33,12 @@ import type { TimeMark } from './retention.ts'
 export const metadataKey: Uint8Array = Uint8Array.of(0x6d)
 
 /**
- * The second format begins with the section `space`. It has a number of its own so that older releases refuse the state,
- * where they would take an appended section for damage.
+ * The second format begins with the section `space`, which may be empty. It is written as soon as the state can hold
+ * anything that release 0.2.0 does not know. That release reads the metadata first and then refuses the state, where it
+ * would take an unknown field for damage, and discard the state.
  */
 const formats = { plain: 1, withSpace: 2 } as const
+const lastFlagOfPlainFormat = flagNumbers.wasm
 const seed = 0x6d
 
 /** The part of the metadata that is identical on every node that has applied the same log. */
@@ -127,8 +138,10 @@ export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8A
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {
   const writer = new ByteWriter(256)
-  writer.u8(metadata.space === undefined ? formats.plain : formats.withSpace)
-  if (metadata.space !== undefined) writer.blob(metadata.space)
+  const { active, space } = metadata
+  const isPlain = space === undefined && active.flags.every((flag) => flag <= lastFlagOfPlainFormat)
+  writer.u8(isPlain ? formats.plain : formats.withSpace)
+  if (!isPlain) writer.blob(space ?? emptyBytes)
   writer.u64(metadata.oldestBlock)
   writer.u64(metadata.nextBlock)
   writer.u64(metadata.freedRevision)
@@ -231,11 +244,11 @@ function read(reader: ByteReader): Metadata {
   const format = reader.u8()
   if (format !== formats.plain && format !== formats.withSpace)
     throw new NitroError('UnsupportedFormat', `metadata of format ${format}`)
-  const space = format === formats.withSpace ? reader.blob().slice() : undefined
+  const space = format === formats.withSpace ? reader.blob().slice() : emptyBytes
   const oldestBlock = reader.u64()
   const nextBlock = reader.u64()
   const metadata = {
-    space,
+    space: space.length === 0 ? undefined : space,
     oldestBlock,
     nextBlock,
     freedRevision: reader.u64(),

@@ -1,4 +1,4 @@
-/** The downgrade guard: a record that stops the first release from loading a state that it would not understand. */
+/** Earlier releases must refuse a state that they would not understand, and not take it for damaged. */
 import { expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { encodeTrustArgs } from '../../execution/index.ts'
@@ -41,4 +41,18 @@ test('a state with documents or records of trust begins with a user of a later f
   expect(formatOfFirst(trust)).toBe(2)
   trust.restart()
   expect(trust.machine.trust.authority?.epoch).toBe(1)
+})
+
+test('the metadata has a later format once a flag is on that release 0.2.0 lacks, and opens here', () => {
+  const harness = new MachineHarness({ activate: false })
+  const formatWith = (flags: number[]): number | undefined => {
+    harness.run(activateCommand({ programs: [], flags }))
+    harness.flush()
+    return harness.disk.get('m')?.[0]
+  }
+  expect(formatWith([1, 2, 3, 4, 5, 6, 8])).toBe(1)
+  expect(formatWith([9])).toBe(2)
+  const hash = harness.machine.stateHash()
+  harness.restart()
+  expect(harness.machine.stateHash()).toEqual(hash)
 })
