@@ -30,8 +30,16 @@ describe('from history', () => {
     const { code, result, err } = await revert(`--prefix a/ --rev ${rev}`)
     expect(code).toBe(0)
     expect(result).toEqual({
-      ...{ created: 1, updated: 1, deleted: 1, unchanged: 1, kept: 0, skipped: 0, conflicts: 0 },
-      ...{ transactions: 1, revision: rev + 5, undoRevision: rev + 4 },
+      created: 1,
+      updated: 1,
+      deleted: 1,
+      unchanged: 1,
+      kept: 0,
+      skipped: 0,
+      conflicts: 0,
+      transactions: 1,
+      revision: rev + 5,
+      undoRevision: rev + 4,
     })
     expect(await contents()).toEqual({ 'a/changed': 'old', 'a/deleted': 'old', 'a/same': 'old', a0: 'new' })
     expect((await store.get('a/same'))?.modRevision).toBe(same?.modRevision)
