@@ -86,6 +86,8 @@ export interface RestoreResult {
   readonly hadDrawKey: boolean
   /** Set if the backup was decrypted by other means and holds the cluster secret, which stayed unused without `keyFile`. */
   readonly hasUnusedSecret?: true
+  /** Set if the backup was made during a rotation of the authority, which goes on in the new cluster. */
+  readonly isRotating?: true
   /** What the file held, if it was a snapshot of etcd. */
   readonly etcd?: EtcdSnapshotInfo
 }
@@ -179,7 +181,9 @@ async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Prom
   await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(files, file, keyFile), crypto)
   const inviteAnew = secret === undefined ? trust.holders : []
   const hasUnusedSecret = secret === undefined && encryptedSecret !== undefined
-  return { revision, records, inviteAnew, hadDrawKey, ...(hasUnusedSecret && { hasUnusedSecret }) }
+  const isRotating = secret !== undefined && trust.isRotating
+  const remarks = { ...(hasUnusedSecret && { hasUnusedSecret }), ...(isRotating && { isRotating }) }
+  return { revision, records, inviteAnew, hadDrawKey, ...remarks }
 }
 
 async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {

@@ -168,7 +168,7 @@ function restoreCommand(context: CliContext): Command {
     .option('--min-revision <n>', 'continue at this revision at least, if the file was restored before', integer(1))
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
-      const { inviteAnew, hadDrawKey, hasUnusedSecret, etcd, ...own } = await withPercentage(
+      const { inviteAnew, hadDrawKey, hasUnusedSecret, isRotating, etcd, ...own } = await withPercentage(
         context,
         'converting',
         (onProgress) => restoreSnapshot({ file, ...flags, onProgress }),
@@ -182,10 +182,14 @@ function restoreCommand(context: CliContext): Command {
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
       if (hasUnusedSecret) await note(context, unusedSecretNote)
+      if (isRotating) await note(context, rotationNote)
       if (hadDrawKey) await note(context, drawsNote(context))
       await note(context, startNote(context, flags, etcd))
     })
 }
+
+const rotationNote =
+  'The backup was made during a rotation of the authority. If the old cluster finished it, identities work again after "trust rotate --finish --data-dir DIR".'
 
 const unusedSecretNote =
   'The backup holds the cluster secret, still encrypted. To keep identities and secrets, restore it with --key-file.'

@@ -13,6 +13,8 @@ import { restoredSecretName } from './reconciler.ts'
 export class BackupTrust {
   /** Whether there is an authority. */
   isFounded = false
+  /** Whether the authority was being rotated. */
+  isRotating = false
   /** Users and services that had certificates when the backup was made. */
   readonly holders: string[] = []
   /** The cluster secret, encrypted for each member, by the latin1 of its public keys. */
@@ -21,8 +23,10 @@ export class BackupTrust {
   /** Takes any record of the backup. */
   add(key: Uint8Array, value: Uint8Array): void {
     const record = isTrustKey(key) ? readTrustRecord(key, value) : undefined
-    if (record?.kind === 'authority') this.isFounded = true
-    else if (record?.kind === 'seal') this.seals.set(record.keys, record.secret)
+    if (record?.kind === 'authority') {
+      this.isFounded = true
+      this.isRotating = record.authority.previous !== undefined
+    } else if (record?.kind === 'seal') this.seals.set(record.keys, record.secret)
     else if (record?.kind === 'holder') this.holders.push(record.holder.name.replace(/^user\//, ''))
   }
 }

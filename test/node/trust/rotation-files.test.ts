@@ -62,7 +62,8 @@ test('a backup from the middle is restored with both authorities and both keys, 
   await saveSnapshotFile(nodeFiles, file, node.admin.snapshot())
   await world.close()
 
-  await restoreSnapshot({ file, dataDir, name: 'n1', listen, keys: join(directory, 'data') })
+  const { isRotating } = await restoreSnapshot({ file, dataDir, name: 'n1', listen, keys: join(directory, 'data') })
+  expect(isRotating).toBe(true)
   const restored = await world.node({ dataDir, listen })
   expect(await restored.auth.namespaceKey('shop')).toEqual(key)
   await world.client(restored, admin)
