@@ -155,6 +155,7 @@ export const metricTable = {
     'Age of the last good scheduled backup of the cluster; -1 if there is none.',
   ],
   nitrostate_backup_failures_total: ['counter', 'Scheduled backups that have failed on this member.'],
+  nitrostate_backup_scheduled: ['gauge', '1 if this member has a schedule of backups, and a state to save.'],
   nitrostate_backup_overdue: ['gauge', '1 if a scheduled backup has been due for longer than its time limit.'],
   nitrostate_trust_certificate_expiry_seconds: [
     'gauge',

@@ -194,6 +194,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'A backup of the cluster {{ $labels.cluster }} is overdue.'
+      - alert: NitroStateBackupsStopped
+        expr: |
+          max by (cluster) (nitrostate_backup_scheduled{job="nitrostate-node"})
+          < max by (cluster) (max_over_time(nitrostate_backup_scheduled{job="nitrostate-node"}[1d]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No member of the cluster {{ $labels.cluster }} makes backups any more.'
       - alert: NitroStateBackupsFail
         expr: increase(nitrostate_backup_failures_total{job="nitrostate-node"}[1h]) > 0
         labels: { severity: warning }

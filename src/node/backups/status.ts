@@ -46,6 +46,7 @@ export function measureBackups(
     const { last, isOverdue } = status() ?? {}
     metrics.set('nitrostate_backup_age_seconds', last === undefined ? -1 : Math.round(last.ageMs / 1000))
     metrics.set('nitrostate_backup_overdue', isOverdue === true ? 1 : 0)
+    metrics.set('nitrostate_backup_scheduled', isOverdue === undefined ? 0 : 1)
     timer = scheduler.after(measureMs, measure)
   }
   let timer = scheduler.after(0, measure)

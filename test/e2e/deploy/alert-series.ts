@@ -91,6 +91,7 @@ export const healthy: HourOfMetrics = {
   [n1('store_sessions')]: '8900x60',
   [n1('store_leases')]: '89000x60',
   [n1('backup_overdue')]: dips(0, 1, 2),
+  [n1('backup_scheduled')]: dips(1, 0, 4),
   [n1('backup_failures_total')]: '2x60',
   // Nodes show the metrics of runners, too.
   [n1('runner_is_planner')]: '0x60',
@@ -142,6 +143,7 @@ export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
   SnapshotsAgain: { [n1('snapshots_sent_total')]: stepChange(7, 13) },
   SessionsNearLimit: { [n1('store_sessions')]: '8900+5x60' },
   LeasesNearLimit: { [n1('store_leases')]: '89000+50x60' },
+  BackupsStopped: { [n1('backup_scheduled')]: stepChange(1, 0) },
   BackupOverdue: { [n1('backup_overdue')]: stepChange(0, 1) },
   BackupsFail: { [n1('backup_failures_total')]: stepChange(2, 3) },
   ServicesNotReady: { [m1('runner_instances_ready')]: stepChange(3, 2) },

@@ -133,12 +133,14 @@ test('failing backups show in status and metrics until the schedule is removed',
   await world.pass(2 * everyMs)
   expect(node.status().backup).toMatchObject({ isOverdue: true, failure: { reason: 'an unexpected error' } })
   expect(Object.fromEntries(seen)).toMatchObject({ nitrostate_backup_overdue: 1, nitrostate_backup_failures_total: 1 })
+  expect(seen.get('nitrostate_backup_scheduled')).toBe(1)
 
   await node.close()
   const without = await alone({ metrics, backup: undefined })
   await world.pass(2_000)
   expect(Object.keys(without.status().backup)).toEqual(['last'])
   expect(seen.get('nitrostate_backup_overdue')).toBe(0)
+  expect(seen.get('nitrostate_backup_scheduled')).toBe(0)
   expect(seen.get('nitrostate_backup_age_seconds')).toBeGreaterThanOrEqual(40)
 })
 
