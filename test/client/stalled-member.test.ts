@@ -1,6 +1,8 @@
 /** A client leaves a member that makes no progress for it, and stays with one that is merely slow. */
 import { describe, expect, test } from 'vitest'
 import { connect } from '../../src/client/index.ts'
+import { hedgedCall } from '../../src/client/login/hedged-call.ts'
+import { nodePlatform } from '../../src/client/node-client.ts'
 import { defaultSizes } from '../../src/replica/ports/ports.ts'
 import { checkHistory, cluster, recordStore } from '../../src/testing/index.ts'
 
@@ -205,4 +207,24 @@ test('a login that hangs at a member that is cut off is made at another', async 
     firstDialed.push(dials[0])
   }
   expect(firstDialed).toContain(endpoint)
+})
+
+test('a hedged call is not repeated at the member that holds it up, although the client has moved on', async () => {
+  const { world, alice, endpoints, ports } = await connected('raft')
+  const leader = alice.endpoint
+  const follower = endpoints.find((one) => one !== leader)
+  let held = 0
+  // A new client reaches the follower first, which never gets the call, and then follows its hint to the leader.
+  const dial = async (address, options) => {
+    if (address === leader) await new Promise((resolve) => ports.scheduler.after(400, resolve))
+    const link = await ports.transport.dial(address, options)
+    for (const method of address === follower ? ['sendParts', 'sendCopy'] : []) {
+      const send = link[method].bind(link)
+      link[method] = (parts) => (Buffer.concat(parts).includes('roleList') ? ++held > 0 : send(parts))
+    }
+    return link
+  }
+  const options = { endpoints: [follower, leader], ports: { ...ports, transport: { ...ports.transport, dial } } }
+  expect(await world.answer(hedgedCall(nodePlatform, options, 'auth.roleList', {}))).toEqual([])
+  expect(held).toBe(1)
 })

@@ -24,9 +24,11 @@ export async function hedgedCall(
   const { signal } = ended
   try {
     await client.connected()
+    // The client may move on, but the call stays with this member.
+    const asked = client.endpoint
     const first = client.call(method, params, { signal: settings.signal })
     const second = pause(settings.ports.scheduler, hedgeAfterMs, signal).then(() => {
-      const endpoints = options.endpoints.filter((one) => one !== client.endpoint)
+      const endpoints = options.endpoints.filter((one) => one !== asked)
       if (signal.aborted || endpoints.length === 0 || endpoints.length === options.endpoints.length) return first
       return hedgedCall(platform, { ...options, endpoints, signal }, method, params).catch(() => first)
     })
