@@ -14,6 +14,7 @@ export {
   encodeGrantPermissionArgs,
 } from './format/auth-codec.ts'
 export type { AuthStatus, Permission, UserInfo } from './format/auth-codec.ts'
+export { authLimits } from './format/auth-limits.ts'
 export { programPermissionKey, streamPermissionKey } from './format/permission-key.ts'
 export { accessFrom } from './format/permission.ts'
 export type { Access } from './format/permission.ts'
@@ -42,6 +43,7 @@ export {
   writeSessionHeader,
 } from './format/command.ts'
 export type { Command, SessionHeader } from './format/command.ts'
+export * from './format/credential-codec.ts'
 export { cutReads, withReads } from './format/cut-reads.ts'
 export type { CutRead, RangeAnswer } from './format/cut-reads.ts'
 export { decodeEvents, writeEvent } from './format/event-codec.ts'
@@ -170,7 +172,7 @@ export {
   encodeWriteArgs,
 } from './format/txn-codec.ts'
 export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } from './format/txn-codec.ts'
-export { decodeAdmitted, encodeTrustArgs, trustFields } from './format/trust-codec.ts'
+export { decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from './format/trust-codec.ts'
 export type { Admitted, InviteArgs, InviteKind, SealedSecret } from './format/trust-codec.ts'
 export * from './format/trust-keys-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'

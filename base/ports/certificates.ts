@@ -2,6 +2,7 @@
  * The port for issuing, parsing and verifying X.509 certificates. They are PEM when passed to TLS, and DER when
  * compared or sent.
  */
+import type { SigningKey } from './signatures.ts'
 
 /** The fields of a certificate that NitroState uses. */
 export interface CertificateInfo {
@@ -48,6 +49,8 @@ export interface Certificates {
   issue(authority: CertificateWithKey, template: CertificateTemplate): Promise<Uint8Array>
   /** A new key pair, DER. */
   newKey(): { readonly key: Uint8Array; readonly publicKey: Uint8Array }
+  /** Opens a private P-256 key of 32 bytes. Without this method, invites and identities have no keys that sign commands. */
+  signingKey?(secret: Uint8Array): SigningKey
   /** Parses a certificate. Throws `CertificateInvalid` if the bytes are malformed. */
   read(certificate: Uint8Array): CertificateInfo
   /** Whether the authority issued the certificate. Does not check the validity period. */

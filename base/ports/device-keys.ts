@@ -12,4 +12,10 @@ export interface DeviceKey {
 export interface DeviceKeys {
   /** Returns the device's key, and generates it on first use. All callers get the same key. */
   key(): Promise<DeviceKey>
+  /**
+   * Returns the text that {@link saveEnrolment} has stored, if any. A client that verifies keeps its user, its cluster's
+   * id and the newest epoch there. Without these two methods it needs `verify.clusterId`, or its invite, each time.
+   */
+  loadEnrolment?(): Promise<string | undefined>
+  saveEnrolment?(text: string): Promise<void>
 }

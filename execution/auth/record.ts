@@ -14,9 +14,6 @@ import { damaged } from '../keys/record.ts'
 import { readPermissions, writePermissions } from '../format/permission.ts'
 import type { StoredPermission } from '../format/permission.ts'
 
-/** The first byte of a credential. */
-export const credentialFormats = { scrypt: 1, bcrypt: 2 } as const
-
 export interface StoredUser {
   readonly name: string
   /** The password verifier, computed outside the machine. Empty for a user without a password. */

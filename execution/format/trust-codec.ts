@@ -200,3 +200,14 @@ export function decodeAdmitted(payload: Uint8Array): Admitted {
     serial: fields.count('serial'),
   }
 }
+
+/**
+ * The role shared by all services of a namespace. No service may have this name, or its own role would be the shared
+ * one.
+ */
+export const sharedRoleName = 'service'
+
+/** Whether a name is one of the namespace-wide roles: for all its services, or for the developers who deploy them. */
+export function isRoleOfMany(name: string): boolean {
+  return name.endsWith(`/${sharedRoleName}`) || name.endsWith('/developer')
+}

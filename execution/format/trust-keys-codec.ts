@@ -11,7 +11,7 @@
  *                       uint n, n x {latin1 role, permissions},
  *                       uint n, n x {uint number, string user, 64 bytes key, uint uses, uint used}
  */
-import { ByteReader, Fields, encodeValue, fromLatin1, hex, portableSha256, text } from '../../base/index.ts'
+import { ByteReader, ByteWriter, Fields, encodeValue, fromLatin1, hex, portableSha256, text } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import type { Permission } from './auth-codec.ts'
 import { readPermissions } from './permission.ts'
@@ -50,6 +50,16 @@ export function fingerprintOf(key: Uint8Array): string {
   return hex(keyIdOf(key))
 }
 
+/** What a user signs to get a certificate for `publicKey`, which is DER. */
+export function certificateRequestText(request: UserKeyArgs & { readonly publicKey: Uint8Array }): Uint8Array {
+  const writer = new ByteWriter(256)
+  writer.string('nitrostate certificate request 1')
+  writer.string(request.user)
+  writer.blob(request.key)
+  writer.blob(request.publicKey)
+  return writer.take()
+}
+
 const inviteStates = ['open', 'used up', 'expired', 'revoked'] as const
 
 /** An item of the answer to the query `invites`. */
@@ -63,7 +73,7 @@ export interface ListedInvite {
 }
 
 /** Throws `MalformedFrame`. */
-export function listedInviteOf(value: unknown): ListedInvite {
+function listedInviteOf(value: unknown): ListedInvite {
   const fields = new Fields(value, 'an invite')
   return {
     number: fields.count('number'),

@@ -20,7 +20,7 @@ import { createParts } from './parts.ts'
 import type { MachineParts } from './parts.ts'
 
 export type { Auth } from '../auth/auth.ts'
-export { credentialFormats } from '../auth/record.ts'
+export { credentialFormats } from '../format/credential-codec.ts'
 export { accessCodes, isRange, type StoredPermission } from '../format/permission.ts'
 
 export interface ForeignKey extends Omit<RecordFields, 'kind'> {

@@ -9,7 +9,7 @@ import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { signedBatchesFlag, signedCommandsFlag } from '../format/flags.ts'
-import { inviteArgsOf, lineageOf, sealsOf, trustFields } from '../format/trust-codec.ts'
+import { inviteArgsOf, isRoleOfMany, lineageOf, sealsOf, sharedRoleName, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
@@ -193,17 +193,6 @@ function prepareUser(auth: Auth, { kind, name, role }: InviteArgs): void {
   if (!auth.users.has(user)) auth.addUser(user, emptyBytes)
   if (role !== '') auth.grantRole(user, latin1(utf8(role)))
   if (kind === 'service') for (const one of rolesOf(name)) auth.grantRole(user, prepareRole(auth, one))
-}
-
-/**
- * The role shared by all services of a namespace. No service may have this name, or its own role would be the shared
- * one.
- */
-const sharedRoleName = 'service'
-
-/** Whether a name is one of the namespace-wide roles: for all its services, or for the developers who deploy them. */
-export function isRoleOfMany(name: string): boolean {
-  return name.endsWith(`/${sharedRoleName}`) || name.endsWith('/developer')
 }
 
 /**

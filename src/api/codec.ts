@@ -15,3 +15,4 @@ export {
   votesText,
 } from './bft-status.ts'
 export { checkedStatus, checkedWatches, clipped } from './report-shapes.ts'
+export { inviteRequestOf, isStandingInvite } from './invite-request.ts'

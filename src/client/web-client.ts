@@ -46,5 +46,7 @@ function deviceKeys(name: string): DeviceKeys {
       })
       return found
     },
+    loadEnrolment: async () => (await import('../documents/browser/index.ts')).loadEnrolment(name),
+    saveEnrolment: async (text) => (await import('../documents/browser/index.ts')).saveEnrolment(name, text),
   }
 }

@@ -6,6 +6,7 @@ import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { CertificateInfo, CertificateWithKey, Certificates } from '../../base/index.ts'
 import { holderOf, keyId } from './names.ts'
+import { signingKeyOf } from './signing-key.ts'
 
 const lineLength = 64
 /** Parsed authority certificates, cached because every connection is verified against the same one. */
@@ -23,6 +24,7 @@ export const nodeCertificates: Certificates = {
     return issueTo(authority, wish)
   },
   newKey,
+  signingKey: signingKeyOf,
   read(certificate): CertificateInfo {
     const read = parse(certificate)
     const [uri = ''] = /(?<=\bURI:)spiffe:[^,\s]+/.exec(read.subjectAltName ?? '') ?? []

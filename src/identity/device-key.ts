@@ -8,7 +8,12 @@ import { writePrivateFile } from './identity-file.ts'
 
 /** Returns the key store in a folder. The folder and the key are created on first use. */
 export function deviceKeysIn(folder: string): DeviceKeys {
-  return { key: () => keyAt(join(folder, 'device.key')) }
+  const enrolment = join(folder, 'enrolment.json')
+  return {
+    key: () => keyAt(join(folder, 'device.key')),
+    loadEnrolment: () => contentOf(enrolment),
+    saveEnrolment: (text) => writePrivateFile(enrolment, text),
+  }
 }
 
 async function keyAt(path: string): Promise<DeviceKey> {

@@ -1,11 +1,14 @@
 /**
  * Reads and writes identity files: a JSON object with key, certificate, authority and endpoints, readable only by its
- * owner. Anyone who has the file can authenticate as its user until the certificate expires or is revoked.
+ * owner. Anyone who has the file can authenticate as its user until the certificate expires or is revoked. A signing
+ * key, which release 0.2.0 ignores, does not expire.
  */
 import { X509Certificate, createPrivateKey, randomUUID } from 'node:crypto'
 import { chmod, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { Fields, NitroError, messageOf } from '../../base/index.ts'
+import { Fields, NitroError, fromHex, hex, messageOf, signingSecretBytes } from '../../base/index.ts'
+import type { IdentityKey } from '../../base/index.ts'
+import { signingKeyOf } from './signing-key.ts'
 
 /** What is in a file. Bytes are DER. */
 export interface IdentityFile {
@@ -17,6 +20,8 @@ export interface IdentityFile {
   readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
   /** During a rotation, after the switch: the old authority. */
   readonly previous?: Uint8Array | undefined
+  /** On BFT: the key with which the user signs commands. Renewals and rotations leave it as it is. */
+  readonly signing?: IdentityKey | undefined
 }
 
 const format = 1
@@ -67,6 +72,7 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
       endpoints: fields.texts('endpoints'),
       ...(next && { next }),
       ...(previous && { previous }),
+      ...(fields.has('signing') && { signing: readSigning(fields.within('signing')) }),
     }
   } catch (error) {
     if (error instanceof NitroError && error.code === 'UnsupportedFormat') throw error
@@ -75,10 +81,24 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
   }
 }
 
+function readSigning(fields: Fields): IdentityKey {
+  const secret = Uint8Array.from(Buffer.from(fields.text('key'), 'base64'))
+  const clusterId = fromHex(fields.text('clusterId'))
+  if (secret.length !== signingSecretBytes || clusterId === undefined) throw new Error('its signing key is damaged')
+  signingKeyOf(secret)
+  return {
+    secret,
+    clusterId,
+    epoch: fields.count('epoch'),
+    ...(fields.has('members') && { members: fields.texts('members') }),
+    ...(fields.has('isRequired') && { isRequired: fields.isTrue('isRequired') }),
+  }
+}
+
 /** Replaces an identity file, or makes it with its directories. */
 export async function writeIdentityFile(path: string, content: IdentityFile): Promise<void> {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
-  const { key, certificate, authority, endpoints, next, previous } = content
+  const { key, certificate, authority, endpoints, next, previous, signing } = content
   const json = {
     format,
     endpoints,
@@ -87,6 +107,13 @@ export async function writeIdentityFile(path: string, content: IdentityFile): Pr
     key: text(key),
     next: next && { certificate: text(next.certificate), authority: text(next.authority) },
     previous: previous && text(previous),
+    signing: signing && {
+      key: text(signing.secret),
+      clusterId: hex(signing.clusterId),
+      epoch: signing.epoch,
+      members: signing.members,
+      isRequired: signing.isRequired,
+    },
   }
   await writePrivateFile(path, `${JSON.stringify(json, null, 2)}\n`)
 }

@@ -20,11 +20,21 @@ export function openIdentity(
   return new Identity(content, {
     certificates: nodeCertificates,
     wallMs: () => clock.wallMs(),
-    save: path === undefined ? undefined : (next) => writeIdentityFile(path, next),
+    save: path === undefined ? undefined : async (next) => writeIdentityFile(path, await withStoredKey(path, next)),
     load: path === undefined ? undefined : () => readIdentityFile(path),
     redeem:
       invite &&
       (async (endpoints, signal) =>
         enter({ ...decodeInvite(await invite()), endpoints }, nodeCertificates, {}, signal)),
   })
+}
+
+/** A process that read the file before it got a signing key must not drop that key when it renews the certificate. */
+async function withStoredKey(path: string, next: IdentityFile): Promise<IdentityFile> {
+  if (next.signing !== undefined) return next
+  const stored = await readIdentityFile(path).catch(() => undefined)
+  if (stored?.signing === undefined) return next
+  const before = nodeCertificates.read(stored.certificate)
+  const { holder, trust } = nodeCertificates.read(next.certificate)
+  return before.holder === holder && before.trust === trust ? { ...next, signing: stored.signing } : next
 }

@@ -3,8 +3,8 @@
  * by signing a challenge from the node. A device that is unused for 30 days is removed, and needs a new invite for the
  * same key.
  */
-import { Fields, NitroError, isNitroError, utf8 } from '../../../base/index.ts'
-import type { DeviceKeys } from '../../../base/index.ts'
+import { Fields, NitroError, inviteWithoutKey, isNitroError, utf8 } from '../../../base/index.ts'
+import type { DeviceKey, DeviceKeys } from '../../../base/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 
 export interface DeviceCredentials {
@@ -25,8 +25,11 @@ export class DeviceLogin {
   private readonly keys: DeviceKeys
   /** Undefined as soon as it was used. */
   private invite: string | undefined
+  private readonly enrol: () => Promise<void>
 
-  constructor({ keys, invite }: DeviceCredentials) {
+  /** `enrol` redeems the invite by its key. */
+  constructor({ keys, invite }: DeviceCredentials, enrol: () => Promise<void>) {
+    this.enrol = enrol
     this.keys = keys
     this.invite = invite
   }
@@ -34,20 +37,32 @@ export class DeviceLogin {
   /** Logs in by the key, and by the invite if the key is not known. Throws `AuthFailed`, `InviteInvalid`, `AuthNotEnabled`. */
   async logIn(call: Call): Promise<DeviceToken> {
     const key = await this.keys.key()
-    const { publicKey } = key
     try {
-      const { challenge } = Object(await call('auth.deviceChallenge', { publicKey })) as CallParams
-      if (typeof challenge !== 'string') throw new NitroError('MalformedFrame', "the node's answer is no challenge")
-      const signature = await key.sign(utf8(challenge))
-      return tokenOf(await call('auth.deviceLogin', { publicKey, challenge, signature }))
+      return tokenOf(await proveDevice(key, 'auth.deviceLogin', call))
     } catch (error) {
       if (!isNitroError(error, 'AuthFailed')) throw error
       if (this.invite === undefined) throw unknownDeviceError(error)
     }
-    const login = tokenOf(await call('auth.deviceAdd', { publicKey, invite: this.invite }))
+    const invite = inviteWithoutKey(this.invite)
+    const answer = await call('auth.deviceAdd', { publicKey: key.publicKey, invite }).catch(async (error: unknown) => {
+      if (!isNitroError(error, 'InviteInvalid') || error.details['reason'] !== 'needs its key') throw error
+      await this.enrol()
+      return proveDevice(key, 'auth.deviceLogin', call)
+    })
+    const login = tokenOf(answer)
     this.invite = undefined
     return login
   }
+}
+
+/** Signs a node's challenge, and sends the signature with a call of `method`. */
+export async function proveDevice(key: DeviceKey, method: string, call: Call): Promise<CallValue> {
+  const { publicKey } = key
+  const { challenge } = Object(await call('auth.deviceChallenge', { publicKey })) as CallParams
+  // The same key signs commands, so it must not sign whatever a member sends. No other signed text is base64url.
+  if (typeof challenge !== 'string' || !/^[\w-]+$/.test(challenge))
+    throw new NitroError('MalformedFrame', "the node's answer is no challenge")
+  return call(method, { publicKey, challenge, signature: await key.sign(utf8(challenge)) })
 }
 
 /**

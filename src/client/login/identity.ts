@@ -7,8 +7,15 @@
  * While the authority is rotated, an identity trusts both authorities. Until the switch it has a certificate of each: it
  * shows the new one to members, who know both authorities, and the old one to other identities, which may not.
  */
-import { Fields, NitroError, certificateBackdateMs, isMemberOf, shareAcrossCopies } from '../../../base/index.ts'
-import type { CertificateInfo, Certificates, CertificateWithKey } from '../../../base/index.ts'
+import {
+  Fields,
+  NitroError,
+  certificateBackdateMs,
+  equalBytes,
+  isMemberOf,
+  shareAcrossCopies,
+} from '../../../base/index.ts'
+import type { CertificateInfo, Certificates, CertificateWithKey, IdentityKey, SigningKey } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials, Encryption, LinkSecurity, PlainText } from '../../../net/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
@@ -23,6 +30,8 @@ export interface IdentityContent extends CertificateWithKey {
   readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
   /** During a rotation, after the switch: the old authority. */
   readonly previous?: Uint8Array | undefined
+  /** On BFT: the key with which the user signs commands. Renewals and rotations leave it as it is. */
+  readonly signing?: IdentityKey | undefined
 }
 
 export interface IdentityPorts {
@@ -47,6 +56,7 @@ export class Identity {
 
   content: IdentityContent
   private readonly ports: IdentityPorts
+  private opened: { readonly secret: Uint8Array; readonly key: SigningKey | undefined } | undefined
   private shown: Credentials | undefined
   private shownNext: Credentials | undefined
   /** Whether a member has proved that the authority was rotated without this identity. */
@@ -66,6 +76,32 @@ export class Identity {
   get user(): string {
     const { holder = '' } = this.facts
     return holder.replace(/^user\//, '')
+  }
+
+  /** The key with which the user signs commands, if the identity has one. */
+  get signingKey(): SigningKey | undefined {
+    const secret = this.content.signing?.secret
+    if (secret !== this.opened?.secret)
+      this.opened = secret && { secret, key: this.ports.certificates.signingKey?.(secret) }
+    return this.opened?.key
+  }
+
+  /** The id of the authority in use. */
+  get trust(): string {
+    return this.ports.certificates.trustOf(this.content.authority)
+  }
+
+  /** Stores news about the cluster with the signing key. It never goes back to an earlier epoch. */
+  async remember(news: Partial<Pick<IdentityKey, 'epoch' | 'members' | 'isRequired'>>): Promise<void> {
+    const { signing: own } = this.content
+    if (own === undefined) return
+    const updated = (known: IdentityKey): IdentityKey =>
+      (news.epoch ?? known.epoch) < known.epoch ? known : { ...known, ...news }
+    this.content = { ...this.content, signing: updated(own) }
+    // Another process may have renewed the stored identity, or replaced it.
+    const stored = this.ports.load === undefined ? this.content : await this.ports.load()
+    if (stored?.signing === undefined || !equalBytes(stored.signing.clusterId, own.clusterId)) return
+    await this.ports.save?.({ ...stored, signing: updated(stored.signing) })
   }
 
   private get facts(): CertificateInfo {
@@ -224,8 +260,8 @@ export class Identity {
   private async renewed(call: (publicKey: Uint8Array) => Promise<CallValue>): Promise<void> {
     const { certificates, save, wallMs } = this.ports
     const { key, publicKey } = certificates.newKey()
-    const content = contentOf(await call(publicKey), key)
-    const next = certificates.read(content.certificate)
+    const issued = contentOf(await call(publicKey), key)
+    const next = certificates.read(issued.certificate)
     const spanMs = lifetimeOf(next)
     const fromMs = wallMs()
     if (this.isBetterThan(next, fromMs)) {
@@ -233,6 +269,8 @@ export class Identity {
       const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'
       throw new NitroError('CertificateInvalid', message)
     }
+    const { signing } = this.content
+    const content = { ...issued, ...(signing && { signing }) }
     await save?.(content)
     // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
     this.cooldown = { fromMs, forMs: spanMs / 4 }

@@ -14,6 +14,7 @@ import type { DeviceCredentials } from './device.ts'
 import { requestWithLogin } from './retry.ts'
 import type { RequestKind } from './retry.ts'
 import type { ClientSettings } from '../options.ts'
+import type { Platform } from '../platform.ts'
 
 export type Credentials =
   | { readonly user: string; readonly password: string }
@@ -58,11 +59,15 @@ export class ClientLogin {
   /** The highest auth revision that a refusal named. A node that lags behind must not log the client in at an older revision. */
   private minAuthRevision = 0
 
-  constructor(settings: ClientSettings, credentials: Credentials) {
+  constructor(settings: ClientSettings, credentials: Credentials, platform: Platform) {
     this.settings = settings
     this.credentials = credentials
     if ('token' in credentials) this.token = credentials.token
-    if ('device' in credentials) this.device = new DeviceLogin(credentials.device)
+    if (!('device' in credentials)) return
+    this.device = new DeviceLogin(credentials.device, async () => {
+      const verification = settings.ports.verification ?? (await platform.loadVerification())
+      await verification.enrol(settings, platform, credentials.device)
+    })
   }
 
   /** Logs in on a connection. Throws what the node answers, or `ConnectionClosed`, `Timeout`. */

@@ -1,14 +1,17 @@
 /**
  * Redeems an invite: generates a key pair, presents the invite to the cluster that issued it, and receives an identity
- * (a certificate).
+ * (a certificate). If the invite has a key, the identity gets a signing key first, and its certificate by that key.
  */
-import type { Certificates } from '../../../base/index.ts'
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { Certificates, InviteKey } from '../../../base/index.ts'
+import { NitroError, isNitroError, newSigningSecret, systemRandom } from '../../../base/index.ts'
+import { certify } from './certify.ts'
 import { hedgedCall } from './hedged-call.ts'
 import { contentOf, encryptionFor } from './identity.ts'
 import type { IdentityContent } from './identity.ts'
+import { redeemByKey, refusedInvite } from './redeem-by-key.ts'
 import { nodePlatform } from '../node-client.ts'
-import type { ClientPorts } from '../options.ts'
+import { checkOptions } from '../options.ts'
+import type { ClientPorts, ConnectOptions } from '../options.ts'
 
 /** The parts of an invite. */
 export interface InviteParts {
@@ -16,27 +19,85 @@ export interface InviteParts {
   readonly trust: string
   readonly number: number
   readonly secret: Uint8Array
+  /** On BFT, the part that is never sent to a member. */
+  readonly key?: InviteKey | undefined
 }
 
 const attempts = 3
+/** What a cluster answers that was restored since it made the invite, perhaps onto Raft or an earlier release. */
+const restoredCodes: ReadonlySet<string> = new Set([
+  'WrongCluster',
+  'ProtocolMismatch',
+  'UnsupportedVersion',
+  'UnknownMethod',
+])
 
 /** Redeems an invite. Throws `InviteInvalid`, and the errors of `connect`. */
 export async function enter(
-  { endpoints, trust, number, secret }: InviteParts,
+  parts: InviteParts,
   certificates: Certificates,
   ports: Partial<ClientPorts> = {},
   signal?: AbortSignal,
 ): Promise<IdentityContent> {
-  const { key, publicKey } = certificates.newKey()
-  const encryption = encryptionFor(trust, certificates, wrongClusterError)
+  const encryption = encryptionFor(parts.trust, certificates, wrongClusterError)
   const { transport: given, ...others } = ports
   const transport = given?.encrypted?.(encryption)
   const options = {
-    endpoints,
+    endpoints: parts.endpoints,
     encryption,
     signal,
     ports: transport === undefined ? others : { ...others, transport },
   }
+  const { key } = parts
+  if (key === undefined || !canSign(certificates)) return enterBySecret(parts, certificates, options)
+  try {
+    return await enterByKey({ ...parts, key }, certificates, options)
+  } catch (error) {
+    if (!isNitroError(error)) throw error
+    const isRevoked = key.isStanding && error.code === 'AuthFailed'
+    // With the secret, a member either admits the caller without a signing key, or says exactly what is wrong.
+    if (hasSecret(parts) && (isRevoked || restoredCodes.has(error.code)))
+      return enterBySecret(parts, certificates, options)
+    if (isRevoked) throw refusedInvite(key.user, 'revoked, or not in force yet')
+    throw error.code === 'WrongCluster' ? restoredError(error) : error
+  }
+}
+
+function canSign(
+  certificates: Certificates,
+): certificates is Certificates & Required<Pick<Certificates, 'signingKey'>> {
+  return certificates.signingKey !== undefined
+}
+
+function hasSecret({ secret }: InviteParts): boolean {
+  return secret.some((byte) => byte !== 0)
+}
+
+async function enterByKey(
+  parts: InviteParts & { readonly key: InviteKey },
+  certificates: Certificates & Required<Pick<Certificates, 'signingKey'>>,
+  options: ConnectOptions,
+): Promise<IdentityContent> {
+  const { key, number, trust } = parts
+  const { user, clusterId, epoch, isStanding } = key
+  const secret = isStanding ? key.secret : newSigningSecret(options.ports?.random ?? systemRandom)
+  const signingKey = certificates.signingKey(secret)
+  if (!isStanding) {
+    const invited = certificates.signingKey(key.secret)
+    const pair = { publicKey: invited.publicKey, sign: async (message: Uint8Array) => invited.sign(message) }
+    const args = { number, key: signingKey.publicKey, isDevice: false }
+    await redeemByKey(checkOptions(options, nodePlatform), nodePlatform, key, pair, args)
+  }
+  const content = await certify({ user, signingKey, trust }, certificates, options)
+  return { ...content, signing: { secret, clusterId, epoch, ...(!hasSecret(parts) && { isRequired: true }) } }
+}
+
+async function enterBySecret(
+  { number, secret }: InviteParts,
+  certificates: Certificates,
+  options: ConnectOptions,
+): Promise<IdentityContent> {
+  const { key, publicKey } = certificates.newKey()
   for (let attempt = 1; ; attempt++) {
     try {
       return contentOf(await hedgedCall(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
@@ -51,4 +112,10 @@ export async function enter(
 function wrongClusterError(): NitroError {
   const message = 'another cluster than that of the invite answers there'
   return new NitroError('InviteInvalid', message, { details: { reason: 'of another cluster' } })
+}
+
+function restoredError(cause: NitroError): NitroError {
+  const message =
+    'the cluster has another id than the invite, as after a restore: use a new invite, or "nitrostate login INVITE --cluster ID"'
+  return new NitroError('InviteInvalid', message, { details: { reason: 'of another cluster' }, cause })
 }

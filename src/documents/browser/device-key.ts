@@ -5,7 +5,7 @@
 import { NitroError, messageOf, systemScheduler } from '../../../base/index.ts'
 import type { DeviceKey } from '../../../base/index.ts'
 import { resultOf, open, transact } from './indexed-db.ts'
-import type { IndexedDatabases } from './indexed-db.ts'
+import type { IndexedDatabases, Store } from './indexed-db.ts'
 
 interface Pair {
   readonly privateKey: object
@@ -29,6 +29,7 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256' }
 const signing = { name: 'ECDSA', hash: 'SHA-256' }
 const store = 'keys'
 const own = 'device'
+const enrolment = 'enrolment'
 
 /**
  * Returns the device key that goes with the database `name`. All pages of an origin share it. Throws `InvalidArgument`,
@@ -43,7 +44,7 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
   try {
     // A transaction commits as soon as anything else is awaited, so generate the key before it begins.
     const made = await subtle.generateKey(algorithm, false, ['sign', 'verify'])
-    const { privateKey, publicKey } = await loadOrStore(indexedDB, `${name}-device`, made)
+    const { privateKey, publicKey } = await loadOrStore(name, made)
     const point = new Uint8Array(await subtle.exportKey('raw', publicKey))
     return {
       // Drop the prefix byte of the uncompressed point.
@@ -55,16 +56,32 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
   }
 }
 
+/** Returns the text that is stored beside the key of the device `name`, if any. */
+export async function loadEnrolment(name: string): Promise<string | undefined> {
+  const text = await withKeys(name, (keys) => resultOf(keys.get(enrolment)))
+  return typeof text === 'string' ? text : undefined
+}
+
+export async function saveEnrolment(name: string, text: string): Promise<void> {
+  await withKeys(name, (keys) => resultOf(keys.put(text, enrolment)))
+}
+
 /** Returns the stored key pair, or stores `made` if there is none. If two pages race, the first one wins. */
-async function loadOrStore(databases: IndexedDatabases, name: string, made: Pair): Promise<Pair> {
-  const database = await open(databases, name, [store], systemScheduler)
+function loadOrStore(name: string, made: Pair): Promise<Pair> {
+  return withKeys(name, async (keys) => {
+    const known = await resultOf(keys.get(own))
+    if (known !== undefined) return known as Pair
+    await resultOf(keys.put(made, own))
+    return made
+  })
+}
+
+async function withKeys<T>(name: string, work: (keys: Store) => Promise<T>): Promise<T> {
+  const { indexedDB } = globalThis as unknown as KeyGlobals
+  if (indexedDB === undefined) throw new NitroError('InvalidArgument', 'this browser keeps no database for this page')
+  const database = await open(indexedDB, `${name}-device`, [store], systemScheduler)
   try {
-    return await transact(database, [store], ['readwrite', 'strict'], async (keys) => {
-      const known = await resultOf(keys.get(own))
-      if (known !== undefined) return known as Pair
-      await resultOf(keys.put(made, own))
-      return made
-    })
+    return await transact(database, [store], ['readwrite', 'strict'], work)
   } finally {
     database.close()
   }

@@ -12,7 +12,7 @@ import { tabConnection } from './tab-connection.ts'
 import { answeringTabs, lockedTabs } from './tabs.ts'
 import type { Channel, Locks } from './tabs.ts'
 
-export { keyOfDevice } from './device-key.ts'
+export { keyOfDevice, loadEnrolment, saveEnrolment } from './device-key.ts'
 
 /** The browser globals that the storage needs. */
 export interface DatabaseGlobals {

@@ -37,6 +37,8 @@ const fields = {
   'auth.roleGrantPermission': ['name', 'access', 'key', 'rangeEnd'],
   'auth.roleRevokePermission': ['name', 'key', 'rangeEnd'],
   'trust.enter': ['number'],
+  'trust.certify': ['user'],
+  'trust.addKey': [],
   'trust.invite': ['user', 'service', 'role'],
   'trust.revoke': ['name', 'number'],
   'trust.require': ['required'],

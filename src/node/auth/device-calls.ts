@@ -25,6 +25,8 @@ export async function callDevice(
       const login = await devices.login(device, fields.text('challenge'), fields.bytes('signature'), options)
       return { ...login, ttlMs }
     }
+    case 'deviceSigns':
+      return { user: await devices.letSign(device, fields.text('challenge'), fields.bytes('signature'), options) }
     case 'deviceAdd':
       return { ...(await devices.add(fields.text('invite'), publicKey, options)), ttlMs }
     default:

@@ -22,6 +22,7 @@ import type { Device, Machine } from '../../../execution/index.ts'
 import { requestRules } from '../../api/codec.ts'
 import type { DeviceLogin, Devices, Engine, RequestOptions } from '../../api/index.ts'
 import { decodeInvite } from '../../identity/index.ts'
+import { addKeyFor } from '../trust/key-calls.ts'
 import type { TrustService } from '../trust/service.ts'
 import { base64url } from './tokens.ts'
 
@@ -118,6 +119,15 @@ export class LocalDevices implements Devices {
     if (known.usedMs + dayMs <= logTime())
       await engine.command('nitro trust', 'device', encodeTrustArgs({ id }), options)
     return { device, user: known.user, token: tokenOf(known.user) }
+  }
+
+  /** Makes the key of a device that logs in a signing key of its user, and returns that user. Throws as `addKeyFor`. */
+  async letSign(device: string, challenge: string, signature: Uint8Array, options: RequestOptions): Promise<string> {
+    const { user } = await this.login(device, challenge, signature, options)
+    const known = this.known(Buffer.from(device, 'base64url'))
+    if (known?.user !== user) throw refused('the device is not known any more: it needs an invite')
+    await addKeyFor(this.options, user, known.key, options)
+    return user
   }
 
   private known(id: Uint8Array): Device | undefined {

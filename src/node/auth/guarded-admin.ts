@@ -16,10 +16,13 @@ const nonRootCalls: ReadonlyMap<string, Privilege> = new Map([
   ['join', 'nobody'],
   ['members', 'user'],
   ['card', 'user'],
-  // Authorized by the invite, or by the certificate that is being renewed.
+  // Authorized by the invite, by the caller's certificate, or by the user's key.
   ['trust.enter', 'nobody'],
   ['trust.renew', 'nobody'],
+  ['trust.certify', 'nobody'],
+  ['trust.addKey', 'nobody'],
   ['trust.authorities', 'nobody'],
+  ['trust.signing', 'nobody'],
   ['trust.status', 'user'],
   // Authorized by the state machine, which allows root and the runner.
   ['trust.invite', 'user'],

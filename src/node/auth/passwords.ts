@@ -1,33 +1,29 @@
 /**
  * Hashes and verifies passwords with scrypt. This happens before a command is proposed, never when it is applied. Only
- * the resulting credential is stored:
- *
- *   u8 format 1, u8 log2 of N, u8 r, u8 p, 16 bytes salt, 32 bytes scrypt(password, salt)
- *   u8 format 2, a hash of bcrypt as text; only from a snapshot of etcd, until the password is changed
- *
- * The cost parameters are those of OWASP's password storage cheat sheet for 16 MiB of memory. Each credential includes
- * them, so they can change.
+ * the resulting credential is stored (`execution/format/credential-codec.ts`).
  */
-import { ByteReader, ByteWriter, NitroError, latin1, sameSecret } from '../../../base/index.ts'
-import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
-import { credentialFormats } from '../../../execution/machine/foreign-state.ts'
+import { ByteReader, NitroError, latin1, sameSecret } from '../../../base/index.ts'
+import type { Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
+import {
+  checkPasswordLength,
+  credentialFormats,
+  encodeCredential,
+  passwordCost,
+  passwordHashBytes,
+  passwordSaltBytes,
+} from '../../../execution/codec.ts'
 import type { LoginOptions, RequestOptions } from '../../api/index.ts'
 import { matchesBcrypt } from './bcrypt.ts'
 import { LoginThrottle, throttleKey } from './login-throttle.ts'
 import { PasswordCache } from './password-cache.ts'
 import { FairQueue } from '../../waiting/index.ts'
 
-const saltBytes = 16
-const hashBytes = 32
-const cost: ScryptCost = { logN: 14, r: 8, p: 5 }
 /** A Byzantine member can store any credential. Verifying it may take 128 MiB, and some seconds. */
 const costMax = { blocks: 2 ** 20, p: 8 }
 /** How many passwords may be queued for hashing: per user, and in total. */
 const waiting = { waitingPerUserMax: 256, waitingMax: 4_096 }
 /** How long a right password is remembered, and for how many credentials. */
 const known = { keepMs: 300_000, count: 10_000 }
-/** Longest password, in characters. A longer password would only cost time. */
-const passwordLengthMax = 1_024
 
 export interface PasswordsOptions {
   readonly secrets: Secrets
@@ -60,17 +56,10 @@ export class Passwords {
 
   /** Hashes a password into a new credential. Throws `InvalidArgument`, and what {@link FairQueue.run} throws. */
   async credential(password: string, options?: RequestOptions): Promise<Uint8Array> {
-    checkLength(password)
-    const salt = this.random.bytes(saltBytes)
-    const hash = await this.hashes.run('', () => this.secrets.derive(password, salt, cost), options)
-    const writer = new ByteWriter(64)
-    writer.u8(credentialFormats.scrypt)
-    writer.u8(cost.logN)
-    writer.u8(cost.r)
-    writer.u8(cost.p)
-    writer.raw(salt)
-    writer.raw(hash)
-    return writer.take()
+    checkPasswordLength(password)
+    const salt = this.random.bytes(passwordSaltBytes)
+    const hash = await this.hashes.run('', () => this.secrets.derive(password, salt, passwordCost), options)
+    return encodeCredential(salt, hash)
   }
 
   /**
@@ -84,7 +73,7 @@ export class Passwords {
     password: string,
     options: LoginOptions = {},
   ): Promise<boolean> {
-    checkLength(password)
+    checkPasswordLength(password)
     const { throttle } = this
     const name = throttleKey(user, options.address)
     const untilMs = this.clock.monotonicMs() + (options.timeoutMs ?? Infinity)
@@ -126,8 +115,8 @@ export class Passwords {
 
   private async derivesTo(credential: Uint8Array | undefined, password: string): Promise<boolean> {
     if (credential === undefined) {
-      this.decoy ??= this.random.bytes(saltBytes)
-      await this.secrets.derive(password, this.decoy, cost)
+      this.decoy ??= this.random.bytes(passwordSaltBytes)
+      await this.secrets.derive(password, this.decoy, passwordCost)
       return false
     }
     const isRight =
@@ -146,14 +135,9 @@ export class Passwords {
     if (2 ** made.logN * made.r > costMax.blocks || made.p > costMax.p || made.r === 0) {
       throw new NitroError('UnsupportedFormat', 'this password would cost too much to verify: root must set another')
     }
-    const salt = reader.raw(saltBytes)
-    const hash = reader.raw(hashBytes)
+    const salt = reader.raw(passwordSaltBytes)
+    const hash = reader.raw(passwordHashBytes)
     reader.finish()
     return sameSecret(hash, await this.secrets.derive(password, salt, made))
   }
-}
-
-function checkLength({ length }: string): void {
-  if (length <= passwordLengthMax) return
-  throw new NitroError('InvalidArgument', `a password of ${length} characters; at most ${passwordLengthMax}`)
 }

@@ -64,7 +64,7 @@ export class NodeTrust {
     this.authority = authority
     const connected = (): readonly CertifiedUser[] => [...this.connections.values(), ...this.linkUsers()]
     const rotation = new Rotation({ authority, certificates, engine, wallMs, connected })
-    this.service = new TrustService({ replica, authority, rotation, encryption, engine, random, crypto })
+    this.service = new TrustService({ replica, authority, certificates, rotation, encryption, engine, random, crypto })
   }
 
   /**

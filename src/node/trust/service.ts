@@ -5,33 +5,39 @@
 import {
   Fields,
   NitroError,
-  durationOf,
   emptyBytes,
   equalBytes,
   flagNumbers,
+  inviteSecretBytes,
   isNitroError,
   isServiceName,
   latin1,
+  newSigningSecret,
   utf8,
 } from '../../../base/index.ts'
-import type { Crypto, Random } from '../../../base/index.ts'
-import { authLimits, decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from '../../../execution/index.ts'
-import type { Admitted, Invite } from '../../../execution/index.ts'
+import type { Certificates, Crypto, InviteKey, Random } from '../../../base/index.ts'
+import { decodeAdmitted, encodeTrustArgs, trustFields } from '../../../execution/index.ts'
+import type { Admitted } from '../../../execution/index.ts'
 import { encodeInvite } from '../../identity/index.ts'
+import { inviteRequestOf, isStandingInvite } from '../../api/codec.ts'
 import type { Engine, InviteInfo, InviteOptions, RequestOptions, TrustStatus } from '../../api/index.ts'
 import { isClaimed } from '../../replica/index.ts'
 import type { Replica } from '../../replica/index.ts'
+import { nodeSignatures } from '../../storage/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { noMachineInvites } from '../bft-refusals.ts'
 import { certificateInUse } from './authority.ts'
 import type { Authority, CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { clientEndpoints } from './endpoints.ts'
+import { addKeyOfHolder, certifyByKey } from './key-calls.ts'
+import type { KeyCallPorts } from './key-calls.ts'
 import type { Rotation } from './rotation.ts'
 
 export interface TrustServiceOptions {
   readonly replica: Replica
   readonly authority: Authority
+  readonly certificates: Certificates
   readonly rotation: Rotation
   readonly encryption: NodeEncryption
   /** Commands as the owner, which members alone may send. */
@@ -43,8 +49,6 @@ export interface TrustServiceOptions {
 const dayMs = 86_400_000
 /** Certificate lifetimes. */
 const ttlMs = { user: 365 * dayMs, service: 7 * dayMs } as const
-const inviteTtlMs = 3_600_000
-const secretBytes = 16
 const takerBytes = 16
 
 const noAuthority = 'the cluster has no authority yet; the first "nitrostate invite" makes it'
@@ -76,42 +80,33 @@ export class TrustService {
 
   /** Creates an invite. `by` is the caller's engine, so the state machine checks the caller's permission. */
   async invite(by: Engine, request: InviteOptions): Promise<{ readonly invite: string; readonly number: number }> {
-    const { authority, crypto, random } = this.options
-    const { user, service, role = '', learner = false } = request
-    if (user !== undefined && service !== undefined)
-      throw invalidInvite('an invite is for a user or for a service, not both')
-    if (service !== undefined && !isServiceName(service)) throw invalidInvite(`"${service}" is not NAMESPACE/NAME`)
-    if (service !== undefined && isRoleOfMany(service))
-      throw invalidInvite(
-        `"${service}" is the role of all ${service.split('/')[1]}s of that namespace: choose another name`,
-      )
-    if (user?.includes('/') === true)
-      throw invalidInvite('a name with a slash is a service: use service in place of user')
-    // Check now: the state machine would create the invite and reject the name only later.
-    if (utf8(user ?? '').length > authLimits.nameBytes)
-      throw invalidInvite(`the name of a user has at most ${authLimits.nameBytes} bytes`)
-    const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
-    if (kind === 'member') this.mustTakeMachines()
-    const endless = kind === 'service'
-    const { uses = endless ? 0 : 1 } = request
-    const lastsMs = durationOf(request, 'ttl') ?? (endless ? 0 : inviteTtlMs)
+    const { authority, crypto, random, replica } = this.options
+    const wanted = inviteRequestOf(request)
+    if (wanted.kind === 'member') this.mustTakeMachines()
     const given = requestOf(request)
     if (authority.machine().trust.authority === undefined) await this.found(given)
-    const secret = random.bytes(secretBytes)
-    const name = user ?? service ?? ''
-    const args = encodeTrustArgs({ kind, name, hash: crypto.sha256(secret), uses, ttlMs: lastsMs, role, learner })
+    const secret = random.bytes(inviteSecretBytes)
+    const pair = this.newInviteKey(wanted)
+    const args = encodeTrustArgs({ ...wanted, hash: crypto.sha256(secret), ...(pair && { key: pair.publicKey }) })
     const number = trustFields(await by.command('nitro trust', 'invite', args, given)).count('number')
     await this.caughtUp(given)
     await this.settled()
-    return {
-      invite: encodeInvite({
-        endpoints: clientEndpoints(this.options.replica),
-        trust: authority.id,
-        number,
-        secret,
-      }),
-      number,
-    }
+    const endpoints = clientEndpoints(replica)
+    return { invite: encodeInvite({ endpoints, trust: authority.id, number, secret, key: pair?.key }), number }
+  }
+
+  /** On BFT an invite also has a key, by which its user gets one. Its secret stays for clients of release 0.2.0. */
+  private newInviteKey(
+    wanted: ReturnType<typeof inviteRequestOf>,
+  ): { readonly key: InviteKey; readonly publicKey: Uint8Array } | undefined {
+    const { authority, certificates, random, replica } = this.options
+    if (!authority.machine().activation.flagOn(flagNumbers.signedCommands) || certificates.signingKey === undefined)
+      return undefined
+    const secret = newSigningSecret(random)
+    const { clusterId = emptyBytes } = replica.dataDirectory.identity
+    const epoch = replica.group?.ordering.signed?.epoch ?? 0
+    const key = { user: wanted.name, clusterId, epoch, secret, isStanding: isStandingInvite(wanted) }
+    return { key, publicKey: certificates.signingKey(secret).publicKey }
   }
 
   /**
@@ -168,12 +163,18 @@ export class TrustService {
     const args = { number: shown.number, hash: crypto.sha256(shown.secret), taker, ...more }
     await this.caughtUp(options ?? {})
     const invite = authority.machine().trust.invites.get(shown.number)
+    if (shown.secret.every((byte) => byte === 0)) {
+      const message =
+        'only the key in this invite can redeem it, which takes all of its text, and a client after release 0.2.0'
+      throw new NitroError('InviteInvalid', message, { details: { reason: 'needs its key' } })
+    }
     // A wrong guess must write nothing to the log, and reveal nothing about the invite.
     if (invite === undefined || !equalBytes(invite.hash, args.hash)) {
       const message = 'the invite is unknown; on a member, "nitrostate invite" makes another'
       throw new NitroError('InviteInvalid', message, { details: { reason: 'unknown' } })
     }
     if (invite.kind === 'member') this.mustTakeMachines()
+    if (authority.machine().trust.isVoid(invite)) throw unsignedInvite()
     shown.check?.()
     try {
       return decodeAdmitted(await engine.command('nitro trust', 'admit', encodeTrustArgs(args), options))
@@ -225,10 +226,25 @@ export class TrustService {
     if (by === undefined || by.holder === '') {
       throw new NitroError('CertificateInvalid', 'only the holder of a certificate of this cluster can renew it')
     }
+    return this.issueTo(by.user, by.serial, publicKey, options)
+  }
+
+  /** `basis` is the serial number of the certificate that the new one replaces, or 0. */
+  private async issueTo(
+    user: string,
+    basis: number,
+    publicKey: Uint8Array,
+    options: RequestOptions,
+  ): Promise<IssuedCertificate> {
     const { authority } = this.options
-    const endMs = authority.endOf(isServiceName(by.user) ? ttlMs.service : ttlMs.user)
-    const serial = await authority.numberFor(by.holder, by.serial, endMs, options)
-    return this.issue(by.holder, publicKey, serial, endMs)
+    const holder = `user/${user}`
+    const endMs = authority.endOf(isServiceName(user) ? ttlMs.service : ttlMs.user)
+    return this.issue(holder, publicKey, await authority.numberFor(holder, basis, endMs, options), endMs)
+  }
+
+  private get keyCallPorts(): KeyCallPorts {
+    const { authority, engine } = this.options
+    return { engine, machine: () => authority.machine() }
   }
 
   private async issue(
@@ -308,18 +324,8 @@ export class TrustService {
   }
 
   invites(): readonly InviteInfo[] {
-    const { replica } = this.options
-    const nowMs = replica.group?.ordering.now() ?? 0
-    // Stored invites are loaded in the order of their keys, which puts 10 before 2.
-    const invites = [...this.options.authority.machine().trust.invites.values()].sort((a, b) => a.number - b.number)
-    return invites.map((invite) => ({
-      number: invite.number,
-      kind: invite.kind,
-      name: invite.name,
-      uses: invite.uses,
-      used: invite.takers.length,
-      state: stateOf(invite, nowMs),
-    }))
+    const { authority, replica } = this.options
+    return authority.machine().trust.listInvites(replica.group?.ordering.now() ?? 0)
   }
 
   /** Dispatches a `trust.*` call. `by` is the caller's engine. */
@@ -333,6 +339,23 @@ export class TrustService {
         }
       case 'trust.renew':
         return { ...(await this.renew(certified, fields.bytes('publicKey'), options)) }
+      case 'trust.certify':
+        return certifyByKey(
+          { ...this.keyCallPorts, signatures: nodeSignatures },
+          fields,
+          options,
+          async (user, publicKey) => ({
+            ...(await this.issueTo(user, 0, publicKey, options)),
+          }),
+        )
+      case 'trust.addKey':
+        await addKeyOfHolder(this.keyCallPorts, certified, fields.bytes('key'), options)
+        return null
+      case 'trust.signing': {
+        const { authority, replica } = this.options
+        const { clusterId = emptyBytes } = replica.dataDirectory.identity
+        return { clusterId, isRequired: authority.machine().auth.unsignedRole !== undefined }
+      }
       case 'trust.invite':
         return { ...(await this.invite(by, { ...params, ...options })) }
       case 'trust.revoke':
@@ -356,12 +379,6 @@ export class TrustService {
   }
 }
 
-function stateOf({ isRevoked, endMs, uses, takers }: Invite, nowMs: number): InviteInfo['state'] {
-  if (isRevoked) return 'revoked'
-  if (endMs !== 0 && endMs <= nowMs) return 'expired'
-  return uses > 0 && takers.length >= uses ? 'used up' : 'open'
-}
-
 function requestOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), ...(signal === undefined ? {} : { signal }) }
 }
@@ -373,6 +390,12 @@ async function explainNotFound(answer: Promise<unknown>, missing: string): Promi
   } catch (error) {
     throw isNitroError(error, 'NotFound') ? new NitroError('NotFound', missing) : error
   }
+}
+
+function unsignedInvite(): NitroError {
+  const message =
+    'the cluster requires signatures, and a member has made this invite; an administrator who signs makes another with "nitrostate invite"'
+  return new NitroError('InviteInvalid', message, { details: { reason: 'unsigned' } })
 }
 
 function invalidInvite(why: string): NitroError {
