@@ -51,6 +51,7 @@ import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream, silenceMs } from './stream.ts'
 import { createTrust } from './trust.ts'
+import type { Verifier } from './verify/verifier.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
 export interface Client<List extends readonly Program[] = readonly []> {
@@ -95,6 +96,11 @@ export async function connectOn<const List extends readonly Program[] = readonly
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
   const settings = checkOptions(options, platform)
+  if (settings.verify !== undefined) {
+    const verification = settings.ports.verification ?? (await platform.loadVerification())
+    const verifier = await untraced(() => verification.open(settings, platform))
+    return startClient(new RemoteClient<List>(verifier.settings, platform, options.programs, undefined, verifier), settings)
+  }
   const agreement = settings.agree ? platform.agree?.(settings) : undefined
   return startClient(new RemoteClient<List>(settings, platform, options.programs, agreement), settings, agreement)
 }
@@ -122,6 +128,8 @@ export async function startClient<List extends readonly Program[]>(
 /** The longest timer for a certificate renewal. Timers cannot span months, and the wall clock may be adjusted. */
 const renewalStepMs = 3_600_000
 const renewalPauseMs = 1_000
+/** With `verify`, how long `connect` waits for the connection that carries watches and calls. */
+const ownConnectionMs = 500
 /** The errors that certificate holders get while their node has not caught up with a change of users. */
 const certifiedErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'UserEmpty'])
 
@@ -153,14 +161,16 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private onRefused: (error: NitroError) => void = () => undefined
   private readonly login: ClientLogin | undefined
   private readonly agreement: Agreement | undefined
+  private readonly verifier: Verifier | undefined
   private closing: Promise<void> | undefined
   private renewal: Timer | undefined
   private renewing: Promise<void> | undefined
   private readonly rotation: RotationPoller
 
-  constructor(settings: ClientSettings, platform: Platform, programs: List | undefined, agreement?: Agreement) {
+  constructor(settings: ClientSettings, platform: Platform, programs: List | undefined, agreement?: Agreement, verifier?: Verifier) {
     this.settings = settings
     this.agreement = agreement
+    this.verifier = verifier
     const { credentials } = settings
     const login = credentials && new ClientLogin(settings, credentials)
     this.login = login
@@ -176,10 +186,14 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
         if (this.connector.isCertificateRefused) this.recoverIdentity()
       },
       // That cluster may grant the locks of these sessions to others at once.
-      foundOtherCluster: (refusal) => this.sessions.loseAll(refusal),
-      login: login && ((connection) => login.on(connection)),
+      foundOtherCluster: (refusal) => {
+        if (verifier === undefined) this.sessions.loseAll(refusal)
+      },
+      login: login && ((connection) => verifier?.limitLogin(login.on(connection)) ?? login.on(connection)),
       loginRefused: (error) => this.onRefused(error),
+      failedAt: (endpoint) => verifier?.doubt(endpoint),
     })
+    verifier?.attach({ connector: this.connector, replaced: (refusal) => this.sessions.loseAll(refusal) })
     const channel = remoteChannel(this.connector)
     const common = { ...settings.ports, defaultTimeoutMs: settings.timeoutMs }
     this.commands = new CommandSession({ ...common, channel, caller: () => login?.principal })
@@ -207,7 +221,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
           ? this.commands.commandAs(program, method, args, options, read)
           : this.asUser('change', options, (given) => this.commands.commandAs(program, method, args, given, read)),
     }
-    const traced = tracedEngine(agreement?.over(direct) ?? direct)
+    const traced = tracedEngine((agreement ?? verifier)?.over(direct) ?? direct)
     const { commandAs: _, ...engine } = traced
     this.engine = engine
     const documentsPorts: DocumentsPorts = {
@@ -240,6 +254,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       session: this.session,
       cronOf: platform.cronOf,
       context: systemAsyncContext,
+      doubtWatches: verifier && (() => verifier.doubtWatches()),
     })
     this.programs = createPrograms<List>(engine, programs)
   }
@@ -278,6 +293,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   async connected(): Promise<void> {
     const { signal, connectTimeoutMs, failFast, ports } = this.settings
     signal?.throwIfAborted()
+    if (this.verifier !== undefined) return this.verified(this.verifier)
     const answered = new Promise<void>((resolve, reject) => {
       this.onUp = resolve
       // With `agree`, the refusal of a single member proves nothing.
@@ -291,6 +307,14 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const connected = inTime(ports.scheduler, connectTimeoutMs, answered, signal, () => this.connector.unavailable())
     void this.connector.dial()
     await connected
+  }
+
+  /** Nothing that is verified needs the client's own connection, so no member can fail `connect` by refusing it. */
+  private async verified(verifier: Verifier): Promise<void> {
+    const isUp = new Promise<void>((resolve) => (this.onUp = resolve))
+    void this.connector.dial()
+    await verifier.ready()
+    await atMost(this.settings.ports.scheduler, ownConnectionMs, isUp)
   }
 
   private up(): void {
@@ -392,7 +416,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.queries.close()
     this.watches.close()
     this.calls.close()
-    await this.agreement?.close()
+    await (this.agreement ?? this.verifier)?.close()
     return this.connector.close()
   }
 

@@ -2,6 +2,9 @@
  * Keeps a client connected to one node at a time. It reconnects after a loss, moves to the leader when a node reports
  * the leader's address, and leaves a node that makes no progress for one that does. A client is pinned to one cluster: a
  * node of another cluster is refused with `WrongCluster`.
+ *
+ * With the option `verify`, the cluster is known beforehand and no single node is believed: leader hints are ignored, and
+ * endpoints are dialed in the order that the verifier gives them.
  */
 import { Backoff, NitroError, capabilities, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -46,6 +49,8 @@ export interface ConnectorEvents {
   /** Logs in on a connection before the connection is used. Absent if the client has no user. */
   readonly login?: ((connection: Connection) => Promise<void>) | undefined
   loginRefused?(error: NitroError): void
+  /** The connection to this endpoint has ended, or its login has failed. */
+  failedAt?(endpoint: string): void
 }
 
 export class Connector {
@@ -64,7 +69,9 @@ export class Connector {
   private readonly connections = new Set<Connection>()
   /** The names through which connections were found, if these stand for several machines. */
   private readonly names = new WeakMap<Connection, string>()
-  private clusterId: Uint8Array = emptyBytes
+  private clusterId: Uint8Array
+  /** Whether a node may lie. */
+  private readonly isWary: boolean
   /** Whether the cluster consists of discovered replicas, which may found a new one without an operator. */
   private isDiscovered = false
   /** Since when every round of dialing has failed, and has found another cluster. */
@@ -89,6 +96,8 @@ export class Connector {
   constructor(settings: ClientSettings, events: ConnectorEvents) {
     this.settings = settings
     this.isBehindProxy = settings.endpoints.some(isUrl)
+    this.clusterId = settings.verifiedClusterId ?? emptyBytes
+    this.isWary = settings.verifiedClusterId !== undefined
     this.events = events
     this.backoff = new Backoff(settings.ports.random, pauseMinMs, pauseMaxMs)
     this.stallTimeout = new StallTimeout(settings.ports.clock)
@@ -110,8 +119,8 @@ export class Connector {
   private describeUnavailable(): NitroError {
     const { endpoints } = this.settings
     // No member will accept this certificate or device again, so requests and watches fail instead of waiting.
-    const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isUnknownDevice(one))
-    if (revoked !== undefined) return revoked
+    const revoked = [...this.reasons.values()].filter((one) => one.code === 'CertificateRevoked' || isUnknownDevice(one))
+    if (revoked[0] !== undefined && (!this.isWary || 2 * revoked.length > endpoints.length)) return revoked[0]
     const replaced = this.replacedError()
     if (replaced !== undefined) return replaced
     const lines = endpoints.map((address) => {
@@ -138,6 +147,7 @@ export class Connector {
 
   private refusalOfMembers(reasons: readonly (NitroError | undefined)[]): NitroError | undefined {
     if (reasons.every((one) => one?.code === 'WrongCluster')) return reasons[0]
+    if (this.isWary) return undefined
     const nowMs = this.settings.ports.clock.monotonicMs()
     return nowMs - (this.foreignSinceMs ?? nowMs) >= replacedAfterMs ? reasons.find(isForeign) : undefined
   }
@@ -197,7 +207,8 @@ export class Connector {
 
   /** Endpoints in random order, with the endpoint that was lost last at the end. */
   private preferred(): string[] {
-    const order = shuffled(this.settings.endpoints, this.settings.ports.random)
+    const { endpoints, ports } = this.settings
+    const order = this.isWary ? [...endpoints] : shuffled(endpoints, ports.random)
     const at = order.indexOf(this.lastLost)
     if (at >= 0) order.push(...order.splice(at, 1))
     return order
@@ -256,7 +267,7 @@ export class Connector {
       closed: (from, error) => this.lost(from, error),
     })
     if (session.remote.clusterId.length > 0) this.clusterId = session.remote.clusterId
-    this.isDiscovered = session.remote.capabilities?.includes(capabilities.discovery) === true
+    this.isDiscovered = !this.isWary && session.remote.capabilities?.includes(capabilities.discovery) === true
     if (name !== undefined) this.names.set(connection, name)
     this.note(name ?? address, undefined)
     this.backoff.reset()
@@ -312,6 +323,7 @@ export class Connector {
         { address: connection.address, code: error.code, error: error.message },
         'not logged in',
       )
+      this.events.failedAt?.(this.endpointOf(connection))
       if (isRefusedLogin(error)) this.events.loginRefused?.(error)
     }
     connection.close()
@@ -334,8 +346,9 @@ export class Connector {
       error ?? new NitroError('ConnectionClosed', 'the node closed the connection'),
     )
     this.settings.logger.warn({ address, code: error?.code, error: error?.message }, 'connection lost')
+    this.events.failedAt?.(this.endpointOf(connection))
     // A node that hangs up at once must not be dialed in a tight loop.
-    if (connection.answered) void this.dial()
+    if (connection.answered && !this.isWary) void this.dial()
     else this.dialLater()
   }
 
@@ -345,6 +358,7 @@ export class Connector {
       this.hintsBefore.set(from, hint)
       return
     }
+    if (this.isWary) return
     const { followLeader } = this.settings
     // The cluster has formed since this connection was opened, and only a new handshake reveals its id.
     if (hint.leader !== '' && from.session.remote.clusterId.length === 0) return this.reconnect(from)
@@ -359,6 +373,14 @@ export class Connector {
       this.lastLost = from.address
       this.reconnect(from)
     }
+  }
+
+  /** Moves to another node, if the client is connected to this endpoint. */
+  avoid(endpoint: string): void {
+    const { current } = this
+    if (current === undefined || this.endpoint !== endpoint || this.settings.endpoints.length === 1) return
+    this.lastLost = endpoint
+    this.reconnect(current)
   }
 
   private reconnect(from: Connection): void {

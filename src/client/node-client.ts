@@ -25,6 +25,7 @@ export const nodePlatform: Platform = {
   loadDocuments: loadedDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: (settings) => new Agreement(settings),
+  loadVerification: async () => (await import('./verify/node.ts')).verification,
 }
 
 /**
@@ -36,8 +37,8 @@ export const nodePlatform: Platform = {
 export async function connect<const List extends readonly Program[] = readonly []>(
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
-  const { identity, followLeader, agree } = Object(options) as ConnectOptions<List>
-  if (identity === undefined || followLeader === false || agree === true) return connectOn(nodePlatform, options)
+  const { identity, followLeader, agree, verify = false } = Object(options) as ConnectOptions<List>
+  if (identity === undefined || followLeader === false || agree === true || verify !== false) return connectOn(nodePlatform, options)
   const settings = checkOptions(options, nodePlatform)
   return startClient(new DiscoveringClient(settings, nodePlatform, options.programs), settings)
 }

@@ -23,7 +23,9 @@ import type { OwnerProof } from '../wire/index.ts'
 import type { DialName } from './dialing.ts'
 import type { Identity } from './login/identity.ts'
 import type { Credentials } from './login/login.ts'
-import type { OpenStorage, Platform } from './platform.ts'
+import type { OpenStorage, Platform, Verification } from './platform.ts'
+import { checkVerify } from './verify-options.ts'
+import type { VerifyOptions, VerifySettings } from './verify-options.ts'
 
 /** The clock, scheduler, random source and transport that a client uses. */
 export interface ClientPorts {
@@ -40,6 +42,8 @@ export interface ClientPorts {
   readonly holderMs: HolderMs
   /** Opens the local document storage for {@link ConnectOptions.storage}. */
   readonly openStorage?: OpenStorage | undefined
+  /** The code behind {@link ConnectOptions.verify}. By default it is imported when needed, which virtual time cannot wait for. */
+  readonly verification?: Verification | undefined
 }
 
 /** Options of `connect`. */
@@ -114,6 +118,12 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
    * reads; watches, `committed` reads and `admin` trust one member. Not available in web pages. Default false.
    */
   readonly agree?: boolean | undefined
+  /**
+   * Do not trust any member of a BFT cluster: sign every command and linearizable read with the key of `identity` or
+   * `device`, and accept an answer only with a receipt that enough members have signed. Watches, `committed` reads and the
+   * status calls of `admin` trust one member. Default false.
+   */
+  readonly verify?: boolean | VerifyOptions | undefined
   /** Gets log messages about lost connections and refusals. Default: no logging. */
   readonly logger?: Logger | undefined
   /** Aborting this signal stops `connect`. After `connect` has resolved, the signal has no effect. */
@@ -131,6 +141,9 @@ export interface ClientSettings {
   readonly failFast: boolean
   readonly followLeader: boolean
   readonly agree: boolean
+  readonly verify: VerifySettings | undefined
+  /** With `verify`, once the signer is known: the only cluster whose nodes are accepted. */
+  readonly verifiedClusterId?: Uint8Array | undefined
   /** The capabilities that the client announces in its hello. */
   readonly capabilities: readonly number[]
   readonly logger: Logger
@@ -164,6 +177,7 @@ const connectRules = new OptionRules<ConnectOptions>({
   failFast: 'boolean',
   followLeader: 'truthy',
   agree: 'boolean',
+  verify: 'any',
   logger: 'object',
   signal: 'signal',
   ports: 'object',
@@ -200,6 +214,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     failFast: options.failFast === true,
     followLeader: options.followLeader ?? options.owner === undefined,
     agree: options.agree === true,
+    verify: checkVerify(options),
     capabilities: [capabilities.errorMessages],
     logger: options.logger ?? silentLogger,
     signal: options.signal,
@@ -214,6 +229,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
       random: options.ports?.random ?? systemRandom,
       transport: givenTransport(options) ?? transportOf(options, scheduler, platform),
       holderMs: options.ports?.holderMs ?? holderMs,
+      verification: options.ports?.verification,
     },
   }
 }

@@ -9,8 +9,15 @@ import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { DialName } from './dialing.ts'
 import type { ClientSettings, ConnectOptions } from './options.ts'
+import type { Verifier } from './verify/verifier.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
+
+/** Implements the option `verify`. */
+export interface Verification {
+  /** Finds the signer, and begins to connect to the members. Throws `InvalidArgument`, and what enrolling a device throws. */
+  open(settings: ClientSettings, platform: Platform): Promise<Verifier>
+}
 
 /** The runtime's defaults for a client. The client's options may override them. */
 export interface Platform {
@@ -28,6 +35,7 @@ export interface Platform {
    * anyway.
    */
   readonly agree?: (settings: ClientSettings) => Agreement
+  readonly loadVerification: () => Promise<Verification>
 }
 
 export interface PlatformTransportOptions {

@@ -20,6 +20,7 @@ const webPlatform: Platform = {
   cronOf: cronLater,
   loadDocuments: () => import('../documents/index.ts'),
   openStorage: async (name) => (await import('../documents/browser/index.ts')).openDatabase(name),
+  loadVerification: async () => (await import('./verify/web.ts')).verification,
 }
 
 /**

@@ -8,7 +8,7 @@
  * it and rejects the request. The cancel is retried until it is acknowledged or the session ends, so no orphaned waiter
  * or holder remains.
  */
-import { NitroError, equalBytes, isNitroError, utf8, timerMsMax } from '../../base/index.ts'
+import { NitroError, equalBytes, isNitroError, latin1, utf8, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import {
   acquireIdBytes,
@@ -25,6 +25,8 @@ import type { SyncHolding, SyncResource } from '../../execution/codec.ts'
 import type { AcquireOptions, RequestOptions } from '../api/index.ts'
 import { inTime, onAbort, unlessAborted } from '../waiting/index.ts'
 import { inChildSpan, isTracing } from '../tracing/index.ts'
+import { untilConfirmed } from './confirmed-wait.ts'
+import type { KeyEntries } from './confirmed-wait.ts'
 import { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
 import { checkAcquire, waitTimeoutError } from './options.ts'
@@ -190,7 +192,8 @@ export class Acquirer {
         maxHoldMs === 0 ? Infinity : sentMs + this.ports.holderMs(maxHoldMs),
       )
     }
-    const token = await this.granted(attempt, sequence)
+    const isTrusted = this.ports.doubtWatches === undefined
+    const token = await (isTrusted ? this.granted(attempt, sequence) : this.confirmedGrant(attempt, sequence))
     return this.grant(attempt, sequence, token, maxHoldMs === 0 ? Infinity : await this.holdUntil(attempt, token))
   }
 
@@ -220,6 +223,17 @@ export class Acquirer {
       if (!waiters.some(isMine)) throw outOfQueue()
       from = revision + 1
     }
+  }
+
+  /** As {@link granted}, but takes no member's word for the grant, or for the loss of the entry. */
+  private async confirmedGrant({ wanted: { resource }, stop: { signal } }: Attempt, sequence: number): Promise<number> {
+    const range = { start: syncKey(resource, sequence) }
+    const tokenIn = (entries: KeyEntries): number => {
+      const entry = entries.get(latin1(range.start))
+      if (entry === undefined) throw outOfQueue()
+      return decodeSyncEntry(entry.value).token
+    }
+    return tokenIn(await untilConfirmed(this.ports, { range, signal, isOver: (entries) => tokenIn(entries) !== 0 }))
   }
 
   /** Until when the grant of a former waiter is sure to last. The grant began some time ago, and only the cluster knows when. */

@@ -2,12 +2,14 @@
  * Reads, updates and watches cells: small replicated values that belong to a sync resource and outlive all sessions.
  * Barriers, latches and scheduled jobs keep their state in them.
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, latin1 } from '../../base/index.ts'
 import { decodeCellResult, decodeSetResult, encodeCellArgs, encodeSetArgs, syncCellKey } from '../../execution/codec.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import { readRules, waitRules } from '../api/codec.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
 import { withinLimits } from '../waiting/index.ts'
+import { untilConfirmed } from './confirmed-wait.ts'
+import type { KeyEntries } from './confirmed-wait.ts'
 import { retryThroughOutages } from './entries.ts'
 import { watchKeys } from './key-watch.ts'
 import type { SyncPorts } from './ports.ts'
@@ -76,10 +78,15 @@ export class Cell {
     given: AbortSignal | undefined,
   ): Promise<void> {
     const signal = given ?? new AbortController().signal
+    const range = { start: syncCellKey(this.resource) }
+    if (this.ports.doubtWatches !== undefined) {
+      const isOver = (entries: KeyEntries): boolean => enough(entries.get(latin1(range.start))?.value)
+      await untilConfirmed(this.ports, { range, signal, isOver, everSince: 0 })
+      return
+    }
     await retryThroughOutages(this.ports.scheduler, signal, async () => {
       const { revision, cell } = await this.readAt({ signal })
       if (enough(cell?.value)) return
-      const range = { start: syncCellKey(this.resource) }
       await watchKeys(this.ports.engine, range, revision + 1, signal, ({ entry }) => enough(entry?.value))
     })
   }

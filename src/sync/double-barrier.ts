@@ -9,6 +9,8 @@ import { decodeRangeResult, decodeSyncKey, encodeRangeArgs, syncRange } from '..
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
 import { withinLimits } from '../waiting/index.ts'
+import { untilConfirmed } from './confirmed-wait.ts'
+import type { KeyEntries } from './confirmed-wait.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
@@ -36,6 +38,11 @@ export async function enterTogether(
 /** Resolves when the barrier opens, with the sequences of the participants that are in. */
 async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: AbortSignal): Promise<Set<number>> {
   const range = syncRange(grant.resource)
+  if (ports.doubtWatches !== undefined) {
+    const isOver = ({ size }: KeyEntries): boolean => size >= count
+    const entries = await untilConfirmed(ports, { range, signal, isOver, everSince: grant.token })
+    return new Set([...entries.values()].map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
+  }
   const args = encodeRangeArgs({ ...range, revision: grant.token, keysOnly: true, limit: 0 })
   const { records } = decodeRangeResult(await ports.engine.query('kv', 'range', args, { signal }))
   const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))

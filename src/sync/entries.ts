@@ -13,6 +13,8 @@ import {
 } from '../../execution/codec.ts'
 import type { SyncEntry, SyncResource } from '../../execution/codec.ts'
 import { pause } from '../waiting/index.ts'
+import { untilConfirmed } from './confirmed-wait.ts'
+import type { KeyEntries } from './confirmed-wait.ts'
 import { watchKeys } from './key-watch.ts'
 import type { SyncPorts } from './ports.ts'
 
@@ -31,6 +33,7 @@ export function followEntries(
   signal: AbortSignal,
   see: (entries: Entries) => boolean,
 ): Promise<void> {
+  if (ports.doubtWatches !== undefined) return followConfirmed(ports, resource, signal, see)
   return retryThroughOutages(ports.scheduler, signal, async () => {
     const payload = await ports.engine.query('sync', 'inspect', encodeInspectArgs(resource), { signal })
     const { revision, holders, waiters } = decodeInspectResult(payload)
@@ -43,6 +46,25 @@ export function followEntries(
       return see(entries)
     })
   })
+}
+
+/** Shows `see` only entries that a verified read has returned. Changes in quick succession are seen as one. */
+async function followConfirmed(
+  ports: SyncPorts,
+  resource: SyncResource,
+  signal: AbortSignal,
+  see: (entries: Entries) => boolean,
+): Promise<void> {
+  const range = syncRange(resource)
+  let seen: KeyEntries | undefined
+  const isOver = (entries: KeyEntries): boolean =>
+    entries.size !== seen?.size || [...entries].some(([key, one]) => one.modRevision !== seen?.get(key)?.modRevision)
+  for (;;) {
+    seen = await untilConfirmed(ports, { range, signal, isOver })
+    const entries = new Map<number, SyncEntry>()
+    for (const { key, value } of seen.values()) entries.set(decodeSyncKey(key)?.sequence ?? 0, decodeSyncEntry(value))
+    if (see(entries)) return
+  }
 }
 
 /** Repeats `work` while the cluster can't be reached, or has compacted away the revisions that `work` needs. */

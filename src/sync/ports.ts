@@ -18,4 +18,9 @@ export interface SyncPorts {
   readonly cronOf: (options: OnceOptions) => Schedule | Promise<Schedule>
   /** For a duration by the cluster's clock, how long it surely lasts by the local clock. */
   readonly holderMs: (ms: number) => number
+  /**
+   * Given if the engine verifies its reads, and its watches are one member's word. Waits then go through `confirmed-wait.ts`,
+   * which calls this to move the watches to another member.
+   */
+  readonly doubtWatches?: (() => void) | undefined
 }
