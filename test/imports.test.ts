@@ -28,7 +28,9 @@ const allowed: Readonly<Record<string, string>> = {
   'src/store': 'base src/waiting src/tracing src/api src/documents types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/client':
-    'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution',
+    'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
+    // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
+    'node:crypto execution',
   'src/storage':
     'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
@@ -110,6 +112,7 @@ const furtherEntries = new Set([
   'src/client/members.ts',
   'src/client/rotation.ts',
   'src/client/shared/shared-client.ts',
+  'src/client/verify/node.ts',
   'src/client/web.ts',
   'src/documents/browser/index.ts',
   'src/documents/offline/memory.ts',
@@ -354,8 +357,8 @@ describe('the client', () => {
       format: 'esm',
       platform: 'node',
       packages: 'external',
-      // Loaded by devices alone.
-      external: ['../storage/device.ts'],
+      // Loaded by devices alone, and by the first deploy of a client that verifies.
+      external: ['../storage/device.ts', './deploys.ts'],
       conditions: ['source'],
       outdir: 'dist',
       logLevel: 'silent',

@@ -5,7 +5,7 @@
  */
 import { NitroError, emptyBytes } from '../../base/index.ts'
 import type { ByteReader, Fields } from '../../base/index.ts'
-import { ceremonyOf } from '../draws/ceremony.ts'
+import { ceremonyOf, keyOf } from '../draws/ceremony.ts'
 import type { Ceremony, Round } from '../draws/ceremony.ts'
 import type { Draws } from '../draws/draws.ts'
 import { startRound, endPhase, recordMessage, requestRound } from '../draws/rounds.ts'
@@ -124,9 +124,10 @@ function withStatement(round: Round, fields: Fields): Partial<Round> {
   }
 }
 
-/** Answers with nothing. The member that was asked adds the key, since it knows which cluster it belongs to. */
-export function drawKey(): Uint8Array {
-  return okResult(emptyBytes)
+/** Answers with the public key, or with nothing while there is none. Only a verified read gets this answer as it is. */
+export function drawKey({ configuration, draws }: DrawContext): Uint8Array {
+  const { shared } = ceremonyOf(draws.ceremony, readClusterId(configuration()))
+  return okResult(shared === null ? emptyBytes : keyOf(shared))
 }
 
 /** Answers with the proof of a name, or with nothing while the draw is pending. Throws `NotFound`. */

@@ -18,7 +18,7 @@ import {
   okStatus,
 } from '../../../execution/codec.ts'
 import type { Epochs } from '../../proofs/epochs.ts'
-import { checkAnswer, decodeReceiptedAnswer } from '../../proofs/receipted-answer.ts'
+import { checkAnswer, decodeReceiptedAnswer } from '../../proofs/index.ts'
 import type { Outcome, ProofPorts, ProvenAnswer, SentFrame } from '../../proofs/index.ts'
 import { errorOfResult, isRetryable } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'

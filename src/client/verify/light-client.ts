@@ -149,32 +149,35 @@ export class LightClient {
 
   private take(epochs: Epochs): void {
     const { links, settings } = this.options
-    const isNewer = epochs !== this.known
     this.known = epochs
-    links.learn(this.addressesIn(epochs))
+    links.learn(new Set(this.addressesIn(epochs).map(({ address }) => address)))
     this.silence ??= settings.ports.scheduler.after(silentMs, () => {
       this.hasWaited = true
       this.review()
     })
-    if (isNewer) this.store(epochs.newest)
   }
 
   /** The addresses of the newest members. For a founder that has never moved, these are all that the endpoints name. */
-  private addressesIn(epochs: Epochs): ReadonlySet<string> {
+  private addressesIn(epochs: Epochs): readonly { readonly address: string; readonly isProven: boolean }[] {
     const claims = this.options.links.all.flatMap((link) => (link.isGiven && this.sourceOf(link).founders) || [])
     const founders = epochs.tableOf(0)?.members ?? []
-    const addresses = (epochs.tableOf(epochs.newest)?.members ?? []).flatMap(({ id, address }) => {
-      const isUnproven = founders.some((one) => one.id === id && one.address === address)
-      return isUnproven ? [address, ...claims.flatMap((claim) => claim.get(id) ?? [])] : [address]
+    return (epochs.tableOf(epochs.newest)?.members ?? []).flatMap(({ id, address }) => {
+      const isProven = !founders.some((one) => one.id === id && one.address === address)
+      const named = isProven ? [address] : [address, ...claims.flatMap((claim) => claim.get(id) ?? [])]
+      return named.flatMap(dialable).map((one) => ({ address: one, isProven }))
     })
-    return new Set(addresses.flatMap(dialable))
   }
 
-  private store(epoch: number): void {
+  /** Stored addresses become the next process's endpoints. So they are stored only if none is a single node's word. */
+  private store(epochs: Epochs): void {
     const { signer, settings } = this.options
+    const { newest: epoch } = epochs
     if (epoch <= (signer.epoch ?? -1)) return
+    const sure = this.addressesIn(epochs).filter((one) => one.isProven || settings.endpoints.includes(one.address))
+    const addresses = [...new Set(sure.map(({ address }) => address))]
+    const isWhole = addresses.length >= epochs.votersOf().length && !settings.endpoints.some(isUrl)
     this.storing = this.storing
-      .then(() => signer.remember?.(epoch))
+      .then(() => signer.remember?.({ epoch, endpoints: isWhole ? addresses : undefined }))
       .catch((error: unknown) => settings.logger.warn({ epoch, reason: messageOf(error) }, 'the epoch was not stored'))
   }
 
@@ -183,6 +186,7 @@ export class LightClient {
     if (this.isClosed || known === undefined || known === trusted || known.newest < this.options.minEpoch) return
     if (trusted === undefined && !this.hasWaited && !this.hasHeardEnough(known)) return
     this.trusted = known
+    this.store(known)
     this.askLater()
     this.options.changed()
   }
