@@ -99,7 +99,10 @@ export async function connectOn<const List extends readonly Program[] = readonly
   if (settings.verify !== undefined) {
     const verification = settings.ports.verification ?? (await platform.loadVerification())
     const verifier = await untraced(() => verification.open(settings, platform))
-    return startClient(new RemoteClient<List>(verifier.settings, platform, options.programs, undefined, verifier), settings)
+    return startClient(
+      new RemoteClient<List>(verifier.settings, platform, options.programs, undefined, verifier),
+      settings,
+    )
   }
   const agreement = settings.agree ? platform.agree?.(settings) : undefined
   return startClient(new RemoteClient<List>(settings, platform, options.programs, agreement), settings, agreement)
@@ -167,7 +170,13 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private renewing: Promise<void> | undefined
   private readonly rotation: RotationPoller
 
-  constructor(settings: ClientSettings, platform: Platform, programs: List | undefined, agreement?: Agreement, verifier?: Verifier) {
+  constructor(
+    settings: ClientSettings,
+    platform: Platform,
+    programs: List | undefined,
+    agreement?: Agreement,
+    verifier?: Verifier,
+  ) {
     this.settings = settings
     this.agreement = agreement
     this.verifier = verifier

@@ -119,7 +119,9 @@ export class Connector {
   private describeUnavailable(): NitroError {
     const { endpoints } = this.settings
     // No member will accept this certificate or device again, so requests and watches fail instead of waiting.
-    const revoked = [...this.reasons.values()].filter((one) => one.code === 'CertificateRevoked' || isUnknownDevice(one))
+    const revoked = [...this.reasons.values()].filter(
+      (one) => one.code === 'CertificateRevoked' || isUnknownDevice(one),
+    )
     if (revoked[0] !== undefined && (!this.isWary || 2 * revoked.length > endpoints.length)) return revoked[0]
     const replaced = this.replacedError()
     if (replaced !== undefined) return replaced

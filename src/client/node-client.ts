@@ -38,7 +38,8 @@ export async function connect<const List extends readonly Program[] = readonly [
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
   const { identity, followLeader, agree, verify = false } = Object(options) as ConnectOptions<List>
-  if (identity === undefined || followLeader === false || agree === true || verify !== false) return connectOn(nodePlatform, options)
+  if (identity === undefined || followLeader === false || agree === true || verify !== false)
+    return connectOn(nodePlatform, options)
   const settings = checkOptions(options, nodePlatform)
   return startClient(new DiscoveringClient(settings, nodePlatform, options.programs), settings)
 }

@@ -62,7 +62,9 @@ export function checkVerify(options: Given): VerifySettings | undefined {
   if (options.agree === true) throw invalid('verify does all that agree does, and more: leave out agree')
   const login = loginsWithoutKey.find((name) => options[name] !== undefined)
   if (login !== undefined)
-    throw invalid(`verify signs with a key, and ${login} is none: leave it out, and connect with an identity or a device`)
+    throw invalid(
+      `verify signs with a key, and ${login} is none: leave it out, and connect with an identity or a device`,
+    )
   const { clusterId, minEpoch, signer, onReceipt } = given
   if (signer === undefined && options.identity === undefined && options.device === undefined)
     throw invalid('verify needs a key to sign with: give an identity, as "nitrostate login" makes it, or a device')

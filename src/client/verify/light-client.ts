@@ -195,7 +195,10 @@ export class LightClient {
   private hasHeardEnough(epochs: Epochs): boolean {
     const { all } = this.options.links
     const heard = all.filter((link) => link.isGiven && this.sourceOf(link).proof !== undefined)
-    if (heard.length >= epochs.votersOf().length - this.faulty && heard.every((link) => link.connectionOfMember(epochs)))
+    if (
+      heard.length >= epochs.votersOf().length - this.faulty &&
+      heard.every((link) => link.connectionOfMember(epochs))
+    )
       return true
     return all.every((link) => {
       const { proof, error, asking } = this.sourceOf(link)
