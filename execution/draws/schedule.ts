@@ -72,6 +72,13 @@ export function voteForNewKey(before: Ceremony, by: number, key: number, facts: 
   return begin(before, { ...schedule, votes: [], phaseMs: phaseMsMin }, facts, true)
 }
 
+/** Begins the round that replaces the key, on the operators' order. Without a key there is nothing to replace. */
+export function orderNewKey(before: Ceremony, facts: ClusterFacts): Ceremony {
+  const { schedule, shared } = ceremonyOf(before, facts.cluster)
+  if (schedule === undefined || shared === null) return before
+  return begin(before, { ...schedule, votes: [], phaseMs: phaseMsMin }, facts, true)
+}
+
 /**
  * Completes a step of a round, from `before` to `after`. A new phase gets its deadline. Phases take twice as long after a
  * round that has failed or lost a member on the way, and a failed round is repeated until they have reached their limit.

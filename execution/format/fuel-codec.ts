@@ -59,7 +59,8 @@ export function readFuelOrder(signed: Uint8Array): FuelOrder & Readonly<Record<'
   return order
 }
 
-function checkedRate(rate: number): number {
+/** Returns a rate that an order may have. Throws `InvalidArgument`. */
+export function checkedRate(rate: number): number {
   const { least, most } = rateRange
   if (rate === 0 || (Number.isInteger(rate) && rate >= least && rate <= most)) return rate
   throw new NitroError(

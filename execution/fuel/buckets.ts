@@ -28,6 +28,7 @@ export type StoredFuel = {
   readonly chosenRate: number | null
   readonly limitsAll: boolean
   readonly orders: number
+  readonly refusesFounder?: true
   readonly buckets: readonly Bucket[]
 }
 
@@ -39,6 +40,8 @@ export class Buckets {
   private chosenRate: number | null = null
   /** How many orders of the operator have been applied. */
   private orders = 0
+  /** Set once the operators have changed. Voters still verify orders by the founding key, so that they all decide alike. */
+  private refusesFounder = false
   private buckets: Bucket[] = []
 
   constructor(makers: Makers) {
@@ -106,11 +109,22 @@ export class Buckets {
     bucket.typesMs += count * earnMs
   }
 
-  /** Applies an order whose signature the voters have verified, and fills all buckets. Throws `Conflict`. */
+  /** Applies an order of the founding operator, whose signature the voters have verified. Throws `PermissionDenied`, `Conflict`. */
   obey({ number, rate }: FuelOrder): void {
+    if (this.refusesFounder) throw new NitroError('PermissionDenied', 'the operators have changed, so the founding key sets no fuel', { details: { reason: 'operators' } })
     if (number !== this.orders + 1)
       throw new NitroError('Conflict', 'the rate of fuel has changed since this order was signed; sign it again')
-    this.orders = number
+    this.setRate(rate)
+  }
+
+  /** From now on, only a signed change sets the rate. */
+  refuseFounder(): void {
+    this.refusesFounder = true
+  }
+
+  /** Sets the rate, or the default for null, and fills all buckets. */
+  setRate(rate: number | null): void {
+    this.orders++
     this.chosenRate = rate
     this.limitsAll = true
     for (const bucket of this.buckets) Object.assign(bucket, { used: 0, overdraft: 0 })
@@ -125,6 +139,7 @@ export class Buckets {
   /** Undefined while there is nothing to store, as always on Raft. */
   get stored(): StoredFuel | undefined {
     const { chosenRate, limitsAll, orders, buckets } = this
+    if (this.refusesFounder) return { chosenRate, limitsAll, orders, buckets, refusesFounder: true }
     return limitsAll || buckets.length > 0 ? { chosenRate, limitsAll, orders, buckets } : undefined
   }
 
@@ -138,6 +153,7 @@ export class Buckets {
     this.chosenRate = stored?.chosenRate ?? null
     this.limitsAll = stored?.limitsAll ?? false
     this.orders = stored?.orders ?? 0
+    this.refusesFounder = stored?.refusesFounder === true
     this.buckets = stored?.buckets.map((bucket) => ({ ...bucket })) ?? []
   }
 }

@@ -9,7 +9,7 @@ import { ceremonyOf } from '../draws/ceremony.ts'
 import type { Ceremony, Round } from '../draws/ceremony.ts'
 import type { Draws } from '../draws/draws.ts'
 import { startRound, endPhase, recordMessage, requestRound } from '../draws/rounds.ts'
-import { advance, dueMs, grantRound, rescheduled, voteForNewKey } from '../draws/schedule.ts'
+import { advance, dueMs, grantRound, orderNewKey, rescheduled, voteForNewKey } from '../draws/schedule.ts'
 import type { ClusterFacts } from '../draws/schedule.ts'
 import { drawnKey, statementFields, statements } from '../format/draw-codec.ts'
 import { readClusterId } from '../format/member-table.ts'
@@ -90,6 +90,11 @@ function applyStatement(
 export function advanceRounds(parts: RoundParts, configuration: Uint8Array): void {
   const { ceremony } = parts.draws
   if (ceremony.schedule !== undefined) parts.draws.change(advance(ceremony, factsOf(parts, configuration)))
+}
+
+/** On BFT, between entries: replaces the key, as a signed change of the operators orders. Throws `StateDamaged`. */
+export function renewDrawKey(parts: RoundParts, configuration: Uint8Array): void {
+  parts.draws.change(orderNewKey(parts.draws.ceremony, factsOf(parts, configuration)))
 }
 
 /** The log time at which {@link advanceRounds} has something to do. */

@@ -179,6 +179,8 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
+  /** On BFT clusters, who signs changes, with public keys in hexadecimal. Undefined on Raft, and up to release 0.2.0. */
+  readonly operators?: readonly { readonly name: string; readonly key: string }[]
   /**
    * Undefined on Raft, and up to release 0.2.0. A BFT member reports itself as `leader` while it is connected to a
    * quorum, and its view as `term`.
@@ -288,6 +290,8 @@ export interface NodeCard {
   readonly epoch: number
   /** 32 bytes: the public key that the node was started with as `operator`, if any. */
   readonly operator?: Uint8Array
+  /** The verifiable history of the members and operators. Undefined unless the node is a BFT member, and up to release 0.2.0. */
+  readonly proof?: Uint8Array
 }
 
 /** Cluster administration. Any node accepts a change and forwards it to the leader. */

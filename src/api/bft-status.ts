@@ -72,7 +72,7 @@ export function summarizeBft(statuses: readonly NodeStatus[], members: number): 
     unconfirmedAccusers: statuses.filter((one) => currentEvidence(one).some(isUnconfirmed)).map(({ name }) => name),
     outvoted: statuses.filter((one) => isOutvoted(one, statuses, tolerated + 1)).map(({ name }) => name),
     statuses: statuses.map((status) => {
-      const { space, draws, ...own } = status
+      const { space, draws, operators, ...own } = status
       return {
         ...own,
         ...figures,
@@ -80,6 +80,7 @@ export function summarizeBft(statuses: readonly NodeStatus[], members: number): 
         stateHash: '',
         clusterId: isConfirmed(status, (one) => one.clusterId) ? status.clusterId : '',
         ...(space && isConfirmed(status, spaceClaim) && { space: { ...space, ...sizes } }),
+        ...(operators && isConfirmed(status, (one) => one.operators) && { operators }),
         ...(draws && isConfirmed(status, (one) => [one.draws?.holders, one.draws?.threshold]) && { draws }),
       }
     }),

@@ -86,6 +86,7 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
     waiting: sentence,
     certificateEndMs: optional(number),
     evidence: optional(list(record({ member: name, view: number, votes: list(word, 2), removed: optional(boolean) }))),
+    operators: optional(list(record({ name, key: name }), 100)),
     quorum: part<'quorum'>({ members: number, needed: number, connected: number }),
     draws: part<'draws'>({ hasShare: boolean, holders: list(name), threshold: number, unable: sentence }),
     space: part<'space'>({

@@ -15,7 +15,8 @@ export const clusterMovedHint =
 export const localNodeDownHint =
   'the node of --data-dir does not answer: start its server, or ask another member with --endpoints'
 export const operatorKeyHint =
-  'give --operator-key the file that "nitrostate trust operator-key" made for the founders of this cluster'
+  'give --operator-key the file that "nitrostate trust operator-key" made for an operator of this cluster'
+export const proposalHint = 'let the operators sign a proposal; see "nitrostate trust proposal --help"'
 export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

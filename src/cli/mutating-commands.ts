@@ -18,7 +18,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
   snapshot: ['revert'],
   program: ['deploy', 'call', 'rollback', 'remove', 'skip'],
   doc: ['delete', 'forget'],
-  trust: ['revoke', 'require', 'allow-plain'],
+  trust: ['revoke', 'require', 'allow-plain', 'proposal submit'],
   auth: ['enable', 'disable'],
   user: ['add', 'delete', 'passwd', 'grant-role', 'revoke-role'],
   role: ['add', 'delete', 'grant-permission', 'revoke-permission'],

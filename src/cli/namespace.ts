@@ -96,6 +96,11 @@ export async function confirm(context: CliContext, command: Command, question: s
   if (!context.stdin.isTerminal) {
     throw new NitroError('InvalidArgument', `in the environment ${environment.name} this needs --yes, or a terminal`)
   }
+  await askYes(context, question)
+}
+
+/** Asks a question on the terminal. Throws `ExitWith` unless the answer is yes. */
+export async function askYes(context: CliContext, question: string): Promise<void> {
   await context.stderr.write(`${question} [y/N] `)
   if (/^y(es)?$/i.test((await firstLine(context.stdin)).trim())) return
   await note(context, 'Nothing was changed.')

@@ -9,12 +9,15 @@ import type { Encryption } from '../../net/index.ts'
 import type { NodeCard } from '../api/index.ts'
 import type { Client } from '../client/index.ts'
 import { readOperatorKey } from '../identity/index.ts'
+import type { Epochs } from '../proofs/epochs.ts'
+import { severalOperators } from '../proofs/operators.ts'
 import { fingerprintOf, newKeyOrderText, signChange, signChoice } from '../replica/index.ts'
 import { homePath } from '../server/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import type { CliContext } from './context.ts'
 import { requireHolders } from './draw-holders.ts'
 import { withHint } from './failure.ts'
+import { historyIn } from './proposals/proposal.ts'
 import { withNode, type SharedOptions } from './shared-options.ts'
 
 export interface NewMember {
@@ -52,24 +55,44 @@ export function operatorKeyOption(): Option {
  */
 export async function changeMembers(
   context: CliContext,
-  { admin, trust }: Client,
+  client: Client,
   shared: SharedOptions,
   keyFile: string,
   { joining = [], leaving = [], moving = [], fingerprints, force }: MemberChange,
 ): Promise<void> {
+  const { admin } = client
   const { timeoutMs } = shared
   const key = await readOperatorKey(homePath(keyFile))
-  const cards = await Promise.all(joining.map((one) => cardOf(context, shared, one)))
-  for (const card of cards) checkOperator(card, key.publicKey)
-  for (const card of cards)
-    await checkFingerprint(card, fingerprints, async () => (await trust.status({ timeoutMs })).isRequired)
-  const { clusterId, epoch } = await admin.card({ timeoutMs })
+  const card = await admin.card({ timeoutMs })
+  const history = historyIn(card)
+  if (history !== undefined && history.operators.length > 1) throw severalOperators(history.operators.length)
+  const cards = await joiningNodes(context, client, shared, joining, fingerprints, history, key.publicKey)
+  const { clusterId } = card
+  const epoch = history?.newest ?? card.epoch
   if (force !== true) await requireHolders(context, admin, shared, leaving, joining.length)
   const change = { clusterId, epoch, leaving, joining: cards, moving }
   await admin.changeMembers(
     signChange(change, (text) => key.sign(text)),
     { timeoutMs },
   )
+}
+
+/** Asks nodes that wait to join for their keys, and checks that they are the right ones. `signer` is a public key. */
+export async function joiningNodes(
+  context: CliContext,
+  { trust }: Client,
+  shared: SharedOptions,
+  nodes: readonly NewMember[],
+  fingerprints: readonly string[] | undefined,
+  history: Epochs | undefined,
+  signer?: string,
+): Promise<readonly (NodeCard & NewMember)[]> {
+  const { timeoutMs } = shared
+  const cards = await Promise.all(nodes.map((one) => cardOf(context, shared, one)))
+  for (const card of cards) checkOperator(card, history, signer)
+  for (const card of cards)
+    await checkFingerprint(card, fingerprints, async () => (await trust.status({ timeoutMs })).isRequired)
+  return cards
 }
 
 /** Signs the choice of a member's state with the operator's key, or else with the key in `--data-dir`, if one is given. */
@@ -87,9 +110,16 @@ export async function signedChoice(
 }
 
 /** A node that expects another operator would count as a member without ever joining. Release 0.2.0 names none. */
-function checkOperator({ name, operator }: NodeCard, publicKey: string): void {
-  if (operator === undefined || hex(operator) === publicKey) return
-  const message = `${name} was started with --operator ${hex(operator)}, but the public half of this key is ${publicKey}`
+function checkOperator({ name, operator }: NodeCard, history: Epochs | undefined, signer: string | undefined): void {
+  if (operator === undefined || hex(operator) === signer || history?.knowsOperator(operator) === true) return
+  const started = `${name} was started with --operator ${hex(operator)}`
+  if (signer === undefined) {
+    throw withHint(
+      new NitroError('PermissionDenied', `${started}, which is the key of no operator of this cluster`),
+      'correct "nitrostate server --operator" of that node',
+    )
+  }
+  const message = `${started}, but the public half of this key is ${signer}`
   throw withHint(
     new NitroError('PermissionDenied', message),
     'give --operator-key another file, or correct "nitrostate server --operator" of that node',

@@ -44,14 +44,14 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       return members.map(memberOf)
     },
     async card(options) {
-      const { clusterId, epoch, incarnation, keys, name, operator } = (await calls.read(
+      const { clusterId, epoch, incarnation, keys, name, operator, proof } = (await calls.read(
         'card',
         {},
         options,
       )) as Partial<NodeCard>
       const isWhole = [clusterId, incarnation, keys].every((one) => isBytes(one))
       if (!isWhole || typeof name !== 'string' || typeof epoch !== 'number') throw malformed('card')
-      return { clusterId, epoch, incarnation, keys, name, ...(isBytes(operator) && { operator }) } as NodeCard
+      return { clusterId, epoch, incarnation, keys, name, ...(isBytes(operator) && { operator }), ...(isBytes(proof) && { proof }) } as NodeCard
     },
     async changeMembers(signed, options) {
       await calls.change('changeMembers', { signed }, options)

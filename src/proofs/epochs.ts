@@ -31,7 +31,10 @@ import {
   operatorOf,
 } from './member-table.ts'
 import type { Configuration, Founder, Member } from './member-table.ts'
-import { keysBytes, readChange, tableAfter } from './signed-change.ts'
+import { authorize, founderName, hasKey } from './operators.ts'
+import { decodeChange, keysBytes, operatorKeyBytes } from './signed-change.ts'
+import type { Operator, SignedChange } from './signed-change.ts'
+import { checkAddresses, tableAfter } from './table-after.ts'
 
 const formats = { proof: 1, history: 2 } as const
 const epochsMax = 100_000
@@ -46,11 +49,13 @@ export interface EpochsPorts {
 }
 
 export class Epochs {
-  /** The operator's public keys; undefined if the membership is fixed. */
+  /** The public keys of the operator who founded the cluster, and may be none any more; undefined if the membership is fixed. */
   readonly operator: Uint8Array | undefined
   private readonly ports: EpochsPorts
   private tables: Configuration[]
   private ends: BlockProof[] = []
+  /** The lists of operators, oldest first: that of the founding, and one for each change that has set them. */
+  private operatorLists: (readonly Operator[])[]
 
   /** The history of a cluster that has just been founded with this list. */
   static found(list: readonly Founder[], ports: EpochsPorts): Epochs {
@@ -94,6 +99,7 @@ export class Epochs {
     const longer = new Epochs(this.tables[0] as Configuration, this.operator, ports)
     longer.tables = [...this.tables]
     longer.ends = [...this.ends]
+    longer.operatorLists = [...this.operatorLists]
     for (const end of ends.slice(this.newest)) longer.learn(end)
     return longer
   }
@@ -101,12 +107,34 @@ export class Epochs {
   private constructor(first: Configuration, operator: Uint8Array | undefined, ports: EpochsPorts) {
     this.tables = [first]
     this.operator = operator
+    this.operatorLists = [operator === undefined ? [] : [{ name: founderName, key: operator.slice(0, operatorKeyBytes) }]]
     this.ports = ports
   }
 
   /** The newest epoch that is known. */
   get newest(): number {
     return this.ends.length
+  }
+
+  /** The operators of the newest epoch; none if the membership is fixed. */
+  get operators(): readonly Operator[] {
+    return this.operatorLists.at(-1) ?? []
+  }
+
+  /** Whether a change has ever set the operators. */
+  get hasNewOperators(): boolean {
+    return this.operatorLists.length > 1
+  }
+
+  /** Whether this is the key of a present or former operator. */
+  knowsOperator(key: Uint8Array): boolean {
+    return this.operatorLists.some((list) => hasKey(list, key))
+  }
+
+  /** The change that ended an epoch; undefined unless it is known to be over. */
+  changeOf(epoch: number): SignedChange | undefined {
+    const signed = this.ends[epoch]?.block.change
+    return signed && decodeChange(signed)
   }
 
   /** The member table of an epoch; undefined if that is not known here. */
@@ -179,18 +207,20 @@ export class Epochs {
     return keys !== undefined && this.ports.verify(keys, text, signature)
   }
 
-  /** Returns the member table after a signed change that ends this epoch. Throws if the change is invalid. */
-  after(epoch: number, signed: Uint8Array): Configuration {
-    const table = this.tables[epoch]
-    if (this.operator === undefined) {
-      throw new NitroError('ProtocolMismatch', fixedMembershipMessage)
-    }
-    const change = readChange(signed, this.operator, this.ports.verify)
+  /** Throws unless a signed change may end the newest epoch. */
+  check(change: SignedChange): void {
+    checkAddresses(this.after(change), change)
+  }
+
+  /** Addresses are not compared here: those of the founders may be unknown or false, and the voters have compared them. */
+  private after(change: SignedChange): Configuration {
+    if (this.operator === undefined) throw new NitroError('ProtocolMismatch', fixedMembershipMessage)
     if (!equalBytes(change.clusterId, this.clusterId))
       throw new NitroError('PermissionDenied', 'this change of members was signed for another cluster')
-    if (change.epoch !== epoch || table === undefined)
+    if (change.epoch !== this.newest)
       throw new NitroError('ProposalDropped', 'the members have changed since this change was signed; sign it again')
-    return tableAfter(table, change)
+    authorize(this.operators, change, this.ports.verify)
+    return tableAfter(this.tables.at(-1) as Configuration, change)
   }
 
   /** Verifies the block that ended the newest epoch, and adds the next epoch. Throws if the proof is invalid. */
@@ -206,7 +236,9 @@ export class Epochs {
     const isQuorum = signers.size === votes.length && signers.size >= quorumOf(this.votersOf(newest).length)
     if (!isFinal || !isQuorum || !votes.every((vote) => this.hasSigned(vote)))
       throw unproven(`too few votes for the end of epoch ${newest}`)
-    this.tables.push(this.after(newest, block.change))
+    const change = decodeChange(block.change)
+    this.tables.push(this.after(change))
+    if (change.operators !== undefined) this.operatorLists.push(change.operators)
     this.ends.push({ block, certificate, tail })
   }
 
@@ -257,7 +289,7 @@ function decodeProof(proof: Uint8Array, ports: EpochsPorts): { founded: Epochs; 
 }
 
 function foundingList({ members }: Configuration, operator: Uint8Array | undefined): readonly Founder[] {
-  return operator === undefined ? members : [...members, operatorEntry(operator.subarray(0, 32))]
+  return operator === undefined ? members : [...members, operatorEntry(operator.subarray(0, operatorKeyBytes))]
 }
 
 function readFormat(reader: ByteReader, expected: number): void {

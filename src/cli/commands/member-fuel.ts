@@ -4,11 +4,14 @@ import { NitroError } from '../../../base/index.ts'
 import { signFuelOrder } from '../../../execution/index.ts'
 import type { FuelReport } from '../../api/index.ts'
 import { readOperatorKey } from '../../identity/index.ts'
+import { severalOperators } from '../../proofs/operators.ts'
 import { homePath } from '../../server/index.ts'
 import { countOf, unlimited } from '../cluster-settings.ts'
 import { note, type CliContext } from '../context.ts'
 import { percent } from '../measures.ts'
 import { printRecord, printRows, type OutputFormat } from '../output.ts'
+import { historyIn, propose, signedWith } from '../proposals/proposal.ts'
+import { submit } from '../proposals/submit.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
 import { operatorKeyOption } from '../signed-membership.ts'
 
@@ -24,17 +27,24 @@ export function fuelCommand(context: CliContext): Command {
         if (report.members.length === 0)
           throw new NitroError('ProtocolMismatch', 'only the members of a BFT cluster have fuel; this one runs Raft')
         if (rate === undefined) return print(context, output, report)
+        const card = await admin.card({ timeoutMs })
+        const history = historyIn(card)
+        if (history !== undefined && history.operators.length > 1) throw severalOperators(history.operators.length)
         if (operatorKey === undefined)
           throw new NitroError('InvalidArgument', "only the cluster's operator sets the rate: give --operator-key")
         const key = await readOperatorKey(homePath(operatorKey))
-        const { clusterId } = await admin.card({ timeoutMs })
+        if (history?.hasNewOperators === true) {
+          await submit(admin, signedWith(propose(history, { fuel: rate }), key), { timeoutMs })
+          return print(context, output, await admin.fuel({ timeoutMs }))
+        }
+        const { clusterId } = card
         const signed = signFuelOrder({ clusterId, number: report.orders + 1, rate }, (text) => key.sign(text))
         return print(context, output, await admin.setFuel(signed, { timeoutMs }))
       })
     })
 }
 
-function readRate(typed: string): number | null {
+export function readRate(typed: string): number | null {
   const text = typed.toLowerCase()
   if (text === 'default') return null
   if (text === unlimited) return 0

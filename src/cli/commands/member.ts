@@ -39,7 +39,8 @@ Examples:
   nitrostate member recover old/n1             # a majority is lost for good: see what is left
 
 With BFT, start the new node first, and give the operator's key:
-  nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
+  nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key
+Several operators use "nitrostate trust proposal" instead.`
 
 const forceHelp = 'with BFT: go on even if the key of draws may be lost'
 
@@ -209,6 +210,7 @@ function removeCommand(context: CliContext): Command {
     .action((name: string, { force, operatorKey, stolen }: RemoveFlags, command: Command) =>
       change(context, command, { removed: name }, async (client, options) => {
         const { admin, trust } = client
+        let isBft = operatorKey !== undefined
         try {
           if (operatorKey === undefined) await admin.removeMember(name, options)
           else
@@ -219,11 +221,12 @@ function removeCommand(context: CliContext): Command {
         } catch (error) {
           // `--stolen` accepts a member that is already removed: its directory may have been stolen afterwards, or an
           // earlier attempt may have stopped halfway.
-          if (stolen !== true || !isNitroError(error, 'MemberUnknown')) throw error
-          await note(context, `${error.message}. If ${name} is mistyped, run this again with the right name.`)
+          if (stolen !== true || !(await isGone(client, name, error, options))) throw error
+          isBft ||= isNitroError(error, 'PermissionDenied')
+          await note(context, `no member is called ${name}. If ${name} is mistyped, run this again with the right name.`)
         }
         if (stolen !== true) return undefined
-        if (operatorKey !== undefined && !(await hasAuthority(trust, options))) return undefined
+        if (isBft && !(await hasAuthority(trust, options))) return undefined
         await trust.replaceAuthority(options)
         return (
           `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite --user NAME --data-dir DIR\n` +
@@ -231,6 +234,13 @@ function removeCommand(context: CliContext): Command {
         )
       }),
     )
+}
+
+/** Whether a removal failed only because the member is gone. Several operators remove it with a proposal beforehand. */
+async function isGone({ admin }: Client, name: string, error: unknown, options: RequestOptions): Promise<boolean> {
+  if (!isNitroError(error)) return false
+  if (error.details['reason'] !== 'operators') return error.code === 'MemberUnknown'
+  return !(await admin.members(options)).some((member) => member.name === name)
 }
 
 /** An authority that a Byzantine member has made may have no id, or no holder, so a cluster that requires TLS always counts. */
@@ -278,14 +288,16 @@ function chooseStateCommand(context: CliContext): Command {
     .action((name: string, { operatorKey }: OperatorKeyFlag, command: Command) =>
       change(context, command, { chosen: name }, async (client, options) => {
         const signed = await signedChoice(context, client, sharedOptions(context, command), operatorKey, name)
-        const { evidence, name: asked } = await client.admin.status(options)
+        const { evidence, name: asked, operators = [] } = await client.admin.status(options)
         const isBft = evidence !== undefined
         await client.admin.chooseState(name, { ...options, signed }).catch((error: unknown) => {
           // The usual hint asks for a login, which is not enough on BFT.
           if (!isBft || !isNitroError(error, 'PermissionDenied')) throw error
           throw withHint(
             error,
-            '--operator-key takes the file that "nitrostate trust operator-key" wrote for this cluster',
+            operators.length > 1
+              ? 'one key is not enough here, so leave out --operator-key'
+              : '--operator-key takes the file that "nitrostate trust operator-key" wrote for this cluster',
           )
         })
         return isBft && operatorKey === undefined

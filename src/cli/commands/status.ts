@@ -7,7 +7,7 @@ import { bftRole, clipped } from '../../api/codec.ts'
 import type { NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
 import { backupNotes } from '../backup-status.ts'
-import { evidenceNotes, quorumNote } from '../bft-notes.ts'
+import { evidenceNotes, operatorNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { followNewVoters } from '../endpoint-update.ts'
@@ -142,7 +142,7 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly s
     .filter(({ address }) => probes.some((one) => one.endpoint === address && !answered(one)))
     .map(({ name }) => name)
   return [
-    ...(bft !== undefined && isTable && statuses.length > 0 ? [quorumNote(bft)] : []),
+    ...(bft !== undefined && isTable && statuses.length > 0 ? [quorumNote(bft), ...operatorNotes(bft).map(escapeText)] : []),
     ...resourceNotes(statuses),
     ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),

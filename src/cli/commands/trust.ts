@@ -9,6 +9,7 @@ import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printDone, printRecord, printRows, type OutputFormat } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
+import { proposalCommand } from './trust-proposal.ts'
 import { renewCommand, rotateCommand } from './trust-rotate.ts'
 
 const examples = `
@@ -35,6 +36,7 @@ export function trustCommand(context: CliContext): Command {
     .addCommand(rotateCommand(context))
     .addCommand(renewCommand(context))
     .addCommand(operatorKeyCommand(context))
+    .addCommand(proposalCommand(context))
 }
 
 function statusCommand(context: CliContext): Command {
@@ -118,6 +120,6 @@ function operatorKeyCommand(context: CliContext): Command {
       const { publicKey } = await makeOperatorKey(homePath(file))
       const { output = 'value' } = command.optsWithGlobals<{ readonly output?: OutputFormat }>()
       await printRecord(context, output, { operator: publicKey }, 'operator')
-      await note(context, 'Create the cluster with it: give each member --operator and this text.')
+      await note(context, 'Create the cluster with it: give each member --operator and this text. In a cluster that exists, it goes into "trust proposal create --add-operator".')
     })
 }

@@ -26,6 +26,7 @@ import type {
   Role,
   WatchList,
 } from '../../api/index.ts'
+import { severalOperators } from '../../proofs/operators.ts'
 import {
   backup,
   callOnce,
@@ -231,8 +232,9 @@ export class AdminService {
   private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
     const { ordering } = group
     const isForLearner = method === 'promoteMember' || (method === 'addMember' && targetOf(params) === 'learner')
+    const operators = ordering.operators?.length ?? 0
     // The code is that of every other change without a signature.
-    if (ordering.isBft && isForLearner) throw noLearners(ordering.operator && 'PermissionDenied')
+    if (ordering.isBft && isForLearner) throw noLearners(operators > 0 ? 'PermissionDenied' : undefined)
     const takeOut: typeof ordering.change = (plan) =>
       group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
     switch (method) {
@@ -240,7 +242,7 @@ export class AdminService {
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
         return null
       case 'updateMember':
-        if (ordering.operator !== undefined) throw noAddressChanges()
+        if (operators > 0) throw operators > 1 ? severalOperators(operators) : noAddressChanges()
         await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
         return null
       case 'promoteMember':
@@ -301,7 +303,7 @@ export class AdminService {
   card(): NodeCard {
     const { group, dataDirectory } = this.replica
     const { clusterId = emptyBytes, incarnation, name } = dataDirectory.identity
-    const epoch = group?.ordering.signed?.epoch ?? 0
+    const { epoch = 0, proof } = group?.ordering.signed ?? {}
     const { operator } = this.replica.options
     return {
       name,
@@ -310,6 +312,7 @@ export class AdminService {
       epoch,
       keys: dataDirectory.keys.pair.publicKeys,
       ...(operator && { operator }),
+      ...(proof && { proof }),
     }
   }
 
@@ -335,6 +338,7 @@ export class AdminService {
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
     const quorum = group?.ordering.quorumStatus
+    const operators = group?.ordering.operators?.map(({ name, key }) => ({ name, key: hex(key) }))
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
     const divergence = group?.divergence.status
@@ -373,6 +377,7 @@ export class AdminService {
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
       ...(quorum === undefined ? {} : { quorum }),
+      ...(operators === undefined ? {} : { operators }),
       ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
       ...(divergence === undefined ? {} : { divergence }),

@@ -7,6 +7,7 @@ import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
+import type { Operator } from '../../proofs/signed-change.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks } from './hooks.ts'
 import type { DurableLog } from '../../storage/index.ts'
@@ -125,8 +126,10 @@ export interface Ordering {
   snapshotReceived(offer: Message): void
   /** Undefined if the members change without signatures. */
   readonly signed?: SignedMembers
-  /** The public keys of the cluster's operator; undefined if it has none, or they have not been read yet. */
-  readonly operator?: Uint8Array | undefined
+  /** The cluster's operators (BFT); none if it has none, or they have not been read yet. */
+  readonly operators?: readonly Operator[]
+  /** The public keys of the cluster's operator, while it has exactly one. */
+  readonly loneOperator?: Uint8Array | undefined
   /** Makes one change of members, and resolves when it is in force. */
   change(plan: MemberPlan): Promise<void>
   /** Hands leadership over, and resolves with the new leader's name. */

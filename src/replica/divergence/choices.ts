@@ -44,7 +44,8 @@ export class Choices {
     if (!ordering.isBft) return { member, timeMs: this.nextTimeMs, signature: emptyBytes }
     const choice = signed && decodeChoice(signed, member)
     if (choice === undefined || !this.isAuthorized(choice)) {
-      const ways = "give the cluster's --operator-key, or run the command on each member's machine with its --data-dir"
+      const each = "run the command on each member's machine with its --data-dir"
+      const ways = (ordering.operators ?? []).length > 1 ? `with several operators, ${each}` : `give the cluster's --operator-key, or ${each}`
       throw new NitroError('PermissionDenied', `on BFT, the choice of a state must be signed; ${ways}`)
     }
     if (isLater(choice, file.record.choice) && choice.timeMs <= this.nextTimeMs + aheadMsMax) return choice
@@ -76,7 +77,7 @@ export class Choices {
     const { isOwnSignature, ordering, ports } = this.options
     if (!ordering.isBft) return true
     const text = choiceText(ordering.configuration.clusterId, choice)
-    const { operator } = ordering
+    const { loneOperator: operator } = ordering
     if (operator !== undefined && (ports.keys ?? nodeKeys).verify(operator, text, choice.signature)) return true
     return isOwnSignature(text, choice.signature)
   }

@@ -120,11 +120,15 @@ export class DrawsContext {
     return this.options.peers.nameOf(id)
   }
 
-  /** Tells whether a text is signed with the key of the cluster's operator, with this member's, or with neither. */
+  get operatorCount(): number {
+    return this.options.ordering.operators?.length ?? 0
+  }
+
+  /** Tells whether a text is signed with the key of the cluster's only operator, with this member's, or with neither. */
   signerOf(text: Uint8Array, signature: Uint8Array): 'operator' | 'self' | undefined {
     const { home, ordering } = this.options
     const { keys = nodeKeys } = this.ports
-    if (ordering.operator !== undefined && keys.verify(ordering.operator, text, signature)) return 'operator'
+    if (ordering.loneOperator !== undefined && keys.verify(ordering.loneOperator, text, signature)) return 'operator'
     return keys.verify(home.dataDirectory.keys.pair.publicKeys, text, signature) ? 'self' : undefined
   }
 

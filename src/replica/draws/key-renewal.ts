@@ -1,11 +1,13 @@
 /**
  * Replaces the key of draws in a BFT cluster. A Byzantine member can act as root, so root's word is not enough: the
- * machine needs the votes of f + 1 members, and a member votes only on an order that is signed with the operator's key or
- * with its own. An order is a signature over the cluster id and the public key that is given up, so it counts once.
+ * machine needs the votes of f + 1 members, and a member votes only on an order that is signed with the key of the only
+ * operator or with its own. Several operators order a new key with a signed change instead.
+ * An order is a signature over the cluster id and the public key that is given up, so it counts once.
  */
 import { NitroError, concatBytes, hex, utf8 } from '../../../base/index.ts'
 import { keyOf, thresholdOf } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
+import { severalOperators } from '../../proofs/operators.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { DrawsContext } from './context.ts'
 import { inabilities, whyNoDealing } from './failure-reasons.ts'
@@ -34,7 +36,7 @@ export class KeyRenewal {
     await context.catchUp()
     const shared = context.ceremony?.shared ?? undefined
     const signer = shared && order && this.signerOf(order, shared)
-    if (shared === undefined || order === undefined || signer === undefined) throw unsigned()
+    if (shared === undefined || order === undefined || signer === undefined) throw this.unsigned()
     let repeatAtMs = 0
     while ((context.ceremony?.keys ?? 0) <= shared.key) {
       if (context.halted || context.nowMs >= untilMs) throw this.unfinished(signer)
@@ -77,10 +79,12 @@ export class KeyRenewal {
       details: { reason: 'draws', unable: inabilities(context) },
     })
   }
-}
 
-function unsigned(): NitroError {
-  const message =
-    "on BFT, a new key of draws needs an order that is signed for the current key, with the operator's key or this member's"
-  return new NitroError('PermissionDenied', message, { details: { reason: 'draws' } })
+  private unsigned(): NitroError {
+    const { operatorCount } = this.context
+    if (operatorCount > 1) return severalOperators(operatorCount)
+    const message =
+      "on BFT, a new key of draws needs an order that is signed for the current key, with the operator's key or this member's"
+    return new NitroError('PermissionDenied', message, { details: { reason: 'draws' } })
+  }
 }

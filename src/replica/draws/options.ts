@@ -21,7 +21,7 @@ export interface DrawsOptions {
   readonly memberStatus: MemberStatus & { readonly configuration: Configuration }
   readonly ports: ReplicaPorts
   readonly peers: Pick<Peers, 'connected' | 'nameOf' | 'send'>
-  readonly ordering: Pick<Ordering, 'isBft' | 'now' | 'operator'>
+  readonly ordering: Pick<Ordering, 'isBft' | 'now' | 'loneOperator' | 'operators'>
   /** Undefined on Raft. */
   readonly cosigning: Cosigning | undefined
   readonly home: DrawsHome

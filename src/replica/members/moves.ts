@@ -35,7 +35,7 @@ export interface MovingMember {
   readonly halted: boolean
   readonly peers: Peers
   readonly ordering: {
-    readonly operator?: Uint8Array | undefined
+    readonly operators?: readonly unknown[]
     change(plan: (view: MembershipView) => ConfChangeV2 | undefined): Promise<void>
   }
 }
@@ -207,7 +207,7 @@ export class Moves {
       knownAs: this.self?.address ?? settings.address,
       hasMoved: this.pending.has(member.selfId),
       hasQuorum: member.leaderId !== 0,
-      hasOperator: member.ordering.operator !== undefined,
+      hasOperator: (member.ordering.operators ?? []).length > 0,
       moves: members.flatMap(({ id, name }) => {
         const address = this.pending.get(id)?.to
         return address === undefined ? [] : [{ name, address }]

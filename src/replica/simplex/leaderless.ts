@@ -3,6 +3,7 @@
  * accepts only membership changes that the operator has signed.
  */
 import { NitroError } from '../../../base/index.ts'
+import type { Operator } from '../../proofs/signed-change.ts'
 import type { MemberPlan, SignedMembers } from '../commands/ordering.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { VoterSet } from './voter-set.ts'
@@ -55,8 +56,12 @@ export abstract class Leaderless {
     return Promise.reject(this.voterSet.refusal)
   }
 
-  get operator(): Uint8Array | undefined {
-    return this.voterSet.operator
+  get operators(): readonly Operator[] {
+    return this.voterSet.operators
+  }
+
+  get loneOperator(): Uint8Array | undefined {
+    return this.voterSet.loneOperator
   }
 
   get signed(): SignedMembers {

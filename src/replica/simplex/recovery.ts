@@ -10,13 +10,9 @@ import type { Crypto } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import { encodeBlock, nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { Block, Note } from '../../../consensus/simplex/index.ts'
-import type { Machine } from '../../../execution/index.ts'
 import type { VoteLogLocation, VoteLogPorts } from '../data/vote-log-files.ts'
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration.ts'
-import { decodeChange, tableAfter } from '../../proofs/signed-change.ts'
 import { readBatch } from './batches.ts'
 import type { Batch } from './batches.ts'
-import { changeIn } from '../../proofs/block-proof.ts'
 import { entriesOf } from './final-log.ts'
 import { Notes } from './notes.ts'
 
@@ -69,12 +65,4 @@ export function newestChain(notes: readonly Note[], last: Position, crypto: Cryp
     }
   }
   return []
-}
-
-/** Applies the entry of a block. The member has checked the signature of a change of members before it kept the block. */
-export function applyBlock(machine: Machine, { data, index, term }: Entry): void {
-  const { change } = changeIn(data)
-  if (change === undefined) return machine.skipEntry(index, term)
-  const table = tableAfter(decodeConfiguration(machine.configuration), decodeChange(change))
-  machine.applyConfiguration(index, term, encodeConfiguration(table))
 }

@@ -1,6 +1,6 @@
 /**
  * Verifies the response to a join request in a BFT cluster. The joining node checks that the member table was
- * authorized by its operator, since the responding member may be Byzantine.
+ * authorized by operators among whom its own is or was, since the responding member may be Byzantine.
  */
 import { NitroError, equalBytes, present } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
@@ -26,8 +26,10 @@ export async function verifyAdmission({ id, proof }: Admission, dataDirectory: D
   const table = present(epochs.tableOf(epochs.newest), 'the newest table')
   const operator = present(options.operator, 'the public key of the operator')
   const own = memberById(table, id)
-  if (epochs.operator === undefined || !equalBytes(epochs.operator.subarray(0, operator.length), operator))
-    throw untrustedError('have another operator')
+  if (!epochs.knowsOperator(operator)) throw untrustedError('have another operator')
+  // Anybody can make up a founding list with the operator's public key and this node in it. Only a change is signed.
+  if (id < present(epochs.tableOf(0), 'the first table').nextId)
+    throw untrustedError(`show no change that admits ${identity.name}`)
   const isOwn = own !== undefined && equalBytes(own.incarnation, identity.incarnation)
   if (!isOwn || !equalBytes(own.keys ?? new Uint8Array(0), keys.pair.publicKeys))
     throw untrustedError(`do not know ${identity.name} by its keys`)

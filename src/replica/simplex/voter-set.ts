@@ -5,14 +5,18 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { FinalBlock } from '../../../consensus/simplex/index.ts'
+import { signedCommandsFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { OrderingEvents, SignedMembers } from '../commands/ordering.ts'
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration.ts'
+import { decodeConfiguration } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { PendingChange } from './pending-change.ts'
-import { changeIn } from '../../proofs/block-proof.ts'
+import { applyBlock } from './apply-change.ts'
+import { asPublicKeys, severalOperators } from '../../proofs/operators.ts'
+import type { Operator } from '../../proofs/signed-change.ts'
 import { fixedMembershipMessage } from '../../proofs/epochs.ts'
 import type { Epochs } from '../../proofs/epochs.ts'
 import { openEpochs, saveEpochs } from './epochs-file.ts'
@@ -24,6 +28,7 @@ export interface VoterSetOptions extends Pick<Signing, 'verify'> {
   readonly dataDir: string
   readonly ports: ReplicaPorts
   readonly peers: Peers
+  readonly memberStatus: Pick<MemberStatus, 'machine'>
   readonly outbox: () => BftOutbox
   /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
@@ -36,7 +41,7 @@ export class VoterSet {
   /** The member table of the applied state. */
   configuration: Configuration
   epochs!: Epochs
-  readonly changes = new PendingChange(() => this.epochs)
+  readonly changes = new PendingChange(() => this.epochs, () => this.options.memberStatus.machine?.activation.flagOn(signedCommandsFlag) === true)
   private readonly options: VoterSetOptions
   /** The proofs of epochs up to this one are on disk. */
   private provenEpoch = 0
@@ -130,14 +135,12 @@ export class VoterSet {
   }
 
   /** Applies the log entry of a block, with its membership change if it has one. */
-  configure(machine: Machine, { data, index, term }: Entry): void {
-    const { change, epoch } = changeIn(data)
-    const table = change && this.epochs.tableOf(epoch + 1)
-    if (change === undefined || table === undefined) return machine.skipEntry(index, term)
-    this.configuration = table
-    machine.applyConfiguration(index, term, encodeConfiguration(table))
-    this.changes.applied(change)
-    this.options.events.configured(index, term)
+  configure(machine: Machine, entry: Entry): void {
+    const applied = applyBlock(machine, entry)
+    if (applied === undefined) return
+    this.configuration = applied.table
+    this.changes.applied(applied)
+    this.options.events.configured(entry.index, entry.term)
   }
 
   /** Adopts the member table of a state that has replaced this member's. */
@@ -145,8 +148,17 @@ export class VoterSet {
     this.configuration = decodeConfiguration(configuration)
   }
 
-  get operator(): Uint8Array | undefined {
+  get foundingOperator(): Uint8Array | undefined {
     return this.isOpen ? this.epochs.operator : undefined
+  }
+
+  get operators(): readonly Operator[] {
+    return this.isOpen ? this.epochs.operators : []
+  }
+
+  get loneOperator(): Uint8Array | undefined {
+    const [only, second] = this.operators
+    return only !== undefined && second === undefined ? asPublicKeys(only.key) : undefined
   }
 
   get signed(): SignedMembers {
@@ -156,7 +168,8 @@ export class VoterSet {
 
   private change(signed: Uint8Array): Promise<void> {
     const done = this.changes.submit(signed)
-    this.options.outbox().change(signed)
+    // A refused change is not passed on, or it might come into force although its sender got an error.
+    if (this.changes.waiting !== undefined) this.options.outbox().change(this.changes.waiting)
     this.options.wanted()
     return done
   }
@@ -164,6 +177,7 @@ export class VoterSet {
   /** The error for a membership change that is not signed. */
   get refusal(): NitroError {
     if (this.epochs.operator === undefined) return new NitroError('ProtocolMismatch', fixedMembershipMessage)
+    if (this.operators.length > 1) return severalOperators(this.operators.length)
     const message = "only the key of the cluster's operator changes its members: give --operator-key"
     return new NitroError('PermissionDenied', message, { details: { reason: 'operator' } })
   }

@@ -1,0 +1,22 @@
+/** Says in plain words what an order of the operators does. Nobody is asked to sign an order that has no words here. */
+import { NitroError, escapeText } from '../../../base/index.ts'
+import { decodeCommand, decodeSignatureRule } from '../../../execution/index.ts'
+
+/** By program and method. Each sentence covers every argument, in full. */
+const sentences: Readonly<Record<string, (args: Uint8Array) => string>> = {
+  'auth.requireSignatures': (args) => {
+    const { except, isRequired } = decodeSignatureRule(args)
+    if (!isRequired) return 'Accept unsigned commands again, so that any member can act as any user.'
+    const rest = except === undefined ? 'no permissions' : `only the permissions of the role ${JSON.stringify(except)}`
+    return `Require users to sign their commands. Unsigned commands get ${rest}.`
+  },
+}
+
+/** Throws `UnsupportedFormat` for an order that has no words, and `MalformedFrame`. */
+export function orderWords(order: Uint8Array): string {
+  const { args, method, program } = decodeCommand(order)
+  const sentence = sentences[`${program}.${method}`]
+  if (sentence !== undefined) return escapeText(sentence(args))
+  const message = `the proposal orders ${program}.${method}, which this release cannot explain; do not sign it`
+  throw new NitroError('UnsupportedFormat', message)
+}

@@ -1,0 +1,58 @@
+/** Gives a proposal to its cluster. The member that takes it may be Byzantine, so only the member history shows what happened. */
+import { NitroError, equalBytes, flagNumbers, hex } from '../../../base/index.ts'
+import { runsBft } from '../../api/codec.ts'
+import type { Admin, RequestOptions } from '../../api/index.ts'
+import type { Epochs } from '../../proofs/epochs.ts'
+import { approvalOf, lackingText } from '../../proofs/operators.ts'
+import { withHint } from '../failure.ts'
+import { historyIn, signedBytes } from './proposal.ts'
+import type { Proposal } from './proposal.ts'
+
+/** The verified history of a cluster that takes proposals. Throws `ProtocolMismatch`, `UnsupportedVersion`. */
+export async function historyOf(admin: Admin, options: RequestOptions): Promise<Epochs> {
+  const status = await admin.status(options)
+  if (!runsBft(status))
+    throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has operators; this one runs Raft')
+  const history = historyIn(await admin.card(options))
+  const flag = `flag ${flagNumbers.signedCommands}`
+  if (history !== undefined && status.active.includes(flag)) return history
+  throw withHint(
+    new NitroError('UnsupportedVersion', `proposals and orders of operators need ${flag}, which is not on yet`),
+    `upgrade all members, and start them without --flags-up-to; "nitrostate status" shows who lacks ${flag}`,
+  )
+}
+
+/** Throws `PermissionDenied` unless a proposal has all the signatures that it needs. */
+export function requireComplete({ change, history }: Proposal): void {
+  const approval = approvalOf(history.operators, change)
+  if (approval.isComplete) return
+  throw withHint(
+    new NitroError('PermissionDenied', `this proposal still needs the signatures of ${lackingText(approval)}`),
+    'each of them runs "nitrostate trust proposal sign FILE --operator-key KEY"',
+  )
+}
+
+/** Whether the cluster has applied this proposal. Throws if it never can: `InvalidArgument`, `ProposalDropped`. */
+export async function isApplied(admin: Admin, { change }: Proposal, options: RequestOptions): Promise<boolean> {
+  const history = await historyOf(admin, options)
+  if (!equalBytes(history.clusterId, change.clusterId)) {
+    const message = `this proposal is for the cluster ${hex(change.clusterId)}, but ${hex(history.clusterId)} has answered`
+    throw withHint(new NitroError('InvalidArgument', message), 'check --endpoints; a restored cluster needs a new proposal')
+  }
+  const applied = history.changeOf(change.epoch)
+  if (applied === undefined || equalBytes(applied.text, change.text)) return applied !== undefined
+  throw withHint(
+    new NitroError('ProposalDropped', 'another signed change came first, so this proposal is void', { retryable: false }),
+    'make a new proposal, and have it signed again',
+  )
+}
+
+/** Resolves when the history proves that the change is in force. Throws the error of an order that the machine refused. */
+export async function submit(admin: Admin, proposal: Proposal, options: RequestOptions): Promise<void> {
+  await admin.changeMembers(signedBytes(proposal), options)
+  if (await isApplied(admin, proposal, options)) return
+  throw withHint(
+    new NitroError('Unavailable', 'the member reports the change as done, but shows no proof of it', { executed: 'maybe' }),
+    'run this again with another member in --endpoints',
+  )
+}
