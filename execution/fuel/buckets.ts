@@ -111,7 +111,10 @@ export class Buckets {
 
   /** Applies an order of the founding operator, whose signature the voters have verified. Throws `PermissionDenied`, `Conflict`. */
   obey({ number, rate }: FuelOrder): void {
-    if (this.refusesFounder) throw new NitroError('PermissionDenied', 'the operators have changed, so the founding key sets no fuel', { details: { reason: 'operators' } })
+    if (this.refusesFounder)
+      throw new NitroError('PermissionDenied', 'the operators have changed, so the founding key sets no fuel', {
+        details: { reason: 'operators' },
+      })
     if (number !== this.orders + 1)
       throw new NitroError('Conflict', 'the rate of fuel has changed since this order was signed; sign it again')
     this.setRate(rate)

@@ -51,7 +51,15 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       )) as Partial<NodeCard>
       const isWhole = [clusterId, incarnation, keys].every((one) => isBytes(one))
       if (!isWhole || typeof name !== 'string' || typeof epoch !== 'number') throw malformed('card')
-      return { clusterId, epoch, incarnation, keys, name, ...(isBytes(operator) && { operator }), ...(isBytes(proof) && { proof }) } as NodeCard
+      return {
+        clusterId,
+        epoch,
+        incarnation,
+        keys,
+        name,
+        ...(isBytes(operator) && { operator }),
+        ...(isBytes(proof) && { proof }),
+      } as NodeCard
     },
     async changeMembers(signed, options) {
       await calls.change('changeMembers', { signed }, options)

@@ -107,7 +107,9 @@ export class Epochs {
   private constructor(first: Configuration, operator: Uint8Array | undefined, ports: EpochsPorts) {
     this.tables = [first]
     this.operator = operator
-    this.operatorLists = [operator === undefined ? [] : [{ name: founderName, key: operator.slice(0, operatorKeyBytes) }]]
+    this.operatorLists = [
+      operator === undefined ? [] : [{ name: founderName, key: operator.slice(0, operatorKeyBytes) }],
+    ]
     this.ports = ports
   }
 

@@ -49,7 +49,10 @@ export interface Approval {
   readonly isComplete: boolean
 }
 
-export function approvalOf(operators: readonly Operator[], { operators: next = [], signatures }: SignedChange): Approval {
+export function approvalOf(
+  operators: readonly Operator[],
+  { operators: next = [], signatures }: SignedChange,
+): Approval {
   const signed = operators.filter(({ key }) => hasKey(signatures, key))
   const unsigned = operators.filter(({ key }) => !hasKey(signatures, key))
   const lacking = Math.max(0, operatorsNeeded(operators.length) - signed.length)

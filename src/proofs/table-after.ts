@@ -18,7 +18,8 @@ export function tableAfter(before: Configuration, change: Change): Configuration
   const joined = joining.map((one, at): Member => ({ ...one, id: before.nextId + at, target: 'voter' }))
   const members = [...staying, ...joined]
   for (const one of joined) checkNew(before, members, one)
-  if (change.version !== 2 || joining.length + leaving.length > 0) checkSize(before.members.length, staying.length, members.length)
+  if (change.version !== 2 || joining.length + leaving.length > 0)
+    checkSize(before.members.length, staying.length, members.length)
   const gone = before.members.filter(({ name }) => leaving.includes(name)).map(({ incarnation }) => incarnation)
   return {
     ...before,
@@ -72,4 +73,3 @@ function checkSize(before: number, staying: number, after: number): void {
           : undefined
   if (why !== undefined) throw new NitroError('UnsafeMembershipChange', why, { details: { members: after } })
 }
-

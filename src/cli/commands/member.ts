@@ -223,7 +223,10 @@ function removeCommand(context: CliContext): Command {
           // earlier attempt may have stopped halfway.
           if (stolen !== true || !(await isGone(client, name, error, options))) throw error
           isBft ||= isNitroError(error, 'PermissionDenied')
-          await note(context, `no member is called ${name}. If ${name} is mistyped, run this again with the right name.`)
+          await note(
+            context,
+            `no member is called ${name}. If ${name} is mistyped, run this again with the right name.`,
+          )
         }
         if (stolen !== true) return undefined
         if (isBft && !(await hasAuthority(trust, options))) return undefined

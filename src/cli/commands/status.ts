@@ -142,7 +142,9 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly s
     .filter(({ address }) => probes.some((one) => one.endpoint === address && !answered(one)))
     .map(({ name }) => name)
   return [
-    ...(bft !== undefined && isTable && statuses.length > 0 ? [quorumNote(bft), ...operatorNotes(bft).map(escapeText)] : []),
+    ...(bft !== undefined && isTable && statuses.length > 0
+      ? [quorumNote(bft), ...operatorNotes(bft).map(escapeText)]
+      : []),
     ...resourceNotes(statuses),
     ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),

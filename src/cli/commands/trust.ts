@@ -120,6 +120,9 @@ function operatorKeyCommand(context: CliContext): Command {
       const { publicKey } = await makeOperatorKey(homePath(file))
       const { output = 'value' } = command.optsWithGlobals<{ readonly output?: OutputFormat }>()
       await printRecord(context, output, { operator: publicKey }, 'operator')
-      await note(context, 'Create the cluster with it: give each member --operator and this text. In a cluster that exists, it goes into "trust proposal create --add-operator".')
+      await note(
+        context,
+        'Create the cluster with it: give each member --operator and this text. In a cluster that exists, it goes into "trust proposal create --add-operator".',
+      )
     })
 }

@@ -18,7 +18,10 @@ export async function readProposal(files: readonly string[]): Promise<Proposal> 
       all = merged(all ?? copy, copy)
       if (all !== undefined) continue
       const what = file === files[0] ? `${file} holds` : `${files[0]} and ${file} hold`
-      throw withHint(new NitroError('InvalidArgument', `${what} different proposals`), 'give copies of only one proposal')
+      throw withHint(
+        new NitroError('InvalidArgument', `${what} different proposals`),
+        'give copies of only one proposal',
+      )
     }
   }
   if (all === undefined) throw new NitroError('InvalidArgument', 'give the file of a proposal')
@@ -29,7 +32,9 @@ async function copiesIn(file: string): Promise<readonly Proposal[]> {
   try {
     return unarmor(await textOf(file)).map((bytes) => decodeProposal(bytes))
   } catch (cause) {
-    const error = new NitroError('InvalidArgument', `cannot read a proposal from ${file}: ${messageOf(cause)}`, { cause })
+    const error = new NitroError('InvalidArgument', `cannot read a proposal from ${file}: ${messageOf(cause)}`, {
+      cause,
+    })
     throw withHint(error, 'check the name, or ask for the file that "nitrostate trust proposal create" wrote once more')
   }
 }

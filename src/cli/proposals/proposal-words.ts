@@ -66,7 +66,9 @@ function operatorChanges(before: readonly Operator[], after: readonly Operator[]
 
 function fuelChange(rate: number | null): string {
   if (rate === null) return "Limit each member's work by the default rate of fuel."
-  return rate === 0 ? "Lift the limit on each member's work." : `Limit each member's work to ${rate / 1e6}M fuel a second.`
+  return rate === 0
+    ? "Lift the limit on each member's work."
+    : `Limit each member's work to ${rate / 1e6}M fuel a second.`
 }
 
 /** Says who has signed, and who must still sign. */

@@ -18,7 +18,10 @@ import { checkForMachine } from '../../replica/index.ts'
 import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
 
 const format = 1
-const ports: EpochsPorts = { crypto: nodeCrypto, verify: (keys, text, signature) => nodeKeys.verify(keys, text, signature) }
+const ports: EpochsPorts = {
+  crypto: nodeCrypto,
+  verify: (keys, text, signature) => nodeKeys.verify(keys, text, signature),
+}
 
 /** Every proposal has been verified: its change fits the history, and its signatures are valid. */
 export interface Proposal {

@@ -44,7 +44,10 @@ export function requestOptions(): readonly Option[] {
 }
 
 function repeatable<T>(flags: string, help: string, parse: (typed: string) => T): Option {
-  return new Option(flags, `${help}; repeatable`).argParser((typed, earlier: readonly T[] = []) => [...earlier, parse(typed)])
+  return new Option(flags, `${help}; repeatable`).argParser((typed, earlier: readonly T[] = []) => [
+    ...earlier,
+    parse(typed),
+  ])
 }
 
 function pairOf(typed: string, example: string): readonly [name: string, value: string] {

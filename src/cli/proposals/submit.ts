@@ -37,12 +37,17 @@ export async function isApplied(admin: Admin, { change }: Proposal, options: Req
   const history = await historyOf(admin, options)
   if (!equalBytes(history.clusterId, change.clusterId)) {
     const message = `this proposal is for the cluster ${hex(change.clusterId)}, but ${hex(history.clusterId)} has answered`
-    throw withHint(new NitroError('InvalidArgument', message), 'check --endpoints; a restored cluster needs a new proposal')
+    throw withHint(
+      new NitroError('InvalidArgument', message),
+      'check --endpoints; a restored cluster needs a new proposal',
+    )
   }
   const applied = history.changeOf(change.epoch)
   if (applied === undefined || equalBytes(applied.text, change.text)) return applied !== undefined
   throw withHint(
-    new NitroError('ProposalDropped', 'another signed change came first, so this proposal is void', { retryable: false }),
+    new NitroError('ProposalDropped', 'another signed change came first, so this proposal is void', {
+      retryable: false,
+    }),
     'make a new proposal, and have it signed again',
   )
 }
@@ -52,7 +57,9 @@ export async function submit(admin: Admin, proposal: Proposal, options: RequestO
   await admin.changeMembers(signedBytes(proposal), options)
   if (await isApplied(admin, proposal, options)) return
   throw withHint(
-    new NitroError('Unavailable', 'the member reports the change as done, but shows no proof of it', { executed: 'maybe' }),
+    new NitroError('Unavailable', 'the member reports the change as done, but shows no proof of it', {
+      executed: 'maybe',
+    }),
     'run this again with another member in --endpoints',
   )
 }

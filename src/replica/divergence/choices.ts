@@ -45,7 +45,10 @@ export class Choices {
     const choice = signed && decodeChoice(signed, member)
     if (choice === undefined || !this.isAuthorized(choice)) {
       const each = "run the command on each member's machine with its --data-dir"
-      const ways = (ordering.operators ?? []).length > 1 ? `with several operators, ${each}` : `give the cluster's --operator-key, or ${each}`
+      const ways =
+        (ordering.operators ?? []).length > 1
+          ? `with several operators, ${each}`
+          : `give the cluster's --operator-key, or ${each}`
       throw new NitroError('PermissionDenied', `on BFT, the choice of a state must be signed; ${ways}`)
     }
     if (isLater(choice, file.record.choice) && choice.timeMs <= this.nextTimeMs + aheadMsMax) return choice

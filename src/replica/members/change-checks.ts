@@ -14,4 +14,3 @@ export function checkForMachine({ fuel, orders = [] }: Change): void {
     throw new NitroError('InvalidArgument', `the orders of a change have at most ${orderBytesMax} bytes, not ${bytes}`)
   for (const order of orders) checkOrder(order)
 }
-

@@ -41,7 +41,10 @@ export class VoterSet {
   /** The member table of the applied state. */
   configuration: Configuration
   epochs!: Epochs
-  readonly changes = new PendingChange(() => this.epochs, () => this.options.memberStatus.machine?.activation.flagOn(signedCommandsFlag) === true)
+  readonly changes = new PendingChange(
+    () => this.epochs,
+    () => this.options.memberStatus.machine?.activation.flagOn(signedCommandsFlag) === true,
+  )
   private readonly options: VoterSetOptions
   /** The proofs of epochs up to this one are on disk. */
   private provenEpoch = 0
