@@ -8,6 +8,6 @@
 export * from './shared-exports.ts'
 export { connect } from './client/environment/index.ts'
 export type { EntryOptions } from './client/environment/index.ts'
-export type { Client, ClientIdentity, ConnectOptions, DeviceKey, DeviceKeys, Identity } from './client/index.ts'
+export type { Client, ClientIdentity, ConnectOptions, DeviceKey, DeviceKeys, Identity, Signer } from './client/index.ts'
 export { anonymous, openNode, ownerOf, recoverCluster, restoreSnapshot } from './node/index.ts'
 export type { BackupOptions, DirectoryOwner, Node, NodeFor, NodeOptions, ThreadNodeOptions } from './node/index.ts'

@@ -4,4 +4,4 @@
  */
 export * from './shared-exports.ts'
 export { connect } from './client/web.ts'
-export type { Client, ConnectOptions, DeviceKey, DeviceKeys } from './client/web.ts'
+export type { Client, ConnectOptions, DeviceKey, DeviceKeys, Signer } from './client/web.ts'

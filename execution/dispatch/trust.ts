@@ -29,8 +29,8 @@ const mayInvite: PermissionCheck = (gate, caller, args) => {
   else gate.root(caller)
 }
 
-/** Root manages all keys, and users their own. */
-const mayChangeKey: PermissionCheck = (gate, caller, args) => {
+/** Users may give up their own keys. Only root adds one, or a token that expires could become a key that does not. */
+const mayRemoveKey: PermissionCheck = (gate, caller, args) => {
   if (latin1(utf8(trustFields(args.rest()).text('user'))) === caller.name) gate.user(caller)
   else gate.root(caller)
 }
@@ -53,8 +53,8 @@ export const trustTable: Table<typeof trustMethods> = {
     renewed: { number: 11, ...rotationStep, handler: recordRenewed },
     switch: { number: 12, ...rotationStep, handler: switchAuthority },
     retire: { number: 13, ...rotationStep, handler: retireAuthority },
-    addKey: { number: 14, ...signing, permission: mayChangeKey, handler: addKey },
-    removeKey: { number: 15, ...signing, permission: mayChangeKey, handler: removeKey },
+    addKey: { number: 14, ...signing, permission: rootOnly, handler: addKey },
+    removeKey: { number: 15, ...signing, permission: mayRemoveKey, handler: removeKey },
     redeem: { number: 16, ...signing, permission: anyUser, needsNoKey: true, handler: redeem },
     allowAuthority: { number: 17, ...signing, permission: rootOnly, handler: allowAuthority },
   },

@@ -28,6 +28,7 @@ const frameFormat = 1
 const domain = 'nitrostate frame 1'
 const publicKeyBytes = 64
 const signatureBytes = 64
+const digestBytes = 32
 /** No session, no caller, program and method. */
 const frameHeader = [0, builtins.signed, signedMethods.frame] as const
 
@@ -202,13 +203,16 @@ export interface SignatureRule {
   readonly isRequired: boolean
   /** The role whose permissions unsigned commands keep. */
   readonly except?: string | undefined
+  /** In an order: the digest of the users, roles and keys that the operators have seen. It fails if they have changed. */
+  readonly reviewed?: Uint8Array | undefined
 }
 
-/** The arguments of `auth.requireSignatures`, and the payload of the query `signed.rule`: u8 isRequired, string role. */
-export function encodeSignatureRule({ isRequired, except = '' }: SignatureRule): Uint8Array {
+/** The arguments of `auth.requireSignatures`, and the payload of the query `signed.rule`: u8 isRequired, string role, [digest]. */
+export function encodeSignatureRule({ isRequired, except = '', reviewed }: SignatureRule): Uint8Array {
   const writer = new ByteWriter(64)
   writer.u8(isRequired ? 1 : 0)
   writer.string(except)
+  if (reviewed !== undefined) writer.raw(reviewed)
   return writer.take()
 }
 
@@ -217,9 +221,10 @@ export function decodeSignatureRule(bytes: Uint8Array): SignatureRule {
   const reader = new ByteReader(bytes)
   const required = reader.u8()
   const except = reader.string()
+  const reviewed = required === 1 && reader.remaining > 0 ? { reviewed: reader.raw(digestBytes) } : {}
   reader.finish()
   if (required > 1 || (required === 0 && except !== '')) throw new NitroError('MalformedFrame', 'no rule of signatures')
-  return except === '' ? { isRequired: required === 1 } : { isRequired: true, except }
+  return { isRequired: required === 1, ...(except !== '' && { except }), ...reviewed }
 }
 
 function malformed(what: string): NitroError {

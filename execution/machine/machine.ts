@@ -222,6 +222,8 @@ export class Machine {
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
     if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
     if (deactivated !== undefined) this.buckets.startAnew()
+    // Members that were restored without the cluster secret must make a new authority.
+    if (deactivated !== undefined) this.trust.allowAuthority(this.logTime)
   }
 
   /** Sets who is told of the calls of programs in code. */

@@ -13,6 +13,7 @@ import { okResult, okStatus } from '../format/result.ts'
 import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
+import { checkReviewed } from './user-keys.ts'
 
 interface AuthContext {
   readonly activation: Activation
@@ -109,8 +110,9 @@ export function revokePermission({ auth }: AuthContext, args: ByteReader): Uint8
   return revisionOf(auth)
 }
 
-export function requireSignatures({ auth }: AuthContext, args: ByteReader): Uint8Array {
-  const { isRequired, except = '' } = decodeSignatureRule(args.rest())
+export function requireSignatures({ auth, trust }: AuthContext, args: ByteReader): Uint8Array {
+  const { isRequired, except = '', reviewed } = decodeSignatureRule(args.rest())
+  if (reviewed !== undefined) checkReviewed({ auth, trust }, reviewed)
   auth.requireSignatures(isRequired ? latin1(utf8(except)) : undefined)
   return revisionOf(auth)
 }

@@ -55,7 +55,7 @@ export function allowAuthority(context: KeysContext, args: ByteReader): Uint8Arr
   return answer({})
 }
 
-/** Users may manage their own keys, so the role that unsigned commands keep must not be enough for that. */
+/** Whatever role unsigned commands keep, they change no key. */
 function mustBeSigned({ auth, sender }: KeysContext): void {
   if (auth.unsignedRole === undefined || sender.signer !== undefined || sender.isOrder) return
   throw new NitroError('SignatureRequired', 'keys are changed by signed commands, or by the operators')

@@ -105,7 +105,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
   CertificateInvalid: anotherIdentity,
   CertificateRevoked: anotherIdentity,
-  SignatureRequired: 'Pass --verify with an identity file, so that the command is signed with your key.',
+  SignatureRequired: 'sign it: use an identity with a key, as "nitrostate login INVITE" makes it, and give --verify',
   ReceiptInvalid: 'Do not trust this answer. Check that the cluster id is the right one, and ask another member.',
   EncryptionRequired:
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',

@@ -20,6 +20,8 @@ import { commonOptions } from './help.ts'
 import { identityFileFor, identityOf, storedToken } from './identity.ts'
 import { followMove } from './endpoint-update.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
+import { savingReceipt, signingOf, signingStatus, verifyOptions } from './signing.ts'
+import type { Signing } from './signing.ts'
 
 const defaultTimeoutMs = 10_000
 const connectTimeoutMs = 3000
@@ -38,6 +40,8 @@ export interface SharedOptions {
   readonly timeoutMs: number
   /** The user to log in as, or the proof of the cluster's owner; undefined for no login. */
   readonly login?: Pick<ConnectOptions, 'user' | 'password' | 'token' | 'owner' | 'identity' | 'encryption'> | undefined
+  /** Undefined if the command does not sign. */
+  readonly signing?: Signing | undefined
 }
 
 const sharedNames = ['endpoints', 'user', 'identity', 'trust', 'dataDir', 'output', 'timeout'] as const
@@ -96,6 +100,7 @@ export function addSharedOptions(
   names: readonly (typeof sharedNames)[number][] = sharedNames,
 ): Command {
   for (const name of names) command.addOption(sharedOption(name).helpGroup(commonOptions))
+  if (names.includes('identity')) for (const option of verifyOptions()) command.addOption(option)
   return command
 }
 
@@ -190,6 +195,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
     output: given.output,
     timeoutMs: given.timeout ?? defaultTimeoutMs,
     login: owner === undefined ? { ...login, ...tlsOptionsOf(known, trust) } : { owner },
+    signing: signingOf(command, login === undefined && trust === undefined ? known : undefined),
   }
 }
 
@@ -207,13 +213,15 @@ export async function withClient<T>(
   { silenceMs = 0 }: { readonly silenceMs?: number } = {},
 ): Promise<T> {
   const shared = sharedOptions(context, command)
-  const client = await openPatiently(context, shared, silenceMs)
-  try {
-    await followMove(context, command, client, shared.login?.identity)
-    return await run(client, shared)
-  } finally {
-    await client.close()
-  }
+  return savingReceipt(command, async () => {
+    const client = await openPatiently(context, shared, silenceMs)
+    try {
+      await followMove(context, command, client, shared.login?.identity)
+      return await run(client, shared)
+    } finally {
+      await client.close()
+    }
+  })
 }
 
 /** Nodes that refuse the connection are reported as soon as with {@link openClient}. */
@@ -249,15 +257,47 @@ export async function withNode<T>(
 }
 
 /** Opens an additional connection. The caller must close it. */
-export function openClient(context: CliContext, shared: SharedOptions, endpoints: readonly string[]): Promise<Client> {
+export async function openClient(
+  context: CliContext,
+  shared: SharedOptions,
+  endpoints: readonly string[],
+): Promise<Client> {
+  const { signing, timeoutMs } = shared
+  if (signing === undefined) return connectTo(context, shared, endpoints, undefined)
+  if (signing.when === 'if required') {
+    const client = await connectTo(context, shared, endpoints, undefined)
+    // A member that cannot answer refuses the unsigned command later, with a hint at --verify.
+    const { isRequired } = await signingStatus(client, { timeoutMs }).catch(() => ({ isRequired: false }))
+    if (!isRequired) return client
+    await client.close()
+  }
+  const client = await connectTo(context, shared, endpoints, signing)
+  // The file may be read-only. Then the next command asks again.
+  if (signing.when === 'if required') await signing.identity.remember({ isRequired: true }).catch(() => undefined)
+  return client
+}
+
+function connectTo(
+  context: CliContext,
+  shared: SharedOptions,
+  endpoints: readonly string[],
+  signing: Signing | undefined,
+): Promise<Client> {
   const { login, timeoutMs } = shared
+  const identity = signing?.identity
   const connecting = context.connect({
-    endpoints,
+    endpoints: endpoints === identity?.content.endpoints ? identity.endpointsFor(true) : endpoints,
     ...login,
+    ...(signing && { verify: signing.verify }),
     timeoutMs,
-    connectTimeoutMs: Math.min(timeoutMs, connectTimeoutMs),
+    // A client that verifies waits for a receipt, perhaps at several members in turn.
+    connectTimeoutMs: signing === undefined ? Math.min(timeoutMs, connectTimeoutMs) : timeoutMs,
   })
   return connecting.catch((error: unknown) => {
+    if (signing !== undefined && isNitroError(error, 'WrongCluster'))
+      throw withHint(error, 'if the cluster was restored, run "nitrostate login --renew --cluster ID" with its new id')
+    if (signing !== undefined && isNitroError(error, 'ProtocolMismatch'))
+      throw withHint(error, 'if the cluster was restored onto Raft, give --no-verify, or log in with a new invite')
     const hint = endpoints === shared.endpoints ? shared.endpointsHint : undefined
     const isUnreachable = isNitroError(error, 'Unavailable') && error.details['isCertificateRefused'] !== true
     throw hint !== undefined && isUnreachable ? withHint(error, hint) : error

@@ -50,7 +50,7 @@ import { RotationPoller } from './login/rotation-poller.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream, silenceMs } from './stream.ts'
-import { createTrust } from './trust.ts'
+import { authorityOf, createTrust } from './trust.ts'
 import type { Verifier } from './verify/verifier.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
@@ -181,7 +181,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.agreement = agreement
     this.verifier = verifier
     const { credentials } = settings
-    const login = credentials && new ClientLogin(settings, credentials)
+    const login = credentials && new ClientLogin(settings, credentials, platform)
     this.login = login
     const relay = new ClientRelayConnection()
     this.connector = new Connector(settings, {
@@ -249,8 +249,12 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       change: (method, params, options) =>
         this.asUser('change', options, (given) => this.calls.change(method, params, given)),
     }
-    this.auth = createAuth(calls)
-    this.trust = createTrust(calls)
+    const byCalls = { auth: createAuth(calls), trust: createTrust(calls) }
+    const management = verifier?.management(engine, byCalls, (options) =>
+      authorityOf(settings.identity, calls, options),
+    )
+    this.auth = (management ?? byCalls).auth
+    this.trust = (management ?? byCalls).trust
     this.identity = settings.identity && clientIdentity(settings.identity)
     this.admin = createAdmin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
     this.streams = createStreams(engine)

@@ -8,6 +8,7 @@ import type { LoadDocuments } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { DialName } from './dialing.ts'
+import type { DeviceCredentials } from './login/device.ts'
 import type { ClientSettings, ConnectOptions } from './options.ts'
 import type { Verifier } from './verify/verifier.ts'
 
@@ -17,6 +18,8 @@ export type OpenStorage = (name: string) => Promise<DocumentStorage>
 export interface Verification {
   /** Finds the signer, and begins to connect to the members. Throws `InvalidArgument`, and what enrolling a device throws. */
   open(settings: ClientSettings, platform: Platform): Promise<Verifier>
+  /** Redeems the invite of a device by the invite's key, also for a client that does not verify. */
+  enrol(settings: ClientSettings, platform: Platform, device: DeviceCredentials): Promise<unknown>
 }
 
 /** The runtime's defaults for a client. The client's options may override them. */

@@ -4,6 +4,7 @@ import { inviteRules } from '../api/codec.ts'
 import type { InviteInfo, RequestOptions, Trust, TrustedMember, TrustStatus } from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { UserCalls } from './auth.ts'
+import type { Identity } from './login/identity.ts'
 
 const states: readonly InviteInfo['state'][] = ['open', 'used up', 'expired', 'revoked']
 const kinds: readonly InviteInfo['kind'][] = ['member', 'user', 'service']
@@ -37,6 +38,15 @@ export function createTrust(calls: UserCalls): Trust {
       await change('require', { required }, options)
     },
   }
+}
+
+/** The id of the cluster's authority, for an invite; empty if there is none. Only an identity knows it without asking. */
+export async function authorityOf(
+  identity: Identity | undefined,
+  calls: UserCalls,
+  options: RequestOptions,
+): Promise<string> {
+  return identity?.trust ?? fieldsOf(await calls.read('trust.authorities', {}, options)).text('trust')
 }
 
 function fieldsOf(value: unknown): Fields {

@@ -120,24 +120,29 @@ export async function writeIdentityFile(path: string, content: IdentityFile): Pr
 
 /** Throws `InvalidArgument` if `path` is not writable. Call it first, so that a single-use invite is not wasted. */
 export async function checkIdentityPath(path: string): Promise<void> {
-  const probe = `${path}.${randomUUID()}`
   try {
-    await writePrivateFile(probe, '')
-    await rm(probe)
-    const there = await stat(path).catch(() => undefined)
-    if (there?.isDirectory() === true) throw new Error('it is a directory')
+    await checkWritable(path)
   } catch (error) {
     const message = `cannot write the identity file ${path}: ${messageOf(error)}; name another one with --identity`
     throw new NitroError('InvalidArgument', message, { cause: error })
   }
 }
 
+/** Throws the system's error if {@link writePrivateFile} would fail. */
+export async function checkWritable(path: string): Promise<void> {
+  const probe = `${path}.${randomUUID()}`
+  await writePrivateFile(probe, '')
+  await rm(probe)
+  const there = await stat(path).catch(() => undefined)
+  if (there?.isDirectory() === true) throw new Error('it is a directory')
+}
+
 /** Atomically writes a file that only its owner may read, creating its directories if needed. */
-export async function writePrivateFile(path: string, text: string): Promise<void> {
+export async function writePrivateFile(path: string, content: string | Uint8Array): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   // Two CLI processes may renew at the same time, so each uses its own temporary file.
   const temporary = `${path}.${randomUUID()}`
-  await writeFile(temporary, text, { mode: ownerOnly })
+  await writeFile(temporary, content, { mode: ownerOnly })
   await chmod(temporary, ownerOnly)
   try {
     await rename(temporary, path)

@@ -8,12 +8,14 @@ export type { OidcLogin, OidcProvider } from './oidc.ts'
 export { deviceKeysIn } from './device-key.ts'
 export {
   checkIdentityPath,
+  checkWritable,
   identityPath,
   readIdentityFile,
   writeIdentityFile,
   writePrivateFile,
 } from './identity-file.ts'
 export type { IdentityFile } from './identity-file.ts'
+export { signingKeyOf } from './signing-key.ts'
 export { readTokenFile, removeTokenFile, tokenEndMs, writeTokenFile } from './token-file.ts'
 export { decodeInvite, encodeInvite } from '../../base/index.ts'
 export type { Invitation } from '../../base/index.ts'

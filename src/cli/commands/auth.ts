@@ -3,6 +3,7 @@ import { Command } from 'commander'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { keyCommands } from './auth-keys.ts'
 
 const examples = `
 Examples:
@@ -12,17 +13,23 @@ Examples:
   nitrostate auth enable
 
   # from then on, every command needs a user
-  NITROSTATE_USER=root NITROSTATE_PASSWORD=... nitrostate user list`
+  NITROSTATE_USER=root NITROSTATE_PASSWORD=... nitrostate user list
+
+  # on BFT: review who has a key, then let no member act as a user
+  nitrostate auth keys
+  nitrostate auth require-signatures --operator-key op.key`
 
 export function authCommand(context: CliContext): Command {
-  return new Command('auth')
-    .description('enable or disable permissions')
+  const group = new Command('auth')
+    .description('enable or disable permissions, and on BFT require signatures')
     .addHelpText('after', examples)
     .addCommand(switchCommand(context, 'enable', 'enable permissions: users may do only what their roles allow'))
     .addCommand(
       switchCommand(context, 'disable', 'disable permissions: everybody may do everything; users and roles are kept'),
     )
     .addCommand(statusCommand(context))
+  for (const command of keyCommands(context)) group.addCommand(command)
+  return group
 }
 
 function switchCommand(context: CliContext, word: 'enable' | 'disable', description: string): Command {

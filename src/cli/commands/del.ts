@@ -7,6 +7,7 @@ import { note } from '../context.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { receiptOption } from '../signing.ts'
 import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
@@ -31,6 +32,7 @@ export function delCommand(context: CliContext): Command {
   return addKeyRange(command)
     .option('--all', 'delete every key of the store')
     .addOption(ifRevisionOption(1).conflicts(['prefix', 'start', 'end', 'all']))
+    .addOption(receiptOption())
     .addHelpText('after', examples)
     .action(async (key: string | undefined, options: DelOptions, self: Command) => {
       const range = options.all === true ? {} : keyRange(options.prefix, options)

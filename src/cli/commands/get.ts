@@ -7,6 +7,7 @@ import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, valueFor } from '../output.ts'
 import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
+import { receiptOption } from '../signing.ts'
 
 interface Options {
   readonly rev?: number
@@ -27,6 +28,7 @@ export function getCommand(context: CliContext): Command {
       new Option('--rev <revision>', 'print the value that the key had at this revision').argParser(integer(1)),
     )
     .addOption(consistencyOption())
+    .addOption(receiptOption())
     .addHelpText('after', examples)
     .action(async (key: string, { rev, consistency }: Options, command: Command) => {
       await withClient(context, command, async ({ store }, { output, timeoutMs }) => {

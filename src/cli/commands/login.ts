@@ -4,9 +4,9 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
-import { Identity, enter } from '../../client/index.ts'
+import { Identity, encryptionByName, enter } from '../../client/index.ts'
 import {
   checkIdentityPath,
   decodeInvite,
@@ -17,9 +17,12 @@ import {
   writeTokenFile,
 } from '../../identity/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
+import { endpointList } from '../arguments.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { identityFileFor, identityOf, inviteText } from '../identity.ts'
 import { writeText } from '../output.ts'
+import { addKey, clusterIdOf, inCluster, noteKey, renewByKey } from './login-key.ts'
+import type { ClusterFlags } from './login-key.ts'
 
 const examples = `
 The identity is kept in a file that only you can read, and renewed by itself. Give the invite as
@@ -30,23 +33,51 @@ Examples:
   nitrostate login nsi1.AbC...                    # use an invite
   eval "$(nitrostate login --etcd certs)"         # the same identity for etcdctl
   nitrostate login nsi1.AbC... --identity ci.json # in a file of its own
-  nitrostate login --with-token < token.txt       # a token from an OIDC provider`
+  nitrostate login --with-token < token.txt       # a token from an OIDC provider
+  nitrostate login --add-key                      # on BFT: a signing key for an older identity
+  nitrostate login --renew --cluster ID           # on BFT: go on after a restore`
 
-interface LoginFlags {
+interface LoginFlags extends ClusterFlags {
+  readonly addKey?: true
+  readonly renew?: true
   readonly identity?: string
   readonly etcd?: string
   readonly withToken?: true
 }
 
 export function loginCommand(context: CliContext): Command {
+  const others = ['withToken', 'etcd']
   return new Command('login')
     .description('use an invite: get an identity, which all commands use from then on')
     .argument('[invite]', 'the invite; @FILE or - reads it from a file or standard input')
     .option('--identity <file>', 'keep the identity in this file (env: NITROSTATE_IDENTITY)')
     .option('--with-token', 'log in with the token on standard input, such as one from an OIDC provider')
     .option('--etcd <dir>', 'write certificates and key for etcdctl, and print the variables that it needs')
+    .addOption(
+      new Option('--add-key', 'on BFT: give the identity a key that signs commands').conflicts([
+        ...others,
+        'renew',
+        'trust',
+      ]),
+    )
+    .addOption(new Option('--renew', "on BFT: get another certificate by the identity's signing key").conflicts(others))
+    .option('--endpoints <host:port,...>', 'addresses of members, if the cluster has moved', endpointList)
+    .option('--trust <id>', 'id of the authority, if it was replaced', authorityIdOf)
+    .option('--cluster <id>', 'on BFT: id of the cluster, which a restore changes', clusterIdOf)
     .addHelpText('after', examples)
-    .action(async (invite: string | undefined, { identity: given, etcd, withToken }: LoginFlags) => {
+    .action(async (invite: string | undefined, _options: unknown, command: Command) => {
+      // The root command has an --endpoints, too, which gets the value.
+      const flags = command.optsWithGlobals<LoginFlags>()
+      const { identity: given, etcd, withToken } = flags
+      if (flags.addKey === true || flags.renew === true) {
+        if (invite !== undefined) throw new NitroError('InvalidArgument', '--add-key and --renew take no invite')
+        return (flags.renew === true ? renewByKey : addKey)(context, await fileFor(context, given), flags)
+      }
+      if (invite === undefined && (flags.endpoints ?? flags.trust ?? flags.cluster) !== undefined)
+        throw new NitroError(
+          'InvalidArgument',
+          '--endpoints, --trust and --cluster go with an invite, --add-key or --renew',
+        )
       if (withToken === true) {
         if (invite === undefined && etcd === undefined) return saveToken(context, given)
         throw new NitroError('InvalidArgument', '--with-token cannot be combined with an invite or --etcd')
@@ -57,9 +88,15 @@ export function loginCommand(context: CliContext): Command {
           'give an invite; "nitrostate invite --user NAME --data-dir DIR" on a member makes one',
         )
       }
-      if (invite !== undefined) await useInvite(context, await inviteText(context, invite), given)
+      if (invite !== undefined) await useInvite(context, await inviteText(context, invite), flags)
       if (etcd !== undefined) await writeForEtcd(context, homePath(etcd), given)
     })
+}
+
+/** Throws `InvalidArgument`. */
+function authorityIdOf(typed: string): string {
+  encryptionByName(typed, nodeCertificates)
+  return typed
 }
 
 async function fileFor(context: CliContext, given: string | undefined): Promise<string> {
@@ -81,15 +118,18 @@ async function saveToken(context: CliContext, given: string | undefined): Promis
   await note(context, `All commands log in with this token${until}; it is in ${file}`)
 }
 
-async function useInvite(context: CliContext, invite: string, given: string | undefined): Promise<void> {
-  const path = await fileFor(context, given)
-  const invitation = decodeInvite(invite)
+async function useInvite(context: CliContext, invite: string, flags: LoginFlags): Promise<void> {
+  const path = await fileFor(context, flags.identity)
+  const decoded = decodeInvite(invite)
+  const { endpoints = decoded.endpoints, trust = decoded.trust } = flags
+  const invitation = { ...decoded, endpoints, trust, key: decoded.key && inCluster(decoded.key, flags.cluster) }
   await checkIdentityPath(path)
   const content = await enter(invitation, nodeCertificates)
   await writeIdentityFile(path, content)
   await removeTokenFile(path)
   const { user } = new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs() })
   await note(context, `Logged in as ${user}; the identity is in ${path}`)
+  if (content.signing !== undefined) await noteKey(context, user, content.signing)
 }
 
 /** Writes the files that etcd's tools take, and prints the variables that name them. */

@@ -16,6 +16,7 @@ import { callFailure, changeFailure } from '../programs/hints.ts'
 import { argumentsOf } from '../programs/call-arguments.ts'
 import { nameOfFile, readModule } from '../programs/module-file.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { receiptOption } from '../signing.ts'
 import { skipCommand } from './program-skip.ts'
 
 const examples = `
@@ -137,6 +138,7 @@ function callCommand(context: CliContext): Command {
     .option('--json <json>', 'all arguments as JSON; or a file with it, or - for standard input')
     .option('--query', 'only read, without the log')
     .addHelpText('after', aboutArguments)
+    .addOption(receiptOption())
     .action(
       async (name: string, method: string, words: readonly string[], { json, query }: Options, command: Command) => {
         if (callsBuiltin(name))

@@ -4,6 +4,7 @@ import { integer, timeWithUnit } from '../arguments.ts'
 import { note, readInput, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { receiptOption } from '../signing.ts'
 import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 
 interface Options {
@@ -35,6 +36,7 @@ export function putCommand(context: CliContext): Command {
     )
     .option('--prev', 'also print the previous value')
     .addOption(ifRevisionOption(0).conflicts('prev'))
+    .addOption(receiptOption())
     .addHelpText('after', examples)
     .action(async (key: string, value: string | undefined, { lease, ttl, prev, ifRev }: Options, command: Command) => {
       await withClient(context, command, async ({ store }, { output, timeoutMs }) => {

@@ -1,6 +1,7 @@
 /** `nitrostate trust rotate|renew`: replaces the certificate authority and the cluster secret without shutting anybody out. */
 import { Command, Option } from 'commander'
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import { encodeKeyArgs } from '../../../execution/codec.ts'
 import type { Client } from '../../client/index.ts'
 import { RotationCalls, rotationPollMs } from '../../client/rotation.ts'
 import type { RotationStatus } from '../../client/rotation.ts'
@@ -62,7 +63,12 @@ export function renewCommand(context: CliContext): Command {
 
 async function begin(context: CliContext, client: Client, { login, output, timeoutMs }: SharedOptions): Promise<void> {
   const calls = new RotationCalls(client, { timeoutMs })
-  const { authority, previous } = await calls.begin()
+  const { authority, previous } = await calls.begin().catch(async (error: unknown) => {
+    if (!isNitroError(error, 'SignatureRequired')) throw error
+    // A member makes the new authority, but only an administrator's signed command lets it.
+    await client.engine.command('nitro trust', 'allowAuthority', encodeKeyArgs({}), { timeoutMs })
+    return calls.begin()
+  })
   // If this fails, the status lists the caller like anybody else.
   if (login?.identity !== undefined) await calls.follow(login.identity).catch(() => undefined)
   const sentence = `Authority ${authority} is trusted beside ${previous}. "${context.invocation} trust rotate --status" lists who has not renewed yet.`

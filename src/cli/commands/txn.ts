@@ -4,6 +4,7 @@ import { NitroError } from '../../../base/index.ts'
 import { parseJson } from '../../server/index.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { receiptOption } from '../signing.ts'
 import { buildTxn } from '../txn/document.ts'
 import { printResult } from '../txn/result.ts'
 import { parseTxn } from '../txn/text.ts'
@@ -36,6 +37,7 @@ Examples:
 export function txnCommand(context: CliContext): Command {
   return addSharedOptions(new Command('txn'))
     .description('run a transaction, read from standard input as lines or as JSON')
+    .addOption(receiptOption())
     .addHelpText('after', examples)
     .action(async (_options: unknown, command: Command) => {
       if (context.stdin.isTerminal) await note(context, 'Type the transaction, then press Ctrl-D.')

@@ -75,7 +75,7 @@ export async function connect<const List extends readonly Program[] = readonly [
   if (!isAsked && rest.endpoints !== undefined) return connectWith<List>(options as ConnectOptions<List>)
   const moved = isAsked ? undefined : endpointsOfEnvironment()
   const identity = await identityFrom(given, invite, moved)
-  const endpoints = rest.endpoints ?? moved ?? identity?.content.endpoints
+  const endpoints = rest.endpoints ?? moved ?? identity?.endpointsFor(Boolean(rest.verify))
   if (endpoints !== undefined) return connectWith<List>({ ...rest, endpoints, ...(identity && { identity }) })
   if (options === undefined) throw noEndpointsError()
   return connectWith<List>(options as ConnectOptions<List>)

@@ -86,6 +86,12 @@ export class Identity {
     return this.opened?.key
   }
 
+  /** The stored addresses. A client that verifies need not trust members, so it also dials those that it has learned. */
+  endpointsFor(verifies: boolean): readonly string[] {
+    const { endpoints, signing } = this.content
+    return verifies ? [...new Set([...endpoints, ...(signing?.members ?? [])])] : endpoints
+  }
+
   /** The id of the authority in use. */
   get trust(): string {
     return this.ports.certificates.trustOf(this.content.authority)

@@ -1,6 +1,7 @@
 /** Finds the key and the cluster id of a client with the option `verify`, and makes its verifier. */
 import { NitroError, capabilities, equalBytes, hex } from '../../../base/index.ts'
 import { Connector } from '../connector.ts'
+import { enrol, signerOf } from '../login/signer-of.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import type { Verification } from '../platform.ts'
@@ -10,12 +11,12 @@ import type { VerifierPorts } from './verifier.ts'
 
 export function verificationWith(ports: VerifierPorts): Verification {
   return {
-    async open(settings) {
+    enrol,
+    async open(settings, platform) {
       settings.signal?.throwIfAborted()
-      const signer = settings.verify?.signer
-      if (signer === undefined) throw new NitroError('InvalidArgument', 'verify needs a signer')
-      const clusterId = clusterIdOf(settings, signer)
-      if (clusterId === undefined) throw await withoutClusterId(settings)
+      const signer = await signerOf(settings, platform)
+      const clusterId = signer && clusterIdOf(settings, signer)
+      if (signer === undefined || clusterId === undefined) throw await withoutClusterId(settings)
       return new Verifier(withoutInvite(settings), { ...ports, signer, clusterId })
     },
   }
@@ -36,6 +37,11 @@ async function withoutClusterId(settings: ClientSettings): Promise<NitroError> {
   const hello = connector.current?.session.remote
   await connector.close()
   if (hello !== undefined && hello.capabilities?.includes(capabilities.bft) !== true) return onRaft()
+  if (settings.identity !== undefined && settings.verify?.signer === undefined) {
+    const message =
+      'verify needs an identity with a signing key: "nitrostate login --add-key" adds one, or use a new invite'
+    return new NitroError('InvalidArgument', message)
+  }
   const message =
     'verify must know the cluster, and the key was stored without its id: give verify: { clusterId }, ' +
     'which an operator reads in "nitrostate status --json", or use a new invite'

@@ -4,11 +4,14 @@
  * from the members that it doubts.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
-import type { Engine, ReadOptions, RequestOptions } from '../../api/index.ts'
+import type { Auth, Engine, ReadOptions, RequestOptions, Trust } from '../../api/index.ts'
 import type { ProofPorts } from '../../proofs/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
 import { atMost, inTime } from '../../waiting/index.ts'
 import type { Connector } from '../connector.ts'
+import { signedAuth } from '../login/signed-auth.ts'
+import { signedTrust } from '../login/signed-trust.ts'
+import type { SignedTrustPorts } from '../login/signed-trust.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import { FrameSender } from './frame-sender.ts'
@@ -188,6 +191,27 @@ export class Verifier {
       },
     }
     return engine
+  }
+
+  /** Returns `auth` and `trust` as signed commands. `engine` comes from {@link over}. */
+  management(
+    engine: Engine,
+    byCalls: { readonly auth: Auth; readonly trust: Trust },
+    authority: SignedTrustPorts['authority'],
+  ): typeof byCalls {
+    const { random } = this.settings.ports
+    const cluster: SignedTrustPorts['cluster'] = () => {
+      const { trusted } = this.light
+      const members = trusted?.tableOf(trusted.newest)?.members.map(({ address }) => address) ?? []
+      const given = this.links.all.filter(({ isGiven }) => isGiven).map(({ address }) => address)
+      const isAtMember = given.some((address) => members.includes(address))
+      const endpoints = isAtMember ? members : given
+      return { clusterId: this.options.clusterId, epoch: trusted?.newest ?? 0, endpoints }
+    }
+    return {
+      auth: signedAuth(engine, byCalls.auth, random),
+      trust: signedTrust({ engine, byCalls: byCalls.trust, random, authority, cluster }),
+    }
   }
 
   private async prepare(
