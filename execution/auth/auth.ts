@@ -43,12 +43,16 @@ export class Auth {
   signingKey: Uint8Array = emptyBytes
   /** What has been written since billing last reset this. */
   writtenBytes = 0
-  /** While users must sign their commands: the role that unsigned commands keep, or '' for none. */
+  /**
+   * While users must sign their commands: the role that unsigned commands keep, or '' for none. Invariant: authentication
+   * is then enabled.
+   */
   unsignedRole: string | undefined
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
   private readonly records = new HashedRecords('users and roles')
   private readonly access = new Map<string, UserAccess>()
+  private ofUnsigned: UserAccess | undefined
 
   /** Undefined until the first change, so that a cluster that never used auth stores and hashes no auth metadata. */
   get standing(): AuthMetadata | undefined {
@@ -67,16 +71,23 @@ export class Auth {
     this.signingKey = signingKey.slice()
   }
 
-  /** Disables authentication. Users and permissions are kept. */
+  /** Disables authentication. Users and permissions are kept. Throws `InvalidAuthManagement`. */
   disable(): void {
     if (!this.enabled) return
+    if (this.unsignedRole !== undefined)
+      throw lockout('authentication stays enabled while signatures are required; the operators can end that')
     this.enabled = false
     this.signingKey = emptyBytes
     this.changed()
   }
 
-  /** Sets {@link unsignedRole}. The role need not exist, since a member could delete it before the order arrives. */
+  /**
+   * Sets {@link unsignedRole}. The role need not exist, since a member could delete it before the order arrives. Throws
+   * `AuthNotEnabled`, `InvalidAuthManagement`, `KeyTooLarge`.
+   */
   requireSignatures(unsignedRole: string | undefined): void {
+    if (unsignedRole === this.unsignedRole) return
+    if (!this.enabled) throw new NitroError('AuthNotEnabled', 'enable authentication before you require signatures')
     if (unsignedRole === root) throw lockout('with the role root, unsigned commands could still do everything')
     checkLength(unsignedRole ?? '')
     this.unsignedRole = unsignedRole
@@ -216,6 +227,11 @@ export class Auth {
     return access
   }
 
+  /** The permissions of {@link unsignedRole}. Cached until the next change. */
+  get unsignedAccess(): UserAccess {
+    return (this.ofUnsigned ??= accessFrom(this.roles.get(this.unsignedRole ?? '')?.permissions ?? [], false))
+  }
+
   /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     return this.records.seal()
@@ -240,6 +256,7 @@ export class Auth {
   private changed(): void {
     this.revision++
     this.access.clear()
+    this.ofUnsigned = undefined
   }
 
   private putUser(user: StoredUser): void {

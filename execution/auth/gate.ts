@@ -79,10 +79,22 @@ export class Gate {
     }
   }
 
+  /**
+   * Throws unless the caller may ask to renew a lease. Where ownership decides, the handler reports a lease of others as
+   * gone. A refusal would hit all leases of the command, and anybody can grant the id of one that has ended.
+   */
+  renewal(caller: NormalizedCaller, id: number): void {
+    if (caller.kind === 'signer' && this.auth.unsignedRole !== undefined) return
+    if (this.leases.ownerOf(id) === '') this.lease(caller, 'write', id)
+  }
+
   /** Throws unless the keys of all leases may be read: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   allLeases(caller: NormalizedCaller): void {
     this.user(caller)
-    for (const id of this.state.leaseKeys.leases()) this.lease(caller, 'read', id)
+    if (this.isRoot(caller)) return
+    this.meter.reserve(prices.sort * this.leases.count)
+    // The error of a verified read must be the same on all members.
+    for (const id of [...this.state.leaseKeys.leases()].sort((a, b) => a - b)) this.lease(caller, 'read', id)
   }
 
   /**
@@ -137,8 +149,9 @@ export class Gate {
   }
 
   /** Returns the caller's permissions, or undefined if no check applies. */
-  private accessOf({ isOwner, name, authRevision }: NormalizedCaller): UserAccess | undefined {
+  private accessOf({ isOwner, name, authRevision, kind }: NormalizedCaller): UserAccess | undefined {
     const { auth } = this
+    if (kind === 'unsignedRole') return auth.unsignedAccess
     if (isOwner || !auth.enabled) return undefined
     if (name === '') throw userEmpty()
     if (authRevision < auth.revision) throw oldRevision(auth.revision)

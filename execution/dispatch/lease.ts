@@ -1,6 +1,6 @@
 /**
  * The dispatch table and permission checks of the lease program. The machine of release 0.1.0 checks only `revoke`, so
- * the other commands are checked before they are proposed.
+ * the other commands are checked before they are proposed, and in the machine only where members are not trusted with that.
  */
 import type { leaseMethods } from '../format/command.ts'
 import { grantLease, keepAlive, listLeases, revokeLease, timeToLive } from '../programs/lease.ts'
@@ -12,7 +12,7 @@ const mayRevoke: PermissionCheck = (gate, caller, args) => gate.lease(caller, 'w
 
 const mayKeepAlive: PermissionCheck = (gate, caller, args) => {
   gate.user(caller)
-  for (let left = args.uint(); left > 0; left--) gate.lease(caller, 'write', args.uint())
+  for (let left = args.uint(); left > 0; left--) gate.renewal(caller, args.uint())
 }
 
 const mayInspect: PermissionCheck = (gate, caller, args) => {

@@ -11,6 +11,7 @@ import type { Modules } from '../modules/modules.ts'
 import type { TxnContext } from '../programs/txn.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import type { Sender } from '../signed/sender.ts'
+import type { SignedSessions } from '../signed/sessions.ts'
 import type { Settings } from '../space/settings.ts'
 import type { Trust } from '../trust/trust.ts'
 
@@ -27,6 +28,7 @@ export interface BuiltinContext extends TxnContext {
   /** Who has signed the command, if anybody has. */
   readonly sender: Sender
   readonly sessions: Sessions
+  readonly signedSessions: SignedSessions
   readonly settings: Settings
   readonly trust: Trust
 }
@@ -52,7 +54,10 @@ export interface Row {
 export interface CommandRow<MethodNumber extends number = number> extends Row {
   /** The number of the method in the log. */
   readonly number: MethodNumber
-  /** A further check by the member that is asked, before it proposes the command. Unlike `permission`, it may differ between releases. */
+  /**
+   * A further check by the member that is asked, before it proposes the command. The machine makes it only for signed
+   * commands, and for the role that unsigned commands keep.
+   */
   readonly proposalPermission?: PermissionCheck
   /** Only the owner of a member's process may send the command, even while authentication is disabled. */
   readonly membersOnly?: true

@@ -11,11 +11,11 @@ import { noFlag } from './row.ts'
 import type { Table } from './row.ts'
 
 function refuseFrame(): never {
-  throw new NitroError('InvalidArgument', 'a frame has neither session nor caller, and is in no other frame')
+  throw new NitroError('InvalidArgument', 'the frame is malformed, or names a session or a caller')
 }
 
 function refuseQuery(): never {
-  throw new NitroError('InvalidArgument', 'a verified read must be in a signed frame, and has no session')
+  throw new NitroError('InvalidArgument', 'a verified read must be in a signed frame')
 }
 
 export const signedTable: Table<typeof signedMethods> = {

@@ -249,6 +249,8 @@ export class CommandHeader {
   callerAt = -1
   callerEnd = -1
   authRevision = 0
+  /** Start of what follows session and caller. */
+  programAt = 0
   /** A built-in's code, or 0: then the names are given by the offsets below. */
   program = 0
   method = 0
@@ -281,6 +283,7 @@ export function decodeCommandHeader(bytes: Uint8Array, start: number, end: numbe
   }
   if ((flags & commandFlags.caller) !== 0) readCaller(bytes, end, out)
   if (end - cursor < 2) throw malformed('no program')
+  out.programAt = cursor
   out.program = bytes[cursor++] as number
   if (out.program === 0) {
     const nameLength = readUint(bytes, end)

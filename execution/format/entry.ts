@@ -15,8 +15,9 @@
  * Raft's own empty entry has no bytes at all and never reaches this module.
  */
 import { NitroError, assert, hash128Into, isNitroError } from '../../base/index.ts'
-import { CommandHeader, decodeCommandHeader } from './command.ts'
+import { CommandHeader, builtins, callsBuiltin, decodeCommandHeader, signedMethods } from './command.ts'
 import { maxEntryBytes, maxEntryCommands } from './limits.ts'
+import { decodeSignedQueryArgs, frameAt } from './signed-codec.ts'
 
 /** The bytes before an entry's body. */
 export const entryHeaderBytes = 32
@@ -185,8 +186,8 @@ export function commandLengthAt(bytes: Uint8Array, at: number): number {
 
 /**
  * Scans an entry before it is applied, so that the node can stop before any command has an effect. Throws
- * `UnsupportedFormat` for a command of a later version, and any error that `check` throws. Malformed commands are
- * skipped here and get their error as a result when they are applied.
+ * `UnsupportedFormat` for a command of a later version, also in a frame, and any error that `check` throws; `check` sees
+ * no command in a frame. Malformed commands are skipped here and get their error as a result when they are applied.
  */
 export function refuseUnknown(entry: Uint8Array, count: number, check: (header: CommandHeader) => void): void {
   let at = entryHeaderBytes
@@ -198,12 +199,21 @@ export function refuseUnknown(entry: Uint8Array, count: number, check: (header: 
     } catch (thrown) {
       if (!isNitroError(thrown, 'MalformedFrame')) throw thrown
     }
+    frameAt(entry, at + 4, end)?.commands.forEach(refuseUnknownInFrame)
     at = end
   }
 }
 const scratchHeader = new CommandHeader()
 
-/** Whether an entry has a command for a user's program. One that cannot be read has none. */
+function refuseUnknownInFrame(command: Uint8Array): void {
+  try {
+    decodeCommandHeader(command, 0, command.length, scratchHeader)
+  } catch (thrown) {
+    if (!isNitroError(thrown, 'MalformedFrame')) throw thrown
+  }
+}
+
+/** Whether an entry has a command or a verified read for a user's program. One that cannot be read has none. */
 export function callsUserProgram(entry: Uint8Array): boolean {
   for (let at = entryHeaderBytes; at < bodyEndOf(entry);) {
     const end = at + 4 + commandLengthAt(entry, at)
@@ -214,9 +224,23 @@ export function callsUserProgram(entry: Uint8Array): boolean {
     } catch (thrown) {
       if (!isNitroError(thrown)) throw thrown
     }
+    if (frameAt(entry, at + 4, end)?.commands.some(isForUserProgram) === true) return true
     at = end
   }
   return false
+}
+
+/** For a command of a frame. */
+function isForUserProgram(command: Uint8Array): boolean {
+  try {
+    decodeCommandHeader(command, 0, command.length, scratchHeader)
+    const { program, method, argsAt } = scratchHeader
+    if (program !== builtins.signed || method !== signedMethods.query) return program === 0
+    return !callsBuiltin(decodeSignedQueryArgs(command.subarray(argsAt)).program)
+  } catch (thrown) {
+    if (!isNitroError(thrown)) throw thrown
+    return false
+  }
 }
 
 /** The header is the seed of the body's hash, so that one pass covers both sides of the checksum field. */

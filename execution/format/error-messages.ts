@@ -98,18 +98,33 @@ const adviceByFailure: ReadonlyMap<unknown, string> = new Map([
 
 const moreMemberFuel = 'let the operator raise the rate with "nitrostate member fuel"'
 
+/** Why a command of a signed frame was refused, by `details.reason`. */
+const faultsInFrame: ReadonlyMap<unknown, string> = new Map([
+  ['notForFrames', 'only members send this command, and never in a signed frame'],
+  ['namesCaller', 'a signed command runs as its signer, and can name no caller'],
+  ['needsSession', 'this signed command needs a session, or a replay would run it twice'],
+  ['takesNoSession', 'this signed command takes no session'],
+  ['numberTaken', 'another command of the session has this number'],
+  ['notVerifiable', 'members answer this query outside the log, so it cannot be verified: ask it without verify'],
+])
+
 type Describe = (details: ErrorDetails) => string | undefined
 
 const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   LimitExceeded: (details) => lackOfFuel(details) ?? exceededLimit(details),
-  Overloaded: ({ resource }) =>
-    resource === 'fuel'
-      ? `the member has used up its fuel: spread the load over the members, or ${moreMemberFuel}`
-      : undefined,
-  Unavailable: ({ reason }) =>
-    reason === 'maker' ? 'no current member has signed the command; send it again' : undefined,
+  Overloaded: overload,
+  Unavailable: ({ reason, date }) => {
+    if (date !== undefined) return 'the date of the session is not current; open another with the date in the details'
+    return reason === 'maker' ? 'no current member has signed the command; send it again' : undefined
+  },
+  AuthFailed: ({ reason }) =>
+    reason === 'key' ? 'the key that has signed the command is no key of its user: it needs a new invite' : undefined,
+  SignatureRequired: ({ role }) =>
+    role === undefined
+      ? undefined
+      : `the cluster requires signatures, and the role ${formatDetail(role)} of unsigned commands does not allow this one`,
   NoSpace: lackOfSpace,
-  InvalidArgument: exceededLimit,
+  InvalidArgument: (details) => faultsInFrame.get(details['reason']) ?? exceededLimit(details),
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),
@@ -158,6 +173,12 @@ function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
     : `too many ${counted}: the limit ${name} is ${limit}`
 }
 
+function overload({ resource }: ErrorDetails): string | undefined {
+  if (resource === 'answer') return 'the answer to the signed frame is full; send the command in another frame'
+  if (resource !== 'fuel') return undefined
+  return `the member has used up its fuel: spread the load over the members, or ${moreMemberFuel}`
+}
+
 function lackOfFuel({ name, limit }: ErrorDetails): string | undefined {
   if (name === 'rareFunctionTypes')
     return 'this member has deployed too many rare function types: deploy through another member, or tomorrow'
@@ -189,7 +210,8 @@ function missing(details: ErrorDetails): string | undefined {
   return undefined
 }
 
-function wrongUser({ user, access, known }: ErrorDetails): string | undefined {
+function wrongUser({ user, access, known, lease }: ErrorDetails): string | undefined {
+  if (lease !== undefined) return `lease ${formatDetail(lease)} was not granted by a signed command of this user`
   if (user === undefined || access !== undefined) return undefined
   return known === undefined ? `there is no user ${formatDetail(user)}` : 'only root may do this'
 }

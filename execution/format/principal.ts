@@ -27,6 +27,8 @@ export interface NormalizedCaller {
   readonly isOwner: boolean
   readonly name: string
   readonly authRevision: number
+  /** `signer`: the user has signed the command. `unsignedRole`: no user, but the role that unsigned commands keep. */
+  readonly kind?: 'signer' | 'unsignedRole'
 }
 
 /** The caller in the machine's form. */

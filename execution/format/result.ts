@@ -27,6 +27,13 @@ export type Result =
 
 const executedByStatus: readonly Executed[] = ['no', 'maybe', 'yes']
 
+/** Older clients make the message "USER has no role that may ACCESS this" of these details, and show no others. */
+const unsigned = {
+  user: 'the cluster requires signatures, which need a client of release 0.3.0: an unsigned command',
+  access: 'write',
+  reason: 'SignatureRequired',
+} as const
+
 const messageCharsMax = 2048
 
 /** The first byte of a result that is not an error. */
@@ -58,7 +65,8 @@ export function explainedResult(error: NitroError, message: string = error.messa
 
 /**
  * Converts a result for a receiver of a release before 0.3.0, which reads no message. It does not know `NoSpace` either, and
- * would discard the edits of a document for an unknown code, so it gets `DiskFull`. Throws as {@link decodeResult} does.
+ * would discard the edits of a document for an unknown code, so it gets `DiskFull`. For `SignatureRequired` it gets
+ * `PermissionDenied`. Throws as {@link decodeResult} does.
  */
 export function withoutMessage(result: Uint8Array): Uint8Array {
   if (result[0] === okStatus) return result
@@ -67,6 +75,7 @@ export function withoutMessage(result: Uint8Array): Uint8Array {
   const code = reader.string()
   const details = decodeValueFrom(reader) as ErrorDetails
   if (code === 'NoSpace') return errorResult(new NitroError('DiskFull', '', { executed: 'no', details }))
+  if (code === 'SignatureRequired') return errorResult(new NitroError('PermissionDenied', '', { details: unsigned }))
   return result.subarray(0, reader.at)
 }
 

@@ -14,9 +14,7 @@
  * begins with the date 0. If that is too old, the refusal has the current one ({@link dateForNextOpen}). The client must
  * take a new random id for each date that it signs; then no date, whoever made it up, can open an id twice.
  */
-import { ByteReader, ByteWriter, NitroError, assert, concatBytes, utf8 } from '../../base/index.ts'
-import { answerBytes } from './answer-codec.ts'
-import type { Answer } from './answer-codec.ts'
+import { ByteReader, ByteWriter, NitroError, assert, concatBytes, isNitroError, utf8 } from '../../base/index.ts'
 import { authLimits } from './auth-limits.ts'
 import { builtins, signedMethods } from './command.ts'
 import type { CommandHeader } from './command.ts'
@@ -38,7 +36,7 @@ export const queryNonceBytes = 16
 export const signedLimits = {
   /** Once the results of a frame have so many bytes, its other commands get `Overloaded`, and need a new frame. */
   frameAnswerBytes: 1_048_576,
-  /** The sessions of one user; opening one more evicts that user's least recently used. */
+  /** The sessions of one user, unless the limit `sessions` is lower; opening one more evicts that user's least recently used. */
   sessionsOfUser: 1000,
 } as const
 
@@ -121,6 +119,17 @@ export function decodeFrameCommand(command: Uint8Array): SignedFrame {
   return { user, publicKey, commands, body, signature }
 }
 
+/** The frame in `bytes[start, end)`; undefined for any other command, and for a frame that is malformed. */
+export function frameAt(bytes: Uint8Array, start: number, end: number): SignedFrame | undefined {
+  if (bytes[start] !== 0 || bytes[start + 1] !== builtins.signed) return undefined
+  try {
+    return decodeFrameCommand(bytes.subarray(start, end))
+  } catch (thrown) {
+    if (isNitroError(thrown, 'MalformedFrame')) return undefined
+    throw thrown
+  }
+}
+
 /** Builds the answer to a frame. */
 export class FrameAnswerWriter {
   private readonly writer = new ByteWriter(256)
@@ -133,9 +142,9 @@ export class FrameAnswerWriter {
     return this.writer.length
   }
 
-  add(isStored: boolean, answer: Answer): void {
+  add(isStored: boolean, result: Uint8Array): void {
     this.writer.u8(isStored ? 1 : 0)
-    this.writer.blob(answerBytes(answer))
+    this.writer.blob(result)
   }
 
   /** The ok result with all that was added. */

@@ -27,6 +27,13 @@ export const prices = {
   moduleCrash: 2_000_000,
   /** A byte of a deployed module, which every member validates and compiles. */
   moduleByte: 250,
+  /** A signed frame, whose signature voters verify in other threads. */
+  frame: 20_000,
+  /** A command in a frame, and each of its bytes: both its session and its receipt hash it. */
+  signedCommand: 3_000,
+  signedByte: 10,
+  /** A verified read of a program in code, whose time and result no member may count. */
+  queryOfCode: 100_000,
 } as const
 
 /** What a command that runs costs in addition, for itself and for each byte of its arguments. */
@@ -43,7 +50,7 @@ const surcharges: Readonly<Record<Builtin, readonly [command: number, byte: numb
   draws: [50_000, 20],
   modules: [50_000, 20],
   cluster: [50_000, 20],
-  signed: [5_000, 0],
+  signed: [0, 0],
 }
 const surchargesByCode = byCode((program) => surcharges[program])
 

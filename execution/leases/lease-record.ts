@@ -3,12 +3,14 @@
  *
  *   key    'l', u64 big-endian id
  *   value  u8 format 1, uint ttlMs, uint deadline, 16 bytes: hash of the id and everything before
+ *
+ * A lease with an owner has format 2, and the owner's name after the deadline.
  */
 import { ByteReader, ByteWriter, NitroError, hash128Into, isNitroError } from '../../base/index.ts'
 import { Lease } from './lease.ts'
 import { damaged } from '../keys/record.ts'
 
-const leaseFormat = 1
+const formats = { plain: 1, owned: 2 } as const
 const prefix = 0x6c
 const idBytes = 8
 const hashBytes = 16
@@ -67,15 +69,17 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): Lease {
 function write(lease: Lease): void {
   writer.clear()
   writer.u64(lease.id)
-  writer.u8(leaseFormat)
+  writer.u8(lease.owner === '' ? formats.plain : formats.owned)
   writer.uint(lease.ttlMs)
   writer.uint(lease.deadline)
+  if (lease.owner !== '') writer.latin1(lease.owner)
 }
 
 function read(id: number, reader: ByteReader): Lease {
   const format = reader.u8()
-  if (format !== leaseFormat) throw new NitroError('UnsupportedFormat', `lease record of format ${format}`)
-  const lease = new Lease(id, reader.uint(), reader.uint())
+  if (format !== formats.plain && format !== formats.owned)
+    throw new NitroError('UnsupportedFormat', `lease record of format ${format}`)
+  const lease = new Lease(id, reader.uint(), reader.uint(), format === formats.owned ? reader.latin1() : '')
   reader.finish()
   hashLease(lease)
   return lease

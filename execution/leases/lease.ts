@@ -6,6 +6,8 @@ export class Lease {
   readonly id: number
   /** Time to live, in ms of log time. */
   readonly ttlMs: number
+  /** The user whose signed command granted the lease, as latin1; empty for any other lease. */
+  readonly owner: string
   /** The log time at which the lease expires. It never decreases. */
   deadline: number
   /** Its index in the deadline heap, or -1 once it has ended. */
@@ -17,7 +19,8 @@ export class Lease {
   /** Whether the next seal must write the record. */
   isDirty = false
 
-  constructor(id: number, ttlMs: number, deadline: number) {
+  constructor(id: number, ttlMs: number, deadline: number, owner = '') {
+    this.owner = owner
     this.id = id
     this.ttlMs = ttlMs
     this.deadline = deadline

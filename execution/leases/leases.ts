@@ -5,6 +5,8 @@
  * A lease expires when log time reaches its deadline. From then on every operation treats the lease as ended, although
  * it may take some entries until the lease is swept (`leaseExpiriesPerEntry`) and its keys are deleted. If the id of an
  * overdue lease is granted anew, the old lease is swept at that moment.
+ *
+ * A lease that a signed command grants belongs to its signer. {@link LeaseRights} says what others may do with it.
  */
 import { NitroError, addHash, assert, subtractHash } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -37,7 +39,21 @@ export interface DocumentRemover {
   remove(key: string, revision: number): boolean
 }
 
+/** What the running command may do with leases, by the name of their owner, which is empty if they have none. */
+export interface LeaseRights {
+  /** The owner of the leases that it grants. */
+  readonly newOwner: string
+  /** Whether it may revoke a lease, and end or change the grants under it. */
+  mayEnd(owner: string): boolean
+  /** Whether it may renew a lease, attach keys to it, and acquire under it. */
+  mayUse(owner: string): boolean
+  /** Whether it is unsigned although signatures are required. */
+  readonly isRestricted: boolean
+}
+
 export class Leases {
+  /** Set once, when the machine is assembled. */
+  rights: LeaseRights = { newOwner: '', mayEnd: () => true, mayUse: () => true, isRestricted: false }
   /** Set once, when the machine is assembled. */
   documents: DocumentRemover | undefined
   /** Set once, when the machine is assembled. */
@@ -87,6 +103,27 @@ export class Leases {
     return lease
   }
 
+  /** The owner of a lease, overdue or not; empty if it has none, or does not exist. */
+  ownerOf(id: number): string {
+    return this.byId.get(id)?.owner ?? ''
+  }
+
+  /** Throws `PermissionDenied` unless the running command may end this lease. */
+  checkEnd(id: number): void {
+    if (!this.rights.mayEnd(this.ownerOf(id))) throw notOwned(id)
+  }
+
+  /** Throws `PermissionDenied` unless the running command may use this lease. */
+  checkUse(id: number): void {
+    if (!this.rights.mayUse(this.ownerOf(id))) throw notOwned(id)
+  }
+
+  /** How many leases there may be after a grant by the running command. A member can't take those that signers need. */
+  get countMax(): number {
+    const { leases } = this.limits
+    return this.rights.isRestricted ? Math.ceil(leases / 2) : leases
+  }
+
   /** The ids of all leases that are not overdue, ascending. */
   ids(): number[] {
     const ids: number[] = []
@@ -125,20 +162,20 @@ export class Leases {
       this.end(known)
       this.ended?.settle()
     }
-    if (this.byId.size >= this.limits.leases) throw tooMany('leases', this.limits.leases)
+    if (this.byId.size >= this.countMax) throw tooMany('leases', this.countMax)
     const chosen = id === 0 ? this.nextId(this.counter) : id
     if (id === 0) this.counter = chosen
-    const lease = new Lease(chosen, ttlMs, this.logTime + ttlMs + this.graceMs)
+    const lease = new Lease(chosen, ttlMs, this.logTime + ttlMs + this.graceMs, this.rights.newOwner)
     this.byId.set(chosen, lease)
     this.heap.add(lease)
     this.touch(lease)
     return lease
   }
 
-  /** Renews a lease. Returns its time to live, or 0 if there is no such lease. */
+  /** Renews a lease. Returns its time to live, or 0 if the running command has no such lease. */
   keepAlive(id: number): number {
     const lease = this.find(id)
-    if (lease === undefined) return 0
+    if (lease === undefined || !this.rights.mayUse(lease.owner)) return 0
     const deadline = this.logTime + lease.ttlMs + this.graceMs
     if (deadline !== lease.deadline) {
       lease.deadline = deadline
@@ -148,9 +185,11 @@ export class Leases {
     return lease.ttlMs
   }
 
-  /** Ends a lease and deletes its keys in one revision. Returns how many keys it had. Throws `LeaseNotFound`. */
+  /** Ends a lease and deletes its keys in one revision. Returns how many keys it had. Throws `LeaseNotFound`, `PermissionDenied`. */
   revoke(id: number): number {
-    const deleted = this.end(this.get(id))
+    const lease = this.get(id)
+    this.checkEnd(id)
+    const deleted = this.end(lease)
     this.ended?.settle()
     return deleted
   }
@@ -173,9 +212,10 @@ export class Leases {
     return this.end(first)
   }
 
-  /** Throws `LeaseNotFound`, or `LimitExceeded` if `more` keys do not fit the lease. */
+  /** Throws `LeaseNotFound`, `PermissionDenied`, or `LimitExceeded` if `more` keys do not fit the lease. */
   checkAttach(id: number, more: number): void {
     this.get(id)
+    this.checkUse(id)
     const { leaseKeys } = this.limits
     if (this.state.leaseKeys.count(id) + more > leaseKeys) throw tooMany('leaseKeys', leaseKeys)
   }
@@ -254,6 +294,10 @@ export class Leases {
 /** The error of a grant under an id that is taken. */
 export function leaseExists(id: number): NitroError {
   return new NitroError('LeaseExists', `lease ${id} exists`, { details: { lease: id } })
+}
+
+function notOwned(id: number): NitroError {
+  return new NitroError('PermissionDenied', '', { details: { lease: id } })
 }
 
 function tooMany(name: 'leases' | 'leaseKeys', limit: number): NitroError {

@@ -53,21 +53,26 @@ export class Billing {
 
   /** Call it after the entry's expiries, which nobody pays for. */
   startEntry(maker: number, elapsedMs: number): void {
-    const { buckets, makers, meter, sessions } = this.parts
+    const { buckets, makers, meter, sessions, signedSessions } = this.parts
     makers.startEntry(maker)
     buckets.refill(elapsedMs)
     if (meter.paid.size > 0) meter.paid.clear()
     sessions.usesBeforeEntry = sessions.uses
+    signedSessions.startEntry()
     this.takeWork()
   }
 
-  /** Returns the answer to a command that must not run. Otherwise {@link settle} must follow. */
-  admit(entry: Uint8Array, header: CommandHeader, commandBytes: number): Uint8Array | undefined {
+  /**
+   * Returns the answer to a command that must not run. Otherwise {@link settle} must follow. `asked` is the program that a
+   * verified read asks.
+   */
+  admit(entry: Uint8Array, header: CommandHeader, commandBytes: number, asked = ''): Uint8Array | undefined {
     const { buckets, makers, meter } = this.parts
     if (makers.refusal !== undefined) return makers.refusal
     const { rate } = buckets
     this.account = undefined
-    if (rate === 0 || !(buckets.limitsAll || this.isForModules(entry, header))) return undefined
+    if (rate === 0 || !(buckets.limitsAll || this.isForModules(entry, header) || this.parts.modules.has(asked)))
+      return undefined
     const bucket = buckets.current
     if (bucket.used < rate) this.account = 'used'
     else if (mayOverdraw(header) && bucket.overdraft < buckets.overdraftMax) this.account = 'overdraft'
@@ -83,10 +88,10 @@ export class Billing {
   }
 
   /** Charges a command that was admitted. */
-  settle(commandBytes: number, answer: Answer): void {
+  settle(commandBytes: number, answer: Answer, surcharge = 0): void {
     const { buckets, makers, meter } = this.parts
     const { account } = this
-    const fuel = basePrice(commandBytes) + meter.used + this.takeWork() + prices.byte * answerLength(answer)
+    const fuel = basePrice(commandBytes) + surcharge + meter.used + this.takeWork() + prices.byte * answerLength(answer)
     meter.isOn = false
     meter.used = 0
     if (account === undefined) return
@@ -102,12 +107,14 @@ export class Billing {
 
   /** Returns the fuel of the writes and of the calls of modules since the last time. */
   private takeWork(): number {
-    const { documents, modules, sessions, state } = this.parts
+    const { documents, modules, sessions, signedSessions, state } = this.parts
     const { auth, trust } = this
-    const fuel = prices.byte * (auth.writtenBytes + trust.writtenBytes + sessions.rewrittenBytes) + modules.fuelOfCalls
+    const bytes = auth.writtenBytes + trust.writtenBytes + sessions.rewrittenBytes + signedSessions.rewrittenBytes
+    const fuel = prices.byte * bytes + modules.fuelOfCalls
     auth.writtenBytes = 0
     trust.writtenBytes = 0
     sessions.rewrittenBytes = 0
+    signedSessions.rewrittenBytes = 0
     modules.fuelOfCalls = 0
     return fuel + takeWrites(state) + takeWrites(documents.state)
   }

@@ -5,8 +5,10 @@
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { CommandHeader } from '../format/command.ts'
+import type { SignedQuery } from '../format/signed-codec.ts'
 import { builtinCommand, builtinQuery } from '../dispatch/all.ts'
 import type { BuiltinMethod } from '../dispatch/all.ts'
+import { priceOfQuery } from '../dispatch/query-prices.ts'
 import { noFlag } from '../dispatch/row.ts'
 import type { BuiltinContext } from '../dispatch/row.ts'
 
@@ -40,6 +42,19 @@ export class Builtins {
     this.requireFlag(row)
     const answer = row.handler(this.context, args, nowMs)
     return row.reusesBuffer === true && !this.lendsAnswers ? answer.slice() : answer
+  }
+
+  /** Answers a query in the log, after it has reserved its fuel. Returns undefined if no built-in program has this name. */
+  verifiedRead({ program, method, args }: SignedQuery): Uint8Array | undefined {
+    const { context } = this
+    const row = builtinQuery(program, method)
+    if (row === undefined) return undefined
+    this.requireFlag(row)
+    const price = priceOfQuery(row.program, method)
+    if (price === undefined)
+      throw new NitroError('InvalidArgument', '', { details: { reason: 'notVerifiable', program, method } })
+    if (context.meter.isOn) price(context, args)
+    return row.handler(context, args, context.leases.logTime)
   }
 
   private requireFlag({ flag, program }: BuiltinMethod): void {

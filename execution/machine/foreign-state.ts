@@ -73,7 +73,7 @@ export class ForeignState {
       leaseSum: leases.hash(),
       active: { programs: [], flags: [authFlag, productKeysFlag, settingsFlag] },
       auth: this.auth.standing,
-      space: encodeSpaceMetadata(this.parts),
+      space: encodeSpaceMetadata(this.parts, this.auth),
       nextBlock,
     })
     return sorted([...changes, ...leases.seal(), { key: metadataKey, value: metadata }])

@@ -26,6 +26,8 @@ import type { RecordHeader } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordId, Records } from '../keys/records.ts'
 import type { Sessions } from '../sessions/sessions.ts'
+import { isSignedSessionKey } from '../signed/session-record.ts'
+import type { SignedSessions } from '../signed/sessions.ts'
 import type { State } from '../keys/state.ts'
 import { entryBounds, isEntryKey } from '../format/sync-key.ts'
 import { firstStreamBlock, isStreamKey } from '../streams/keys.ts'
@@ -39,6 +41,7 @@ import type { MachineParts } from './parts.ts'
 export class Loader {
   private readonly state: State
   private readonly sessions: Sessions
+  private readonly signedSessions: SignedSessions
   private readonly leases: Leases
   private readonly sync: Sync
   private readonly versions: Versions
@@ -57,13 +60,15 @@ export class Loader {
   private firstBlock = 0
   private lastBlock = 0
 
-  constructor({ state, documents, streams, sessions, leases, sync, modules }: MachineParts, auth: Auth, trust: Trust) {
+  constructor(parts: MachineParts, auth: Auth, trust: Trust) {
+    const { state, documents, streams, sessions, signedSessions, leases, sync, modules } = parts
     this.documents = new DocumentLoader(documents)
     this.streams = new StreamLoader(streams)
     this.auth = auth
     this.trust = trust
     this.state = state
     this.sessions = sessions
+    this.signedSessions = signedSessions
     this.leases = leases
     this.sync = sync
     this.versions = modules.versions
@@ -82,6 +87,7 @@ export class Loader {
     else if (block !== undefined) this.loadBlock(block, value)
     else if (key[0] === metadataKey[0] && key.length === metadataKey.length) this.loadMetadata(value)
     else if (key[0] === 0x73) this.sessions.load(key, value)
+    else if (isSignedSessionKey(key)) this.signedSessions.load(key, value)
     else if (isLeaseKey(key)) this.leases.load(key, value)
     else if (isAuthKey(key)) this.auth.load(key, value)
     else if (isTrustKey(key)) this.trust.load(key, value)

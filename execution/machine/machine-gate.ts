@@ -4,10 +4,14 @@
  * authentication is enabled.
  *
  * All methods throw `UserEmpty`, `AuthOldRevision` or `PermissionDenied`, and `MalformedFrame` for malformed arguments.
+ *
+ * While signatures are required, an unsigned command must be allowed twice: to its caller, and to the role that such
+ * commands keep. Otherwise it gets `SignatureRequired`.
  */
-import { ByteReader, latin1 } from '../../base/index.ts'
+import { ByteReader, NitroError, isNitroError, latin1 } from '../../base/index.ts'
+import { displayName } from '../auth/auth.ts'
 import { Gate } from '../auth/gate.ts'
-import { builtins } from '../format/command.ts'
+import { builtins, streamMethods } from '../format/command.ts'
 import type { CommandHeader } from '../format/command.ts'
 import { programPermissionKey } from '../format/permission-key.ts'
 import { knownCaller } from '../format/principal.ts'
@@ -15,28 +19,81 @@ import type { Caller, NormalizedCaller } from '../format/principal.ts'
 import { prices } from '../fuel/prices.ts'
 import { builtinCommand, builtinQuery } from '../dispatch/all.ts'
 import type { CommandRow } from '../dispatch/row.ts'
+import { isAuditRecord, sendersOf } from '../dispatch/senders.ts'
+import type { LeaseRights } from '../leases/leases.ts'
+import type { FrameSigner } from '../signed/sender.ts'
 
-export class MachineGate extends Gate {
+const unsigned: NormalizedCaller = { isOwner: false, name: '', authRevision: 0, kind: 'unsignedRole' }
+
+export class MachineGate extends Gate implements LeaseRights {
+  /** Whose rights over leases the running command has; undefined for all rights. */
+  private acting: NormalizedCaller | undefined
+  newOwner = ''
+
   /** Throws unless a command may run, at the moment when it is applied. */
-  command(entry: Uint8Array, header: CommandHeader): void {
-    if (!this.auth.enabled) return
+  command(entry: Uint8Array, header: CommandHeader, signer: FrameSigner | undefined): void {
+    const { auth } = this
+    this.newOwner = signer?.name ?? ''
+    this.acting = undefined
+    if (!auth.enabled) return
+    if (signer !== undefined) {
+      // A signature proves the user anew, so it does not age as a login does.
+      this.acting = { isOwner: false, name: signer.name, authRevision: auth.revision, kind: 'signer' }
+      if (header.program === 0 || builtinCommand(header).needsNoKey !== true) this.check(this.acting, entry, header)
+      return
+    }
     const caller = callerOf(entry, header)
-    if (caller.isOwner) return
-    if (this.meter.isOn) this.chargePermissions(caller.name)
-    if (header.program === 0) {
-      this.key(caller, 'write', programPermissionKey(latin1(entry, header.nameAt, header.nameEnd)))
-    } else {
-      builtinCommand(header).permission(this, caller, new ByteReader(entry, header.argsAt, header.argsEnd))
+    this.acting = auth.unsignedRole === undefined ? caller : unsigned
+    if (auth.unsignedRole !== undefined) this.checkUnsigned(caller, entry, header, auth.unsignedRole)
+    if (!caller.isOwner) this.check(caller, entry, header)
+  }
+
+  mayEnd(owner: string): boolean {
+    const { acting } = this
+    return owner === '' || acting === undefined || acting.name === owner || this.isRoot(acting)
+  }
+
+  /** A member can grant a lease under any free id, and choose how long it lasts. So a signer must not rely on it. */
+  mayUse(owner: string): boolean {
+    if (owner !== '') return this.mayEnd(owner)
+    return this.acting?.kind !== 'signer' || this.auth.unsignedRole === undefined
+  }
+
+  get isRestricted(): boolean {
+    return this.acting === unsigned
+  }
+
+  private check(caller: NormalizedCaller, entry: Uint8Array, header: CommandHeader): void {
+    if (this.meter.isOn) this.chargePermissions(caller)
+    if (header.program === 0)
+      return this.key(caller, 'write', programPermissionKey(latin1(entry, header.nameAt, header.nameEnd)))
+    const row = builtinCommand(header)
+    row.permission(this, caller, argsOf(entry, header))
+    if (caller.kind !== undefined) row.proposalPermission?.(this, caller, argsOf(entry, header))
+  }
+
+  private checkUnsigned(caller: NormalizedCaller, entry: Uint8Array, header: CommandHeader, role: string): void {
+    const senders = sendersOf(header)
+    if (senders === 'member' || senders === 'anybody') return
+    const isAppend = header.program === builtins.streams && header.method === streamMethods.append
+    if (isAppend && caller.isOwner && isAuditRecord(argsOf(entry, header))) return
+    if (senders === 'signer' || role === '') throw new NitroError('SignatureRequired', '')
+    try {
+      this.check(unsigned, entry, header)
+    } catch (thrown) {
+      if (!isNitroError(thrown, 'PermissionDenied') && !isNitroError(thrown, 'UserEmpty')) throw thrown
+      throw new NitroError('SignatureRequired', '', { details: { role: displayName(role) } })
     }
   }
 
-  /** A user's permissions are merged anew after each change of users. No price may ask the cache, so each entry pays once. */
-  private chargePermissions(name: string): void {
+  /** Permissions are merged anew after each change of users. No price may ask the cache, so each entry pays once. */
+  private chargePermissions({ kind, name }: NormalizedCaller): void {
     const { auth, meter } = this
-    const work = `${auth.revision} ${name}`
+    const isRole = kind === 'unsignedRole'
+    const work = isRole ? `${auth.revision}` : `${auth.revision} ${name}`
     if (meter.paid.has(work)) return
     meter.paid.add(work)
-    for (const role of auth.users.get(name)?.roles ?? [])
+    for (const role of isRole ? [auth.unsignedRole ?? ''] : (auth.users.get(name)?.roles ?? []))
       meter.charge(prices.visit + prices.sort * (auth.roles.get(role)?.permissions.length ?? 0))
   }
 
@@ -67,4 +124,8 @@ export class MachineGate extends Gate {
 function callerOf(entry: Uint8Array, { callerAt, callerEnd, authRevision }: CommandHeader): NormalizedCaller {
   if (callerAt < 0) return { isOwner: false, name: '', authRevision: 0 }
   return { isOwner: callerAt === callerEnd, name: latin1(entry, callerAt, callerEnd), authRevision }
+}
+
+function argsOf(entry: Uint8Array, { argsAt, argsEnd }: CommandHeader): ByteReader {
+  return new ByteReader(entry, argsAt, argsEnd)
 }

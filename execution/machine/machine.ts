@@ -32,6 +32,10 @@ import { Builtins } from './builtins.ts'
 import { CommandHeader, builtins, decodeCommandHeader, systemMethods } from '../format/command.ts'
 import { checkOrder } from '../dispatch/orders.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
+import { frameAt } from '../format/signed-codec.ts'
+import type { SignedQuery } from '../format/signed-codec.ts'
+import { FrameRun } from './frames.ts'
+import type { FrameContext } from './frames.ts'
 import { restoredFlags } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
 import { visitEvents } from '../keys/events.ts'
@@ -67,6 +71,7 @@ import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
 import type { CallControl } from '../user-programs/call-control.ts'
 import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
+import type { ViewTimes } from '../user-programs/transaction.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
@@ -143,7 +148,12 @@ export class Machine {
   private entryTerm = 0
   private count = 0
   private position = 0
+  /** How many commands of the entry have run, with each command of a frame. */
+  private executed = 0
   private at = 0
+  /** The signed frame at {@link position}, once its first command has begun. */
+  private frame: FrameRun | undefined
+  private readonly frameContext: FrameContext
   /** The session of the latest command that was admitted. */
   private admitted: ClientSession | undefined
   private readonly header = new CommandHeader()
@@ -187,6 +197,16 @@ export class Machine {
     const { activation, auth, trust } = this
     const configuration = (): Uint8Array => this.configuration
     this.builtins = new Builtins({ ...parts, activation, auth, trust, configuration }, options.lendsAnswers)
+    parts.leases.rights = this.gate
+    this.frameContext = {
+      parts,
+      auth,
+      trust,
+      programs,
+      billing: this.billing,
+      deferralOf: (program) => parts.modules.admit(program, this.entryIndex),
+      run: (command, header, query) => this.run(command, header, query),
+    }
     this.loader = new Loader(parts, this.auth, this.trust)
   }
 
@@ -220,8 +240,11 @@ export class Machine {
     this.configuration = metadata.configuration
     this.guard(() => this.makers.configure(metadata.configuration))
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
-    if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
+    this.guard(() => loadSpaceMetadata(this.parts, this.auth, metadata.space))
     if (deactivated !== undefined) this.buckets.startAnew()
+    if (deactivated !== undefined) this.parts.signedSessions.forgetAll()
+    // On Raft nobody could sign.
+    if (deactivated !== undefined && !this.makers.isBft) this.auth.requireSignatures(undefined)
   }
 
   /** Sets who is told of the calls of programs in code. */
@@ -312,7 +335,7 @@ export class Machine {
   }
 
   get sessionCount(): number {
-    return this.sessions.count
+    return this.sessions.count + this.parts.signedSessions.count
   }
 
   /** The count to pass to `datedOpen`, or undefined if `opensOnce` is off. */
@@ -343,6 +366,7 @@ export class Machine {
     this.entryTerm = term
     this.count = count
     this.position = 0
+    this.executed = 0
     this.at = entryHeaderBytes
     const previousLogTime = this.logTime
     this.logTime = Math.max(this.logTime, logTime)
@@ -358,8 +382,8 @@ export class Machine {
   }
 
   /**
-   * Executes one command and passes its answer to `sink`. Returns false if the entry has no command left. Rethrows
-   * errors of the block reader.
+   * Executes one command and passes its answer to `sink`. Returns false if the entry has no command left. A signed
+   * frame takes a step for each of its commands, and `sink` gets its answer in the last. Rethrows errors of the block reader.
    */
   step(sink: AnswerSink): boolean {
     const { entry, position } = this
@@ -368,7 +392,11 @@ export class Machine {
     if (position === this.count) return false
     const start = this.at + 4
     const end = start + commandLengthAt(entry, this.at)
-    const answer = this.execute(entry, start, end)
+    this.frame ??= this.beginFrame(entry, start, end)
+    const answer = this.frame === undefined ? this.execute(entry, start, end) : this.frame.step()
+    this.executed++
+    if (answer === undefined) return true
+    this.frame = undefined
     this.at = end
     this.position = position + 1
     sink(position, answer)
@@ -491,7 +519,8 @@ export class Machine {
     const replicated = replicatedMetadataOf(this, this.parts)
     const garbageBytes = keepsGarbage ? Infinity : this.garbageBytes
     const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, garbageBytes, rewrite))
-    const records = [...this.sessions.seal(), ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
+    const sessions = [...this.sessions.seal(), ...this.parts.signedSessions.seal()]
+    const records = [...sessions, ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
     const metadata = { key: metadataKey, value: encodeMetadata({ ...replicated, ...layout }) }
     const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]
     const flush = { appliedIndex: this.appliedIndex, appliedTerm: this.appliedTerm, changes }
@@ -510,6 +539,13 @@ export class Machine {
   private releaseDelayed(): void {
     const { logTime, wallTime, leases } = this
     this.guard(() => this.streams.release({ logTime, wallTime, graceMs: leases.graceMs }))
+  }
+
+  /** Undefined for any other command. A frame that is malformed or too early is refused as such a command. */
+  private beginFrame(entry: Uint8Array, start: number, end: number): FrameRun | undefined {
+    const frame = this.makers.areRequired ? frameAt(entry, start, end) : undefined
+    if (frame === undefined || !this.activation.flagOn(flagNumbers.signedCommands)) return undefined
+    return new FrameRun(frame, this.frameContext)
   }
 
   private execute(entry: Uint8Array, start: number, end: number): Answer {
@@ -540,14 +576,15 @@ export class Machine {
     return sessions.answer(admitted, header.seq, this.run(entry, header))
   }
 
-  private run(entry: Uint8Array, header: CommandHeader): Answer {
-    const { meter } = this.parts
+  private run(entry: Uint8Array, header: CommandHeader, query?: SignedQuery): Answer {
+    const { meter, sender } = this.parts
     if (meter.isOn) meter.charge(surchargeOf(header))
     this.reader.begin()
     let answer: Answer
     try {
-      this.gate.command(entry, header)
-      answer = header.program === 0 ? this.runUser(entry, header) : this.builtins.run(entry, header)
+      this.gate.command(entry, header, sender.signer)
+      if (query !== undefined) answer = this.read(query, sender.signer?.user ?? '')
+      else answer = header.program === 0 ? this.runUser(entry, header) : this.builtins.run(entry, header)
     } catch (thrown) {
       meter.charge(prices.error)
       answer = this.resultOf(thrown, false)
@@ -557,10 +594,20 @@ export class Machine {
   }
 
   private runUser(entry: Uint8Array, header: CommandHeader): Uint8Array {
-    const { entryIndex: index, position, logTime, wallTime } = this
+    return this.programs.run(entry, header, this.beginCall())
+  }
+
+  /** Answers a verified read. */
+  private read(query: SignedQuery, user: string): Uint8Array {
+    this.gate.query({ user, authRevision: this.auth.revision }, query.program, query.method, query.args)
+    return this.builtins.verifiedRead(query) ?? this.programs.verifiedRead(query, this.beginCall())
+  }
+
+  private beginCall(): ViewTimes {
+    const { entryIndex: index, executed: position, logTime, wallTime } = this
     // Queries can come before the call ends, from a callback or after an interruption.
     this.parts.meter.isOn = false
-    return this.programs.run(entry, header, { index, position, logTime, wallTime })
+    return { index, position, logTime, wallTime }
   }
 
   /** Converts a deterministic error of a command to its result. Any other error is rethrown and stops the machine. */

@@ -5,6 +5,7 @@
 import { latin1 } from '../../base/index.ts'
 import type { CommandHeader } from '../format/command.ts'
 import type { ProgramSet } from '../format/program-set.ts'
+import type { SignedQuery } from '../format/signed-codec.ts'
 import type { Modules } from '../modules/modules.ts'
 import type { CallObserver } from '../user-programs/call-observer.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
@@ -46,6 +47,14 @@ export class NamedPrograms {
     const method = latin1(entry, header.methodAt, header.methodEnd)
     const args = entry.subarray(header.argsAt, header.argsEnd)
     return this.modules.run(name, method, args, times, false) ?? this.inCode.run(name, method, args, times)
+  }
+
+  /** Answers a query in the log. Throws only errors that stop the node. */
+  verifiedRead({ program, method, args }: SignedQuery, times: ViewTimes): Uint8Array {
+    return (
+      this.modules.run(program, method, args, times, true, true) ??
+      this.inCode.verifiedRead(program, method, args, times)
+    )
   }
 
   /** Throws `StateDamaged`, `HostFailed`. */

@@ -20,6 +20,7 @@ import { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import { Sessions } from '../sessions/sessions.ts'
 import { Sender } from '../signed/sender.ts'
+import { SignedSessions } from '../signed/sessions.ts'
 import { HistoryTrimmer } from '../space/history-trimmer.ts'
 import { encodeSpaceMetadata } from '../space/metadata.ts'
 import { Settings } from '../space/settings.ts'
@@ -45,6 +46,7 @@ export interface MachineParts {
   readonly meter: Meter
   readonly sender: Sender
   readonly sessions: Sessions
+  readonly signedSessions: SignedSessions
   readonly leases: Leases
   readonly retention: Retention
   readonly sync: Sync
@@ -86,6 +88,7 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
     meter: new Meter(),
     sender: new Sender(),
     sessions,
+    signedSessions: new SignedSessions(limits),
     leases,
     retention,
     sync,
@@ -140,8 +143,9 @@ export function blocksFlushed({ documents, streams }: MachineParts, state: State
 }
 
 /** Roughly what the next seal would write, in bytes. */
-export function unsealedBytes({ state, documents, streams, sessions, leases }: MachineParts): number {
-  return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + sessions.dirtyBytes + leases.dirtyBytes
+export function unsealedBytes({ state, documents, streams, sessions, signedSessions, leases }: MachineParts): number {
+  const ofRecords = sessions.dirtyBytes + signedSessions.dirtyBytes + leases.dirtyBytes
+  return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + ofRecords
 }
 
 /** Raises the revision; everything older counts as compacted. */
@@ -184,6 +188,6 @@ export function replicatedMetadataOf(machine: Progress & ControlState, parts: Ma
     trust: trust.standing,
     documents: documents.standing(retention.strong.marks),
     streams: streams.standing,
-    space: encodeSpaceMetadata(parts),
+    space: encodeSpaceMetadata(parts, auth),
   }
 }

@@ -139,8 +139,18 @@ export class Modules {
     return (this.spent.get(name) ?? 0) < moduleLimits.entryFuel ? undefined : deferredResult
   }
 
-  /** The result of a call; undefined if no module of this name is active. Throws `HostFailed`, `StateDamaged`. */
-  run(name: string, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined {
+  /**
+   * The result of a call; undefined if no module of this name is active. `isInLog`: its fuel counts, as that of a command
+   * or a verified read does. Throws `HostFailed`, `StateDamaged`.
+   */
+  run(
+    name: string,
+    method: string,
+    args: Uint8Array,
+    times: ViewTimes,
+    isQuery: boolean,
+    isInLog = !isQuery,
+  ): Uint8Array | undefined {
     const version = this.has(name) ? this.versions.inForce(name, times.logTime) : undefined
     if (version === undefined) return undefined
     const runnable = this.runnableOf(version)
@@ -149,8 +159,8 @@ export class Modules {
     this.watcher?.began()
     const result = runnable.run(this.contextOf(name), method, args, times, isQuery, this.settings.values.moduleFuel)
     if (result === undefined) return unknownMethod(name, method)
-    if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
-    if (!isQuery)
+    if (isInLog) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
+    if (isInLog)
       this.fuelOfCalls += runnable.spent + (crashes.has(runnable.failure) ? prices.moduleCrash : prices.moduleCall)
     this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery, method)
     if (this.printed.length > 0) this.flushPrinted()

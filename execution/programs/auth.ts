@@ -11,6 +11,7 @@ import { productKeysFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okResult, okStatus } from '../format/result.ts'
 import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec.ts'
+import type { SignedSessions } from '../signed/sessions.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
 
@@ -18,6 +19,7 @@ interface AuthContext {
   readonly activation: Activation
   readonly auth: Auth
   readonly limits: MachineLimits
+  readonly signedSessions: SignedSessions
   readonly trust: Trust
 }
 
@@ -42,11 +44,12 @@ export function addUser({ auth }: AuthContext, args: ByteReader): Uint8Array {
   return revisionOf(auth)
 }
 
-export function deleteUser({ auth, trust }: AuthContext, args: ByteReader): Uint8Array {
+export function deleteUser({ auth, signedSessions, trust }: AuthContext, args: ByteReader): Uint8Array {
   const { bytes, at, end } = args
   const name = args.latin1()
   args.finish()
   auth.deleteUser(name)
+  signedSessions.forget(name)
   // The certificates and keys of a deleted user must not count for a later user of the same name.
   trust.removeKeysOf(name)
   if (trust.authority !== undefined) trust.revoke(`user/${new ByteReader(bytes, at, end).string()}`)

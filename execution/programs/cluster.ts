@@ -1,8 +1,9 @@
 /** The handlers of the built-in cluster program, for settings, fuel and reports of shortages. None of them takes a revision. */
 import { NitroError, decodeValue, emptyBytes, encodeValue } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
+import type { Auth } from '../auth/auth.ts'
 import { checkedChanges, decodeShortageReport } from '../format/cluster-codec.ts'
-import type { CheckedChanges } from '../format/cluster-codec.ts'
+import type { CheckedChanges, ShortageReport } from '../format/cluster-codec.ts'
 import { readFuelOrder } from '../format/fuel-codec.ts'
 import { okResult } from '../format/result.ts'
 import type { Buckets } from '../fuel/buckets.ts'
@@ -13,6 +14,7 @@ import type { Settings } from '../space/settings.ts'
 import type { Space } from '../space/space.ts'
 
 interface ClusterContext {
+  readonly auth: Auth
   readonly buckets: Buckets
   readonly makers: Makers
   readonly state: State
@@ -41,14 +43,37 @@ function changesOf({ state }: ClusterContext, args: ByteReader): CheckedChanges 
   )
 }
 
-export function report({ makers, space, leases }: ClusterContext, args: ByteReader): Uint8Array {
+export function report(context: ClusterContext, args: ByteReader): Uint8Array {
+  const { auth, makers, space, leases } = context
   const shortage = decodeShortageReport(args.rest())
   // Peers report for a suspended member. On BFT that stops no writes, so that `NoSpace` names the member which asked for it.
   const isRelayed =
     makers.areRequired && !makers.members.some(({ id, name }) => id === makers.current && name === shortage.member)
-  const isHarmless = !isRelayed || shortage.resource === undefined
-  space.shortages.report(isHarmless ? shortage : { ...shortage, blocksGrowth: false }, leases.logTime)
+  if (auth.unsignedRole !== undefined) reportDistrusted(context, shortage, isRelayed)
+  else space.shortages.report(isRelayed ? harmless(shortage) : shortage, leases.logTime)
   return okResult(emptyBytes)
+}
+
+/**
+ * A shortage that blocks growth also discards history. So while signatures are required, more members than may be
+ * Byzantine must report their own shortage for that, and no member can displace such a report of another.
+ */
+function reportDistrusted(
+  { makers, space, leases }: ClusterContext,
+  shortage: ShortageReport,
+  isRelayed: boolean,
+): void {
+  const { confirmed } = space.shortages
+  const { members } = makers
+  if (isRelayed && (confirmed.includes(shortage.member) || !members.some(({ name }) => name === shortage.member)))
+    return
+  const others = members.filter(({ name }) => name !== shortage.member && confirmed.includes(name))
+  const isBelieved = !isRelayed && others.length >= Math.floor((members.length - 1) / 3)
+  space.shortages.report(isBelieved ? shortage : harmless(shortage), leases.logTime, !isRelayed)
+}
+
+function harmless(shortage: ShortageReport): ShortageReport {
+  return shortage.resource === undefined ? shortage : { ...shortage, blocksGrowth: false }
 }
 
 export function readSettings({ settings }: ClusterContext): Uint8Array {

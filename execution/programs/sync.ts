@@ -35,8 +35,9 @@ export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   const resource = sync.current(name)
   if (resource !== undefined) context.meter.charge(prices.visit * (resource.holders.size + resource.waiting))
   const acquireId = latin1(request.acquireId)
-  const known = sync.find(acquireId)
+  const known = sync.find(request.acquireId, request.lease)
   leases.get(request.lease)
+  leases.checkUse(request.lease)
   if (known !== undefined) return answerOf(context, sameAs(known, name, request.lease))
   if (state.index.get(markName(request.lease, acquireId)) !== undefined) {
     throw new NitroError('Cancelled', 'the acquisition was cancelled before it came', { executed: 'no' })
@@ -59,10 +60,10 @@ export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   return answerOf(context, sync.add({ resource: name, capacity, lease, content }))
 }
 
-export function release({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function release({ leases, sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeReleaseArgs(reader)
   checkResource(request, limits)
-  return okRevision(sync.end(holderOf({ sync }, request)))
+  return okRevision(sync.end(holderOf({ leases, sync }, request)))
 }
 
 export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
@@ -72,8 +73,9 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   const name = resourceName(request)
   sync.current(name)
   const acquireId = latin1(request.acquireId)
-  const known = sync.find(acquireId)
+  const known = sync.find(request.acquireId, request.lease)
   if (known !== undefined) {
+    leases.checkEnd(known.lease)
     const outcome = sameAs(known, name, request.lease).token === 0 ? 'removed' : 'released'
     return cancelled(sync.end(known), outcome)
   }
@@ -87,11 +89,11 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   return cancelled(state.revision, 'remembered')
 }
 
-export function proclaim({ sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
+export function proclaim({ leases, sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeProclaimArgs(reader)
   checkResource(request, limits)
   checkValue(request.value, limits)
-  const holder = holderOf({ sync }, request)
+  const holder = holderOf({ leases, sync }, request)
   space
     .growth()
     ?.put(entryName(holder.resource.name, holder.id), syncEntryBytes(sync.contentOf(holder).label, request.value))
@@ -99,12 +101,12 @@ export function proclaim({ sync, limits, space }: TxnContext, reader: ByteReader
   return okRevision(sync.proclaim(holder, request.value))
 }
 
-export function set({ state, sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
+export function set({ state, leases, sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeSetArgs(reader)
   const { token, ifRevision, value } = request
   checkResource(request, limits)
   checkValue(value ?? emptyBytes, limits)
-  if (token !== 0) holderOf({ sync }, request)
+  if (token !== 0) holderOf({ leases, sync }, request)
   const key = cellName(resourceName(request))
   const known = state.index.get(key)
   const isDone =
@@ -126,14 +128,18 @@ export function set({ state, sync, limits, space }: TxnContext, reader: ByteRead
   return writer.take()
 }
 
-/** The holder whose grant has this token. Throws `NotHeld`. */
-function holderOf({ sync }: Pick<TxnContext, 'sync'>, grant: SyncResource & { readonly token: number }): QueueEntry {
+/** The holder whose grant has this token. Throws `NotHeld`, `PermissionDenied`. */
+function holderOf(
+  { leases, sync }: Pick<TxnContext, 'leases' | 'sync'>,
+  grant: SyncResource & { readonly token: number },
+): QueueEntry {
   sync.current(resourceName(grant))
   const entry = sync.holder(grant)
   if (entry === undefined) {
     const details = { token: grant.token }
     throw new NitroError('NotHeld', `nobody holds it under the token ${grant.token}`, { details })
   }
+  leases.checkEnd(entry.lease)
   return entry
 }
 

@@ -17,9 +17,9 @@ import { damaged } from '../keys/record.ts'
 import { ClientSession } from './session.ts'
 import { decodeSession, hashSession, sessionKey } from './session-record.ts'
 
-const evicted = errorResult(new NitroError('SessionEvicted', '', { executed: 'maybe' }))
-const superseded = errorResult(new NitroError('Superseded', '', { executed: 'maybe' }))
-const cancelled = errorResult(new NitroError('Cancelled', '', { executed: 'no' }))
+export const evicted = errorResult(new NitroError('SessionEvicted', '', { executed: 'maybe' }))
+export const superseded = errorResult(new NitroError('Superseded', '', { executed: 'maybe' }))
+export const cancelled = errorResult(new NitroError('Cancelled', '', { executed: 'no' }))
 
 /** A client can choose this id only in a state that has no watermark. The watermark is never used, which tells them apart. */
 const watermarkId = '\0'.repeat(sessionIdBytes)
@@ -264,6 +264,6 @@ function hasId(session: ClientSession, bytes: Uint8Array, at: number): boolean {
   return true
 }
 
-function limitExceeded(name: string, limit: number): Uint8Array {
+export function limitExceeded(name: string, limit: number): Uint8Array {
   return errorResult(new NitroError('LimitExceeded', '', { executed: 'no', details: { name, limit } }))
 }

@@ -1,6 +1,10 @@
-/** The section of the state machine's metadata that holds settings, shortages, the allowance, the pending trim and fuel. */
+/**
+ * The section of the state machine's metadata that holds settings, shortages, the allowance, the pending trim, fuel, and
+ * what signed commands add.
+ */
 import { decodeValue, encodeValue } from '../../base/index.ts'
 import type { Buckets, StoredFuel } from '../fuel/buckets.ts'
+import type { SignedSessions, SignedSessionsMetadata } from '../signed/sessions.ts'
 import type { Baselines } from './allowance.ts'
 import type { HistoryTrimmer, PendingTrim } from './history-trimmer.ts'
 import type { Settings, StoredSettings } from './settings.ts'
@@ -10,8 +14,14 @@ import type { Space } from './space.ts'
 interface StoredParts {
   readonly buckets: Buckets
   readonly settings: Settings
+  readonly signedSessions: SignedSessions
   readonly space: Space
   readonly trimmer: HistoryTrimmer
+}
+
+/** See `Auth.unsignedRole`. */
+interface SignatureRule {
+  unsignedRole: string | undefined
 }
 
 type Section = {
@@ -19,23 +29,40 @@ type Section = {
   readonly shortages: readonly StoredShortage[]
   readonly baselines?: Baselines
   readonly fuel?: StoredFuel
+  readonly signedSessions?: SignedSessionsMetadata
+  readonly unsignedRole?: string
   readonly trim: PendingTrim | null
 }
 
 /** Returns undefined if there is nothing to store, so that the state is stored and hashed as in earlier releases. */
-export function encodeSpaceMetadata({ buckets, settings, space, trimmer }: StoredParts): Uint8Array | undefined {
+export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole }: SignatureRule): Uint8Array | undefined {
+  const { buckets, settings, space, trimmer } = parts
+  const signedSessions = parts.signedSessions.standing
   const shortages = space.shortages.stored
   const { baselines } = space.allowance
   const fuel = buckets.stored
-  if (shortages.length === 0 && (settings.stored ?? trimmer.pending ?? baselines ?? fuel) === undefined)
+  if (
+    shortages.length === 0 &&
+    (settings.stored ?? trimmer.pending ?? baselines ?? fuel ?? signedSessions ?? unsignedRole) === undefined
+  )
     return undefined
   const section: Section = { settings: settings.stored ?? null, shortages, trim: trimmer.pending ?? null }
-  return encodeValue({ ...section, ...(baselines && { baselines }), ...(fuel && { fuel }) })
+  return encodeValue({
+    ...section,
+    ...(baselines && { baselines }),
+    ...(fuel && { fuel }),
+    ...(signedSessions && { signedSessions }),
+    ...(unsignedRole !== undefined && { unsignedRole }),
+  })
 }
 
-/** Restores the parts from a section whose checksum has been verified. */
-export function loadSpaceMetadata({ buckets, settings, space, trimmer }: StoredParts, bytes: Uint8Array): void {
-  const section = decodeValue(bytes) as Section
+/** Restores the parts from a section whose checksum has been verified, if there is one. Throws `StateDamaged`. */
+export function loadSpaceMetadata(parts: StoredParts, rule: SignatureRule, bytes: Uint8Array | undefined): void {
+  const { buckets, settings, signedSessions, space, trimmer } = parts
+  const section = bytes === undefined ? undefined : (decodeValue(bytes) as Section)
+  signedSessions.finishLoad(section?.signedSessions)
+  if (section === undefined) return
+  rule.unsignedRole = section.unsignedRole
   if (section.settings !== null) settings.load(section.settings)
   space.shortages.load(section.shortages)
   space.allowance.baselines = section.baselines

@@ -7,7 +7,8 @@ import type { Shortage, ShortageReport } from '../format/cluster-codec.ts'
 const reportsMax = 256
 const nameCharsMax = 63
 
-export type StoredShortage = { readonly shortage: Shortage; readonly untilMs: number }
+/** `isOwn` marks a report by the member itself, while signatures are required. */
+export type StoredShortage = { readonly shortage: Shortage; readonly untilMs: number; readonly isOwn?: true }
 
 export class Shortages {
   /** In the order in which they lapse. */
@@ -25,11 +26,17 @@ export class Shortages {
     return this.stored[0]?.untilMs ?? Infinity
   }
 
+  /** The members whose own reports are in force. */
+  get confirmed(): readonly string[] {
+    return this.stored.filter(({ isOwn }) => isOwn === true).map(({ shortage }) => shortage.member)
+  }
+
   /** Replaces a member's report. Throws `InvalidArgument`. */
-  report(report: ShortageReport, logTime: number): void {
+  report(report: ShortageReport, logTime: number, isOwn = false): void {
     if (report.member.length > nameCharsMax) throw new NitroError('InvalidArgument', 'no member has such a long name')
     const reports = this.stored.filter(({ shortage }) => shortage.member !== report.member)
-    if (report.resource !== undefined) reports.push({ shortage: report, untilMs: logTime + shortageTtlMs })
+    if (report.resource !== undefined)
+      reports.push({ shortage: report, untilMs: logTime + shortageTtlMs, ...(isOwn && { isOwn }) })
     this.load(reports.slice(-reportsMax))
   }
 

@@ -58,8 +58,14 @@ export class Sync implements KeyRemovalListener {
     return entry !== undefined && this.isLive(entry) ? entry : undefined
   }
 
-  find(acquireId: string): QueueEntry | undefined {
-    return this.byAcquireId.get(acquireId)
+  /** The entry with this acquire id among those of the lease's owner. */
+  find(acquireId: Uint8Array, lease: number): QueueEntry | undefined {
+    return this.byAcquireId.get(this.scopedId(acquireId, lease))
+  }
+
+  /** Each owner has its own ids, or a member that sees an acquisition could take its id first. */
+  private scopedId(acquireId: Uint8Array, lease: number): string {
+    return latin1(acquireId) + this.leases.ownerOf(lease)
   }
 
   /** Whether neither the entry's lease nor its `maxHoldMs` has expired. */
@@ -177,7 +183,7 @@ export class Sync implements KeyRemovalListener {
     lease: number,
     content: NewEntry['content'],
   ): QueueEntry {
-    const acquireId = latin1(content.acquireId)
+    const acquireId = this.scopedId(content.acquireId, lease)
     const isExclusive = content.mode === 'exclusive'
     const entry = new QueueEntry(resource, sequence, key, {
       lease,

@@ -8,7 +8,7 @@ export interface MethodCall {
   readonly method: string
   /** The index of the log entry. */
   readonly index: number
-  /** The position of the command in that entry. */
+  /** The position of the command in that entry, where each command of a signed frame counts. */
   readonly position: number
 }
 

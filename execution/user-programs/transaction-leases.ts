@@ -55,7 +55,8 @@ export class TransactionLeases implements LeaseTransaction {
     if (id !== 0 && this.get(id) !== undefined) throw leaseExists(id)
     this.owner.mustBeOpen()
     if (id !== 0 && this.leases.has(id) && !this.ended.has(id)) this.end(id)
-    if (this.leases.count + this.added >= this.limits.leases) throw tooManyLeases(this.limits.leases)
+    const countMax = Math.min(this.limits.leases, this.leases.countMax)
+    if (this.leases.count + this.added >= countMax) throw tooManyLeases(countMax)
     const chosen = id === 0 ? this.choose() : id
     this.granted.set(chosen, granted)
     return chosen
@@ -63,18 +64,25 @@ export class TransactionLeases implements LeaseTransaction {
 
   revoke(id: number): void {
     this.known(id)
+    if (!this.granted.has(id)) this.leases.checkEnd(id)
     if (this.granted.has(id)) this.owner.deleteKeysOf(id)
     else this.end(id)
     this.granted.delete(id)
   }
 
   keepAlive(id: number): void {
-    this.known(id)
+    this.checkUse(id)
     if (!this.granted.has(id)) this.renewed.add(id)
   }
 
+  /** Throws `LeaseNotFound`, or `PermissionDenied` for a lease that the caller may not renew or attach keys to. */
+  checkUse(id: number): void {
+    this.known(id)
+    if (!this.granted.has(id)) this.leases.checkUse(id)
+  }
+
   /** Throws `LeaseNotFound` for a lease that this transaction doesn't see. */
-  known(id: number): void {
+  private known(id: number): void {
     if (this.get(id) === undefined) throw new NitroError('LeaseNotFound', `no lease ${id}`, { details: { lease: id } })
   }
 

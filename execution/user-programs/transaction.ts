@@ -23,7 +23,7 @@ import { TransactionLeases } from './transaction-leases.ts'
 /** The position of a command in the log, and the times that its view shows. */
 export interface ViewTimes {
   readonly index: number
-  /** The command's position among the commands of the entry, from 0. */
+  /** The command's position among the commands of the entry, from 0. Each command of a signed frame counts. */
   readonly position: number
   readonly logTime: number
   readonly wallTime: number
@@ -266,7 +266,7 @@ export class StateTransaction implements Transaction {
   }
 
   private attach(name: string, lease: number): void {
-    this.leases.known(lease)
+    this.leases.checkUse(lease)
     if (this.leaseOf(name) === lease) return
     const attached = (this.attached.get(lease) ?? 0) + 1
     const { leaseKeys } = this.limits

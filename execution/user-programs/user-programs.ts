@@ -121,9 +121,31 @@ export class UserPrograms {
   }
 
   /** A skip enters the hash, so that a member that has run the call differs even if the call changed nothing. */
-  private skip({ program, method, index, position }: MethodCall): Uint8Array {
-    this.base.state.mixChain(index, position, 0, chainKindOfCalls)
-    return errorResult(new NitroError('CallInterrupted', '', { details: { program, method, index } }))
+  private skip(call: MethodCall): Uint8Array {
+    this.base.state.mixChain(call.index, call.position, 0, chainKindOfCalls)
+    return interrupted(call)
+  }
+
+  /**
+   * Answers a query in the log. It is guarded, limited and skipped as a method is. Its result enters no hash and no digest,
+   * because a query may differ between members without harm. Throws only errors that stop the node.
+   */
+  verifiedRead(name: string, method: string, args: Uint8Array, times: ViewTimes): Uint8Array {
+    const program = this.programs.get(name)
+    if (program === undefined) return unknownProgram(name)
+    const run = ownOf(program.queries ?? {}, method)
+    if (run === undefined) return unknownMethod(name, method)
+    const { chain, revision } = this.base.state
+    const call = { program: name, version: program.version, method, index: times.index, position: times.position }
+    for (const observer of this.observers) observer.began?.(call)
+    this.unfinished = call
+    const isSkipped = this.control?.isSkipped(call) === true
+    const result = isSkipped ? interrupted(call) : this.execute(name, method, run, args, times, false, revision).outcome
+    this.unfinished = undefined
+    const digest = folded(chain)
+    const outcome = { result, digest, digestBefore: digest, thrown: this.causes.get(result) }
+    for (const observer of this.observers) observer.ended?.(call, outcome)
+    return result
   }
 
   /** Does the cleanup that a terminated method or query has missed. */
@@ -208,8 +230,9 @@ export class UserPrograms {
     args: Uint8Array,
     times: ViewTimes,
     reversed: boolean,
+    revision = this.base.state.revision + 1,
   ): Execution {
-    const tx = new StateTransaction(this.base, times, this.base.state.revision + 1)
+    const tx = new StateTransaction(this.base, times, revision)
     const { guard } = this.checks
     let used: string | undefined
     let outcome: Uint8Array
@@ -378,6 +401,10 @@ function resultOfCode(program: string, method: string, thrown: NitroError): Uint
   } catch (error) {
     return isNitroError(error, 'NotCanonical') ? errorResult(error) : programError(program, method, 'Error', null)
   }
+}
+
+function interrupted({ program, method, index }: MethodCall): Uint8Array {
+  return errorResult(new NitroError('CallInterrupted', '', { details: { program, method, index } }))
 }
 
 function nonDeterministic(program: string, method: string, what: string): Uint8Array {
