@@ -30,7 +30,7 @@ import { shellLine } from '../../server/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
-import { confirm, yesOption } from '../namespace.ts'
+import { askYes } from '../namespace.ts'
 import { printDone, printRecord, writeText } from '../output.ts'
 import { addOrderOptions, giveOrders } from '../proposals/orders.ts'
 import { historyOf } from '../proposals/submit.ts'
@@ -42,6 +42,7 @@ interface RequireFlags {
   readonly reviewed?: string
   readonly operatorKey?: string
   readonly proposal?: string
+  readonly yes?: true
 }
 
 export function keyCommands(context: CliContext): readonly Command[] {
@@ -119,10 +120,10 @@ function requireCommand(context: CliContext): Command {
       '--reviewed <digest>',
       'refuse unless users, roles and keys are as "auth keys" showed them with this digest',
     )
-    .addOption(yesOption())
+    .option('--yes', 'on a terminal: do not ask')
     .action((flags: RequireFlags, command: Command) =>
       withClient(context, command, async (client, { output = 'table', timeoutMs }) => {
-        const { except, operatorKey, proposal, reviewed } = flags
+        const { except, operatorKey, proposal, reviewed, yes } = flags
         const review = await reviewOf(client, { timeoutMs })
         // Other formats print one value, which is the proposal if there is one.
         if (output === 'table' || proposal === undefined) await printReview(context, output, review)
@@ -131,8 +132,8 @@ function requireCommand(context: CliContext): Command {
           context,
           'Any member could have added any of these. Remove what you do not recognize before you go on.',
         )
-        if (operatorKey !== undefined && proposal === undefined && reviewed === undefined && context.stdin.isTerminal)
-          await confirm(context, command, 'Trust these users, roles and keys from now on?')
+        if (operatorKey !== undefined && (proposal ?? reviewed ?? yes) === undefined && context.stdin.isTerminal)
+          await askYes(context, 'Trust these users, roles and keys from now on?')
         const rule = encodeSignatureRule({ isRequired: true, except, reviewed: review.digest })
         const outcome = await giveOrders(context, client, command, [order('auth', 'requireSignatures', rule)]).catch(
           (error: unknown) => Promise.reject(isNitroError(error, 'Conflict') ? changedSinceReview() : error),

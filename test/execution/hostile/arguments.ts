@@ -206,6 +206,7 @@ function trust({ gen, machine }) {
   const epoch = authority?.epoch ?? 0
   const key = () => gen.filled(32)
   const seals = () => gen.list(3, () => ({ keys: gen.filled(64), secret: gen.pick(emptyBytes, key()) }))
+  const userKey = () => gen.pick(gen.filled(64), new Uint8Array(64).fill(1))
   const holder = () => gen.text('user/ada', 'user/root', 'member/n1', 'member/a')
   const invite = () => gen.number(...invites.keys())
   const endMs = () => gen.number(0, machine.wallTime + 60_000)
@@ -227,6 +228,7 @@ function trust({ gen, machine }) {
       ttlMs: gen.number(0, 60_000),
       role: gen.text('', 'staff'),
       learner: gen.flag(),
+      ...gen.pick({}, { key: userKey() }, { key: userKey(), hash: emptyBytes }),
     }),
     admit: (number = invite()) => ({
       number,
@@ -249,9 +251,13 @@ function trust({ gen, machine }) {
     switch: () => ({ epoch: gen.number(epoch), force: gen.flag() }),
     retire: () => ({ epoch: gen.number(epoch) }),
     device: () => ({ id: gen.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
+    addKey: () => ({ user: gen.text('ada', 'root'), key: userKey() }),
+    removeKey: () => ({ user: gen.text('ada', 'root'), key: userKey() }),
+    redeem: () => ({ number: invite(), key: userKey(), isDevice: gen.flag() }),
+    allowAuthority: () => ({}),
     account: () => ({ user: gen.text('ada'), roles: gen.list(2, () => gen.text('staff')) }),
   }
-  return { commands: encoded(fields, encodeValue), queries: {} }
+  return { commands: encoded(fields, encodeValue), queries: { invites: () => emptyBytes, review: () => emptyBytes } }
 }
 
 const encoded = (fields, encode) =>
