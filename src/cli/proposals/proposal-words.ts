@@ -1,5 +1,5 @@
 /** Says in plain words all that a proposal changes, and who has signed it. */
-import { equalBytes, hex, quoted } from '../../../base/index.ts'
+import { equalBytes, escapeText, hex } from '../../../base/index.ts'
 import { approvalOf, hasKey, lackingText, operatorsNeeded } from '../../proofs/operators.ts'
 import { fingerprintOf } from '../../proofs/signed-change.ts'
 import type { Operator } from '../../proofs/signed-change.ts'
@@ -47,7 +47,7 @@ function memberChanges(proposal: Proposal): readonly string[] {
 
 /** The proposal's author chooses this text, which must not pass for a part of the description. */
 function addressText(address: string): string {
-  return /^[\w.:[\]-]+$/.test(address) ? address : quoted(address)
+  return /^[\w.:[\]-]+$/.test(address) ? address : JSON.stringify(address)
 }
 
 function operatorChanges(before: readonly Operator[], after: readonly Operator[]): readonly string[] {
@@ -95,7 +95,9 @@ export function describe(proposal: Proposal): string {
     '',
     ...changesOf(proposal).map((sentence) => `  ${sentence}`),
     '',
-  ].join('\n')
+  ]
+    .map((line) => escapeText(line))
+    .join('\n')
 }
 
 export function printProposal(context: CliContext, output: OutputFormat, proposal: Proposal): Promise<void> {

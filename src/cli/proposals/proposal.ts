@@ -50,10 +50,18 @@ function verified(history: Epochs, signed: Uint8Array): Proposal {
   if (change.version !== 2 || change.epoch !== history.newest || !equalBytes(change.clusterId, history.clusterId))
     throw new NitroError('MalformedFrame', 'the change does not belong to the history of members beside it')
   if (change.operators !== undefined) checkOperators(change.operators)
+  checkNamedOnce(change)
   checkForMachine(change)
   checkAddresses(membersAfter({ history, change }), change)
   checkSignatures(history.operators, change, ports.verify)
   return { history, change }
+}
+
+/** Of two things said about one member only one would happen, and a reader could not tell which. */
+function checkNamedOnce({ leaving, moving = [] }: Change): void {
+  const names = [...leaving, ...moving.map(({ name }) => name)]
+  const twice = names.find((name, at) => names.indexOf(name) < at)
+  if (twice !== undefined) throw new NitroError('InvalidArgument', `the member ${twice} is named twice`)
 }
 
 export function membersAfter({ history, change }: Proposal): Configuration {

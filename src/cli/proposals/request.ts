@@ -69,14 +69,10 @@ function operatorOf(typed: string): Operator {
   return { name, key }
 }
 
-/** Throws `InvalidArgument` unless the options ask for something, and name each member once. */
+/** Throws `InvalidArgument` unless the options ask for something. */
 export function checkFlags(flags: RequestFlags): void {
   if (flags.empty !== true && changing.every((name) => flags[name] === undefined))
     throw new NitroError('InvalidArgument', 'say what to propose, with options such as --add or --add-operator')
-  const { add = [], remove = [], replace = [], update = [] } = flags
-  const names = [...remove, ...[...add, ...replace, ...update].map(({ name }) => name)]
-  const twice = names.find((name, at) => names.indexOf(name) < at)
-  if (twice !== undefined) throw new NitroError('InvalidArgument', `the member ${twice} is named twice`)
 }
 
 /** Asks the joining nodes for their keys, so they must be running. */
