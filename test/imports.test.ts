@@ -30,7 +30,9 @@ const allowed: Readonly<Record<string, string>> = {
   'src/client':
     'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
-    'node:crypto execution',
+    'node:crypto execution ' +
+    // With `verify`: the keys of invites, and the hashes of passwords.
+    '@noble/curves @noble/hashes',
   'src/storage':
     'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { isNitroError } from '../../base/index.ts'
+import { inviteWithoutKey, isNitroError } from '../../base/index.ts'
 import { decodeInvite, encodeInvite } from '../../src/identity/index.ts'
 
 const invitation = fc.record({
@@ -55,5 +55,50 @@ describe('an invite', () => {
 
   test.each(['', 'hello', 'nsi2.AAAA', 'nsi1.', 'nsi1.AAAAAAAA'])('is not "%s"', (text) => {
     expect(reasonOf(text)).toMatch(/an invite begins with nsi1|copy all of it/)
+  })
+})
+
+describe('an invite with a key', () => {
+  const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
+  const key = fc.record({
+    user: fc.string({ unit: 'grapheme', maxLength: 20 }),
+    clusterId: bytes(32),
+    epoch: fc.nat(),
+    secret: bytes(32),
+    isStanding: fc.boolean(),
+  })
+
+  test('is read as it was made, also when it is broken into lines or pasted twice', () => {
+    fc.assert(
+      fc.property(invitation, key, fc.nat(400), (one, key, at) => {
+        const text = encodeInvite({ ...one, key })
+        for (const pasted of [text, `${text.slice(0, at)}\n${text.slice(at)}`, `${text}\n${text}`, `${text}.`])
+          expect(decodeInvite(pasted)).toEqual({ ...one, key })
+      }),
+    )
+  })
+
+  test('shows members and release 0.2.0 the invite without the key', () => {
+    fc.assert(
+      fc.property(invitation, key, fc.nat(400), (one, key, at) => {
+        const text = encodeInvite({ ...one, key })
+        expect(inviteWithoutKey(`${text.slice(0, at)} ${text.slice(at)}`)).toBe(`${encodeInvite(one)}.`)
+        // That release decodes what stands between the first two prefixes.
+        const decoded = (from: string) => Buffer.from(from.split('nsi1.')[1], 'base64url')
+        expect(decoded(text)).toEqual(decoded(encodeInvite(one)))
+      }),
+    )
+  })
+
+  test('is refused if its key is cut off, or belongs to another invite', () => {
+    fc.assert(
+      fc.property(invitation, key, fc.nat(), (one, key, at) => {
+        const text = encodeInvite({ ...one, key })
+        const start = text.lastIndexOf('nsi1.') + 'nsi1.'.length
+        expect(reasonOf(text.slice(0, start + (at % (text.length - start - 1))))).toMatch(/copy all of it/)
+        const other = encodeInvite({ ...one, number: one.number + 1 })
+        expect(reasonOf(`${other}.nsi1.${text.slice(start)}`)).toMatch(/copy all of it/)
+      }),
+    )
   })
 })

@@ -59,12 +59,13 @@ export class ClientLogin {
   /** The highest auth revision that a refusal named. A node that lags behind must not log the client in at an older revision. */
   private minAuthRevision = 0
 
-  constructor(settings: ClientSettings, credentials: Credentials, platform: Platform) {
+  constructor(settings: ClientSettings, credentials: Credentials, platform?: Platform) {
     this.settings = settings
     this.credentials = credentials
     if ('token' in credentials) this.token = credentials.token
     if (!('device' in credentials)) return
     this.device = new DeviceLogin(credentials.device, async () => {
+      if (platform === undefined) throw new NitroError('InvalidArgument', 'this invite needs verify in place of agree')
       const verification = settings.ports.verification ?? (await platform.loadVerification())
       await verification.enrol(settings, platform, credentials.device)
     })

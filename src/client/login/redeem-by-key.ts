@@ -16,7 +16,7 @@ export async function withSigner<T>(
   signer: Signer,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const verify = { signer, minEpoch: given.verify?.minEpoch }
+  const verify = { signer, clusterId: undefined, minEpoch: given.verify?.minEpoch }
   const settings = { ...given, credentials: undefined, storage: undefined, mesh: undefined, verify }
   const verification = settings.ports.verification ?? (await platform.loadVerification())
   const verifier = await verification.open(settings, platform)

@@ -3,6 +3,7 @@ import type { Certificates } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'
 import { Identity, connect, enter } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../../src/client/index.ts'
+import { verification } from '../../../src/client/verify/node.ts'
 import { decodeInvite, nodeCertificates } from '../../../src/identity/index.ts'
 import { issueAuthority, issueTo } from '../../../src/identity/issuing.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
@@ -27,6 +28,10 @@ export const certificates: Certificates = {
 export class BftWorld extends World {
   override certificates = certificates
   private readonly opened: { close(): Promise<void> }[] = []
+
+  override get clientPorts() {
+    return { ...super.clientPorts, verification }
+  }
 
   override async open(name: string, options?: NodeOptions): Promise<Member> {
     const node = await super.open(name, options)
