@@ -1,0 +1,210 @@
+/** How users of a BFT cluster get keys that no member can forge: by invites, as identities and as devices. */
+import { describe, expect, test } from 'vitest'
+import { ByteWriter, NitroError, decodeInvite, hex, latin1, newSigningSecret, utf8 } from '../../../base/index.ts'
+import type { DeviceKeys } from '../../../base/index.ts'
+import { encodeCommand, encodeSignatureRule } from '../../../execution/index.ts'
+import { Identity, enter } from '../../../src/client/index.ts'
+import type { Client } from '../../../src/client/index.ts'
+import { proveDevice } from '../../../src/client/login/device.ts'
+import { signingKeyOf } from '../../../src/identity/index.ts'
+import { changeText, withSignatures } from '../../../src/proofs/signed-change.ts'
+import { seededRandom } from '../../net/schedulers.ts'
+import { key as operatorKey } from '../signed-members.ts'
+import { BftWorld, certificates, encrypted, names } from './bft-world.ts'
+import type { Member } from './bft-world.ts'
+
+class KeysWorld extends BftWorld {
+  members: Member[] = []
+
+  /** Founds the cluster, and connects its administrator, who signs. */
+  async begin(options = encrypted as object): Promise<Client> {
+    this.members = await this.found(options)
+    const [a] = this.members
+    await this.until(() => this.members.every((one) => one.status().active.includes('flag 15')))
+    const identity = await this.identity(a, { user: 'admin', role: 'root' })
+    await a.auth.userAdd('root', { noPassword: true }).catch(() => undefined)
+    await a.auth.userGrantRole('root', 'root')
+    await a.auth.enable()
+    return this.client(names, { identity, verify: true })
+  }
+
+  async redeem(invite: string, ports = {}): Promise<Identity> {
+    const content = await enter(decodeInvite(invite), certificates, { ...this.clientPorts, ...ports })
+    return new Identity(content, { certificates, wallMs: () => this.time.wallMs() })
+  }
+
+  async requireSignatures(): Promise<void> {
+    const [a] = this.members
+    const { clusterId, epoch } = await a.admin.card()
+    const order = new ByteWriter()
+    encodeCommand(order, {
+      program: 'auth',
+      method: 'requireSignatures',
+      args: encodeSignatureRule({ isRequired: true }),
+    })
+    const text = changeText({ clusterId, epoch, leaving: [], joining: [], orders: [order.take()] })
+    const signature = { key: operatorKey.publicKeys.subarray(0, 32), signature: operatorKey.sign(text) }
+    await a.admin.changeMembers(withSignatures(text, [signature]))
+  }
+
+  /** Records all that members are told in calls about trust and devices. */
+  overhear(): string[] {
+    const heard: string[] = []
+    for (const { auth, nodeTrust } of this.members) {
+      const [add, call] = [auth.devices.add.bind(auth.devices), nodeTrust.service.call.bind(nodeTrust.service)]
+      auth.devices.add = (invite, ...rest) => (heard.push(invite), add(invite, ...rest))
+      nodeTrust.service.call = (method, ...rest) => (heard.push(method), call(method, ...rest))
+    }
+    return heard
+  }
+}
+
+function newDevice(seed: number): DeviceKeys & { enrolment?: string } {
+  const pair = signingKeyOf(newSigningSecret(seededRandom(seed)))
+  const device = {
+    enrolment: undefined as string | undefined,
+    key: async () => ({ publicKey: pair.publicKey, sign: async (message: Uint8Array) => pair.sign(message) }),
+    loadEnrolment: async () => device.enrolment,
+    saveEnrolment: async (text: string) => void (device.enrolment = text),
+  }
+  return device
+}
+
+const failureOf = (work: Promise<unknown>) =>
+  work.then(
+    () => 'succeeded',
+    ({ code, message }: NitroError) => `${code}: ${message}`,
+  )
+
+describe('an identity', () => {
+  test('from the invite of an administrator who signs can write while signatures are required, until it is revoked', async () => {
+    await using world = new KeysWorld()
+    const admin = await world.begin()
+    const old = await world.members[0].trust.invite({ user: 'bob' })
+    await world.requireSignatures()
+    const heard = world.overhear()
+    await admin.auth.roleAdd('app')
+    await admin.auth.roleGrantPermission('app', { access: 'readwrite', key: 'a', rangeEnd: 'b' })
+    const { invite } = await admin.trust.invite({ user: 'ada', role: 'app' })
+    const ada = await world.client(['d'], { identity: await world.redeem(invite), verify: true })
+    await ada.store.put('a', '1')
+    expect(heard.filter((method) => method !== 'trust.authorities')).toEqual(['trust.certify'])
+
+    expect(await failureOf(world.redeem(invite))).toMatch(/InviteInvalid: the invite is used up.*--user ada/)
+    const unsigned = /InviteInvalid: the cluster requires signatures, and a member has made this invite/
+    expect(await failureOf(world.redeem(old.invite))).toMatch(unsigned)
+    expect(await failureOf(world.redeem(old.invite.split('.nsi1.')[0]))).toMatch(unsigned)
+    expect((await admin.trust.invites()).map(({ state }) => state)).toEqual(['used up', 'revoked', 'used up'])
+
+    expect(await failureOf(admin.trust.revoke('adda'))).toMatch(/NotFound: there is no user or service "adda"/)
+    await admin.trust.revoke('ada')
+    expect(await failureOf(ada.store.put('a', '2'))).toMatch(/AuthFailed/)
+    expect((await admin.store.get('a'))?.text()).toBe('1')
+  })
+
+  test('gets its certificate although all members but one refuse it or answer with another', async () => {
+    await using world = new KeysWorld()
+    const admin = await world.begin()
+    const [a, b, c] = world.members
+    const { content: other } = await world.identity(a, { user: 'eve' })
+    const { invite } = await admin.trust.invite({ user: 'ada' })
+    a.nodeTrust.service.call = () => Promise.reject(new NitroError('AuthFailed', 'no'))
+    for (const liar of [b, c]) liar.nodeTrust.service.call = async () => ({ ...other, signing: null })
+    expect((await world.redeem(invite)).user).toBe('ada')
+  })
+
+  test('keeps its key through a renewal, and stores the newest epoch', async () => {
+    await using world = new KeysWorld()
+    await world.begin()
+    const identity = await world.identity(world.members[0], { user: 'ada', role: 'root' })
+    const { key, signing } = identity.content
+    await world.requireSignatures()
+    const ada = await world.client(names, { identity, verify: true })
+    await identity.renew((publicKey) => ada.call('trust.renew', { publicKey }))
+    await ada.store.put('a', '1')
+    expect(identity.content.key).not.toEqual(key)
+    expect(identity.content.signing).toMatchObject({ secret: signing.secret, epoch: signing.epoch + 1 })
+  })
+
+  test('of a service adds no key however often it starts, and ends with its invite', async () => {
+    await using world = new KeysWorld()
+    const admin = await world.begin()
+    await world.requireSignatures()
+    const { invite, number } = await admin.trust.invite({ service: 'shop/cart' })
+    await world.redeem(invite)
+    const cart = await world.client(names, { identity: await world.redeem(invite), verify: true })
+    await cart.store.put('shop/a', '1')
+    expect(world.members[0].nodeTrust.authority.machine().trust.keys.countOf('shop/cart')).toBe(0)
+    await admin.trust.revoke(number)
+    expect(await failureOf(cart.store.put('shop/a', '2'))).toMatch(/AuthFailed/)
+    expect(await failureOf(world.redeem(invite))).toMatch(/InviteInvalid: the invite is revoked/)
+  })
+})
+
+test('a password that a signing client has hashed logs in', async () => {
+  await using world = new KeysWorld()
+  const admin = await world.begin()
+  await admin.auth.userAdd('ada', { password: 'sésame' })
+  await world.members[0].auth.status()
+  const { credential } = world.members[0].nodeTrust.authority.machine().auth.user(latin1(utf8('ada')))
+  const { scryptSync } = await import('node:crypto')
+  const hash = scryptSync('sésame', credential.subarray(4, 20), 32, { N: 2 ** 14, r: 8, p: 5 })
+  expect(hex(credential)).toBe(`010e0805${hex(credential.subarray(4, 20))}${hex(hash)}`)
+})
+
+describe('a device', () => {
+  test.each([true, false])(
+    'with verify: %s is enrolled without showing a member the key of its invite',
+    async (verify) => {
+      await using world = new KeysWorld()
+      const admin = await world.begin({})
+      const heard = world.overhear()
+      const { invite } = await admin.trust.invite({ user: 'ada', role: 'root' })
+      const device = newDevice(1)
+      await (await world.client(names, { device, invite, verify })).store.put('a', '1')
+      expect(heard.filter((text) => text.includes('.key.'))).toEqual([])
+      await world.requireSignatures()
+      const again = await world.client(['b'], { device, verify: true })
+      await again.store.put('a', '2')
+      await again.store.get('a', { consistency: 'committed' })
+      expect(JSON.parse(device.enrolment)).toMatchObject({ user: 'ada', epoch: 1 })
+    },
+  )
+
+  test('that was enrolled without verify gets a key until signatures are required', async () => {
+    await using world = new KeysWorld()
+    await world.begin({})
+    const [a] = world.members
+    const { invite } = await a.trust.invite({ user: 'ada', role: 'root', uses: 3 })
+    const [byId, byInvite, late] = [1, 2, 3].map(newDevice)
+    for (const device of [byId, byInvite, late]) await world.client(names, { device, invite })
+    const verify = { clusterId: a.status().clusterId }
+    expect(await failureOf(world.client(names, { device: byId, verify: true }))).toMatch(/InvalidArgument.*clusterId/)
+    await world.client(names, { device: byId, verify })
+    await world.client(names, { device: byInvite, invite, verify: true })
+    await world.requireSignatures()
+    for (const device of [byId, byInvite])
+      await (await world.client(names, { device, verify: true })).store.put('a', '1')
+    expect(await failureOf(world.client(names, { device: late, verify }))).toMatch(/SignatureRequired.*invite/)
+  })
+
+  test("takes another user's invite only once its own key is revoked", async () => {
+    await using world = new KeysWorld()
+    const admin = await world.begin({})
+    const [own, other] = [await admin.trust.invite({ user: 'ada' }), await admin.trust.invite({ user: 'eve' })]
+    const device = newDevice(1)
+    const userAfter = async ({ invite }: typeof own) => {
+      await world.client(names, { device, invite, verify: true })
+      return JSON.parse(device.enrolment).user
+    }
+    expect([await userAfter(own), await userAfter(other)]).toEqual(['ada', 'ada'])
+    await admin.trust.revoke('ada')
+    expect(await userAfter(other)).toBe('eve')
+  })
+
+  test('signs no challenge that could be a command', async () => {
+    const challenge = '\u0012nitrostate frame 1'
+    const answer = proveDevice(await newDevice(1).key(), 'auth.deviceLogin', async () => ({ challenge }))
+    expect(await failureOf(answer)).toMatch(/MalformedFrame/)
+  })
+})
