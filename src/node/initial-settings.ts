@@ -2,7 +2,7 @@
  * Writes a node's option `initialSettings` to the log. Only settings that have never been set take these values, so a restart
  * undoes no change by an operator. The node warns of each value that is not in force.
  */
-import { encodeValue, messageOf } from '../../base/index.ts'
+import { encodeValue, isNitroError, messageOf } from '../../base/index.ts'
 import { decodeSettings, programsFlag, settingNames, settingsFlag } from '../../execution/index.ts'
 import type { CheckedChanges, ClusterSettings } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
@@ -56,7 +56,7 @@ export class InitialSettings {
     } catch (error) {
       if (!replica.ended)
         replica.ports.logger.warn({ reason: messageOf(error) }, 'the initial settings are not in force yet')
-      return false
+      return isNitroError(error, 'SignatureRequired')
     }
   }
 

@@ -33,6 +33,7 @@ import {
   encodeConfiguration,
   foundingBytes,
   foundingConfiguration,
+  operatorOf,
   memberByName,
 } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
@@ -192,6 +193,11 @@ export class DataDirectory {
       if (machine.appliedIndex > 0)
         machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
       startRevisions(machine, founders)
+      if (machine.auth.unsignedRole !== undefined && operatorOf(founders) === undefined) {
+        // Only operators can end the requirement, or give a key to an administrator who has lost theirs.
+        machine.auth.requireSignatures(undefined)
+        this.ports.logger.warn({}, 'the backup required signatures, but this cluster has no operator and does not')
+      }
       const index = machine.appliedIndex + 1
       const term = machine.appliedTerm + 1
       machine.applyConfiguration(index, term, encodeConfiguration(configuration))

@@ -9,6 +9,7 @@ import * as codec from '../../../execution/index.ts'
 import { encodeOffer } from '../../../src/replica/members/offers.ts'
 import { counterModule } from '../../support/wasm.ts'
 import { anySignature } from '../bft-harness.ts'
+import { call } from '../harness.ts'
 import { resource } from '../sync-harness.ts'
 
 const counter = counterModule()
@@ -31,6 +32,7 @@ export function argumentsFor(gen, machine, maker) {
     trust: trust(common),
     modules: modules(common),
     cluster: cluster(common),
+    signed: signed(common),
   }
 }
 
@@ -196,6 +198,8 @@ function auth({ gen, value }) {
       roleDelete: of(role),
       roleGrantPermission: () => codec.encodeGrantPermissionArgs(gen.text('staff'), permission()),
       roleRevokePermission: of(role, key, end),
+      requireSignatures: () =>
+        codec.encodeSignatureRule({ isRequired: gen.flag(), except: gen.text('', '', 'staff', 'guests') }),
     },
     queries: { status: none, userList: none, roleList: none, userGet: of(user), roleGet: of(role) },
   }
@@ -209,6 +213,7 @@ function trust({ gen, machine }) {
   const holder = () => gen.text('user/ada', 'user/root', 'member/n1', 'member/a')
   const invite = () => gen.number(...invites.keys())
   const endMs = () => gen.number(0, machine.wallTime + 60_000)
+  const userKey = () => ({ user: gen.text('root', 'ada'), key: gen.filled(64) })
   const fields = {
     found: () => ({
       epoch: gen.number(epoch, epoch + 1),
@@ -250,8 +255,12 @@ function trust({ gen, machine }) {
     retire: () => ({ epoch: gen.number(epoch) }),
     device: () => ({ id: gen.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
     account: () => ({ user: gen.text('ada'), roles: gen.list(2, () => gen.text('staff')) }),
+    addKey: userKey,
+    removeKey: userKey,
+    redeem: () => ({ number: invite(), key: gen.filled(64), isDevice: gen.flag() }),
+    allowAuthority: () => ({}),
   }
-  return { commands: encoded(fields, encodeValue), queries: {} }
+  return { commands: encoded(fields, encodeValue), queries: { invites: none, review: none } }
 }
 
 const encoded = (fields, encode) =>
@@ -433,6 +442,20 @@ function modules({ gen }) {
     commands: { deploy, rollback: named, remove: named },
     queries: { awaits: () => named({ version: 1 }), list: none, check: deploy },
   }
+}
+
+/** `signed.test.ts` fills frames with all other commands and queries. */
+function signed({ gen }) {
+  const query = () =>
+    codec.encodeSignedQueryArgs({ nonce: new Uint8Array(16), program: 'kv', method: 'get', args: gen.bytes('a') })
+  const frame = () => {
+    const commands = [call('nitro signed', 'query', query()), gen.bytes('')]
+    return concatBytes([
+      codec.encodeFrameBody({ user: gen.text('ada'), publicKey: new Uint8Array(64), commands }),
+      anySignature,
+    ])
+  }
+  return { commands: { frame, query }, queries: { rule: none } }
 }
 
 function cluster({ gen, machine, maker }) {

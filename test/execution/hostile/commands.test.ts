@@ -12,7 +12,7 @@ import { BftHarness } from '../bft-harness.ts'
 import { digestOf } from '../digest-of.ts'
 import { codeOf } from '../harness.ts'
 import { argumentsFor } from './arguments.ts'
-import { HostileCommands, moduleCall, rowsOf, seeds } from './commands.ts'
+import { HostileCommands, moduleCall, neverUnsigned, rowsOf, seeds } from './commands.ts'
 
 const entries = 500
 const succeeded = new Set()
@@ -108,5 +108,7 @@ test.each(seeds(24))('seed %i: the machines go on, stay equal, and can be flushe
 })
 
 test('each command has also succeeded, so its arguments reach beyond the first check', () => {
-  expect([...rowsOf(tables, 'commands'), moduleCall].filter((row) => !succeeded.has(row))).toEqual([])
+  expect(
+    [...rowsOf(tables, 'commands'), moduleCall].filter((row) => !succeeded.has(row) && !neverUnsigned.includes(row)),
+  ).toEqual([])
 })

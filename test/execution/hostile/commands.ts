@@ -8,6 +8,9 @@ import { Inputs } from './inputs.ts'
 export const rowsOf = (all, kind) =>
   Object.entries(all).flatMap(([program, table]) => Object.keys(table[kind]).map((method) => `${program}.${method}`))
 
+/** The commands that succeed only in a frame, as a frame, or as an order. */
+export const neverUnsigned = ['auth.requireSignatures', 'trust.redeem', 'signed.frame', 'signed.query']
+
 /** `NITROSTATE_HOSTILE_SEEDS=100-199` runs other seeds than the first `count`. */
 export function seeds(count: number): number[] {
   const [first, last = first] = (process.env['NITROSTATE_HOSTILE_SEEDS'] ?? `1-${count}`).split('-').map(Number)

@@ -11,12 +11,12 @@ import { command } from '../auth/harness.ts'
 import { BftHarness } from '../bft-harness.ts'
 import { digestOf } from '../digest-of.ts'
 import { call, codeOf, numbered, open, sessionId } from '../harness.ts'
-import { HostileCommands, argsOf, moduleCall, rowsOf, seeds } from './commands.ts'
+import { HostileCommands, argsOf, moduleCall, neverUnsigned, rowsOf, seeds } from './commands.ts'
 import { Inputs } from './inputs.ts'
 
 const onBft = rowsOf(tables, 'commands').filter((row) => {
   const [program, method] = row.split('.')
-  return tables[program].commands[method].bft
+  return tables[program].commands[method].bft && !neverUnsigned.includes(row)
 })
 
 /** Applies the command that a seed makes for a row. */
