@@ -66,14 +66,14 @@ export interface Trust {
   invite(options: InviteOptions): Promise<{ readonly invite: string; readonly number: number }>
   invites(options?: RequestOptions): Promise<readonly InviteInfo[]>
   /**
-   * Revokes the credentials issued to a user or service (by name), or one invite (by number). Open connections of a
+   * Revokes the credentials and keys of a user or service (by name), or one invite (by number). Open connections of a
    * revoked user or service close within a second. Throws `NotFound` for an unknown invite.
    */
   revoke(what: string | number, options?: RequestOptions): Promise<void>
   /**
    * Replaces the certificate authority and the cluster secret. All certificates and invites become invalid immediately,
    * and everyone except the members must be invited again. Use it if a member's data directory may have leaked, after
-   * removing that member.
+   * removing that member. On BFT, signing keys stay valid, and so do invites while signatures are required.
    */
   replaceAuthority(options?: RequestOptions): Promise<void>
   /**

@@ -42,7 +42,12 @@ const receipts = new WeakMap<Command, { readonly bytes: Uint8Array; readonly isW
 
 /** `identity` is undefined if the command logs in another way. Throws `InvalidArgument` if it must sign and cannot. */
 export function signingOf(command: Command, identity: Identity | undefined): Signing | undefined {
-  const { verify, receipt, consistency } = command.opts<{ verify?: boolean; receipt?: string; consistency?: string }>()
+  const { verify, receipt, consistency, stolen } = command.opts<{
+    stolen?: true
+    verify?: boolean
+    receipt?: string
+    consistency?: string
+  }>()
   if (receipt !== undefined && (verify === false || consistency === 'committed'))
     throw new NitroError(
       'InvalidArgument',
@@ -54,7 +59,8 @@ export function signingOf(command: Command, identity: Identity | undefined): Sig
     return { when: 'always', identity, verify: receipt === undefined ? {} : { onReceipt: keeperFor(command) } }
   }
   if (verify === false || identity === undefined || key === undefined) return undefined
-  if (operatorCommands.test(wordsOf(command).join(' '))) return undefined
+  // Replacing the authority takes a signed command.
+  if (stolen !== true && operatorCommands.test(wordsOf(command).join(' '))) return undefined
   return { when: key.isRequired === true ? 'always' : 'if required', identity, verify: {} }
 }
 

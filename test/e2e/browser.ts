@@ -47,7 +47,7 @@ await main('browser', async ({ report, directory }) => {
     await run('role add page')
     await run('role grant-permission page readwrite page/ --prefix')
     await run('auth enable')
-    const invite = /nsi1\.[\w-]+/.exec(await run('invite --user ada --role page'))?.[0] ?? ''
+    const invite = /nsi1\.[\w.-]+/.exec(await run('invite --user ada --role page'))?.[0] ?? ''
     const found = await listed.visit({ endpoint, invite }, directory)
     expect(found.writes?.join() === 'ok,PermissionDenied,ok,PermissionDenied', () => `it got ${JSON.stringify(found)}`)
   })

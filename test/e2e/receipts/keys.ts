@@ -1,0 +1,118 @@
+/** An administrator and a user get keys on the command line, signatures are required, and both go on after a loss and a restore. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ownerOf } from '../../../src/index.ts'
+import { Cluster, expect, until } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { Machine } from '../trust/machine.ts'
+
+const founders = ['n1', 'n2', 'n3', 'n4']
+
+export async function keys(report: Report, directory: string): Promise<void> {
+  report.section("users' keys on the command line")
+  mkdirSync(directory, { recursive: true })
+  const [server, admin, ada, heir] = ['server', 'admin', 'ada', 'heir'].map((name) => new Machine(directory, name))
+  const operator = `--operator-key ${join(directory, 'operator.key')}`
+  const founder = await server.ok(`trust operator-key ${join(directory, 'operator.key')}`)
+  const args = [
+    '--consensus',
+    'bft',
+    '--operator',
+    founder,
+    '--tls',
+    'on',
+    '--founding-secret',
+    'a secret of enough characters',
+  ]
+  const make = (name: string): Promise<Cluster> => {
+    const entering = async () => ({ owner: await ownerOf(join(directory, name, 'n1')) })
+    return Cluster.make({ directory: join(directory, name), founders, args, entering, hasLiar: false })
+  }
+  let cluster = await make('first')
+  const owner = (): string => `--data-dir ${cluster.at('n1').dataDir}`
+  try {
+    await cluster.startWhole(founders)
+    const first = await cluster.only('n1')
+    await until('the cluster has users', () => first.auth.userGet('root'))
+
+    await report.check('signatures cannot be required while no administrator has a key', async () => {
+      await server.refused('InvalidAuthManagement', `auth require-signatures ${operator} ${owner()}`)
+    })
+
+    await report.check('an identity without a key, as release 0.2.0 makes it, gets one', async () => {
+      const [withoutKey] = (await server.invite(`invite --user admin --role root ${owner()}`)).split('.nsi1.')
+      await admin.ok(['login', withoutKey])
+      expect((await admin.refused('InvalidArgument', 'put a 1 --verify')).includes('--add-key'), 'no next step')
+      await admin.refused('WrongCluster', `login --add-key --cluster ${'0'.repeat(64)}`)
+      await admin.ok('login --add-key')
+      await admin.ok('put a 1 --verify')
+    })
+
+    await report.check(
+      'the review shows a planted key, and the order fails unless it is what was reviewed',
+      async () => {
+        await heir.ok(['login', await server.invite(`invite --user admin ${owner()}`)])
+        const { digest, users } = JSON.parse(await admin.ok('auth keys -o json'))
+        const planted = users.find(({ name }) => name === 'admin').keys.find(({ invite }) => invite > 0)
+        await admin.ok(`auth remove-key admin ${planted.fingerprint}`)
+        await admin.refused('Conflict', `auth require-signatures --reviewed ${digest} ${operator}`)
+        await admin.refused('RoleNotFound', `auth require-signatures --except nobody ${operator}`)
+        const shown = await admin.ok(`auth require-signatures ${operator}`)
+        await heir.refused('AuthFailed', 'put a planted')
+        await server.refused('SignatureRequired', `put a owner ${owner()}`)
+        return shown.replaceAll('\n', '; ')
+      },
+    )
+
+    await report.check('the command line signs by itself, manages users, and saves a receipt', async () => {
+      await admin.ok('role add app')
+      await admin.ok('role grant-permission app readwrite app/ --prefix')
+      await ada.ok(['login', await admin.invite('invite --user ada --role app')])
+      const file = join(directory, 'put.receipt')
+      await ada.refused('InvalidArgument', `put app/a 0 --receipt ${directory}`)
+      await ada.refused('SignatureRequired', 'put app/a 0 --no-verify')
+      await ada.ok(`put app/a 1 --receipt ${file}`)
+      expect(existsSync(file) && readFileSync(file).includes('app/a'), 'the file is not the receipt of the put')
+      expect(JSON.parse(readFileSync(admin.identityFile, 'utf8')).signing.isRequired, 'it would ask a member again')
+    })
+
+    await report.check('an administrator begins a rotation, which the owner of a member cannot', async () => {
+      await server.refused('SignatureRequired', `trust rotate ${owner()}`)
+      await admin.ok('trust rotate')
+      await ada.ok('trust renew')
+      await ada.ok('put app/a 2')
+    })
+
+    await report.check('the operator replaces a lost administrator', async () => {
+      writeFileSync(admin.identityFile, '')
+      await heir.ok(['login', await server.invite(`auth add-key root ${operator} ${owner()}`)])
+      await heir.ok('trust revoke admin')
+    })
+
+    await report.check('after a restore without the cluster secret, users go on with their keys', async () => {
+      const backup = join(directory, 'backup.snap')
+      await server.ok(`snapshot save ${backup} ${owner()}`)
+      await cluster.close()
+      cluster = await make('restored')
+      for (const name of founders)
+        await server.ok(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8)])
+      await cluster.startWhole(founders)
+      const { admin: restored, trust } = await cluster.only('n1')
+      const moved = `--endpoints ${cluster.endpoints().join()}`
+      await ada.refused('CertificateInvalid', `login --renew ${moved}`)
+      const trusting = `${moved} --trust ${(await trust.status()).trust}`
+      await ada.refused('WrongCluster', `login --renew ${trusting}`)
+      await ada.ok(`login --renew ${trusting} --cluster ${(await restored.status()).clusterId}`)
+      await ada.ok('put app/b 3')
+      expect((await ada.ok('get app/a')) === '2', 'the value is lost')
+      await server.refused('SignatureRequired', `put a owner ${owner()}`)
+    })
+
+    await report.check('the operator allows unsigned commands again', async () => {
+      await server.ok(`auth allow-unsigned ${operator} ${owner()}`)
+      await server.ok(`put a owner ${owner()}`)
+    })
+  } finally {
+    await cluster.close()
+  }
+}
