@@ -10,7 +10,7 @@ type Words = readonly string[]
 export function leadingOptions(args: Words): Words[] {
   const [first = ''] = args
   if (!first.startsWith('-')) return []
-  const length = /^(?:-\w|--[\w-]+)$/.test(first) ? 2 : 1
+  const length = /^(?:-\w|--[\w-]+)$/.test(first) && !/^--(no-)?verify$/.test(first) ? 2 : 1
   return [args.slice(0, length), ...leadingOptions(args.slice(length))]
 }
 

@@ -45,7 +45,7 @@ export async function keys(report: Report, directory: string): Promise<void> {
       expect((await admin.refused('InvalidArgument', 'put a 1 --verify')).includes('--add-key'), 'no next step')
       await admin.refused('WrongCluster', `login --add-key --cluster ${'0'.repeat(64)}`)
       await admin.ok('login --add-key')
-      await admin.ok('put a 1 --verify')
+      await admin.ok('--verify put a 1')
     })
 
     await report.check(
