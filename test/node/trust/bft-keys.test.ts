@@ -9,6 +9,7 @@ import { proveDevice } from '../../../src/client/login/device.ts'
 import { signingKeyOf } from '../../../src/identity/index.ts'
 import { changeText, withSignatures } from '../../../src/proofs/signed-change.ts'
 import { seededRandom } from '../../net/schedulers.ts'
+import { keyFor } from '../../support/signers.ts'
 import { key as operatorKey } from '../signed-members.ts'
 import { BftWorld, certificates, encrypted, names } from './bft-world.ts'
 import type { Member } from './bft-world.ts'
@@ -16,16 +17,25 @@ import type { Member } from './bft-world.ts'
 class KeysWorld extends BftWorld {
   members: Member[] = []
 
-  /** Founds the cluster, and connects its administrator, who signs. */
-  async begin(options = encrypted as object): Promise<Client> {
-    this.members = await this.found(options)
-    const [a] = this.members
-    await this.until(() => this.members.every((one) => one.status().active.includes('flag 15')))
-    const identity = await this.identity(a, { user: 'admin', role: 'root' })
-    await a.auth.userAdd('root', { noPassword: true }).catch(() => undefined)
-    await a.auth.userGrantRole('root', 'root')
+  /** Founds an encrypted cluster, and connects its administrator, who signs. */
+  async begin(): Promise<Client> {
+    const a = await this.foundWith(encrypted)
+    return this.client(names, { identity: await this.identity(a, { user: 'admin', role: 'root' }), verify: true })
+  }
+
+  /** The same without TLS, for devices. */
+  async beginPlain(): Promise<Client> {
+    const a = await this.foundWith({})
+    const signer = await keyFor(a, 'root', { role: 'root' })
     await a.auth.enable()
-    return this.client(names, { identity, verify: true })
+    await this.until(() => this.members.every(({ nodeTrust }) => nodeTrust.authority.secret() !== undefined))
+    return this.client(names, { verify: { signer } })
+  }
+
+  private async foundWith(options: object): Promise<Member> {
+    this.members = await this.found(options)
+    await this.until(() => this.members.every((one) => one.status().active.includes('flag 15')))
+    return this.members[0]
   }
 
   async redeem(invite: string, ports = {}): Promise<Identity> {
@@ -141,7 +151,7 @@ describe('an identity', () => {
   })
 })
 
-test('a password that a signing client has hashed logs in', async () => {
+test('a client that signs hashes a password as a member would', async () => {
   await using world = new KeysWorld()
   const admin = await world.begin()
   await admin.auth.userAdd('ada', { password: 'sésame' })
@@ -157,7 +167,7 @@ describe('a device', () => {
     'with verify: %s is enrolled without showing a member the key of its invite',
     async (verify) => {
       await using world = new KeysWorld()
-      const admin = await world.begin({})
+      const admin = await world.beginPlain()
       const heard = world.overhear()
       const { invite } = await admin.trust.invite({ user: 'ada', role: 'root' })
       const device = newDevice(1)
@@ -173,7 +183,7 @@ describe('a device', () => {
 
   test('that was enrolled without verify gets a key until signatures are required', async () => {
     await using world = new KeysWorld()
-    await world.begin({})
+    await world.beginPlain()
     const [a] = world.members
     const { invite } = await a.trust.invite({ user: 'ada', role: 'root', uses: 3 })
     const [byId, byInvite, late] = [1, 2, 3].map(newDevice)
@@ -190,7 +200,7 @@ describe('a device', () => {
 
   test("takes another user's invite only once its own key is revoked", async () => {
     await using world = new KeysWorld()
-    const admin = await world.begin({})
+    const admin = await world.beginPlain()
     const [own, other] = [await admin.trust.invite({ user: 'ada' }), await admin.trust.invite({ user: 'eve' })]
     const device = newDevice(1)
     const userAfter = async ({ invite }: typeof own) => {
