@@ -4,7 +4,7 @@
  * How a caller was authenticated: by a certificate, a token or the owner's proof, or because the gateway vouched for
  * it. `process` is the node's own process, and `nothing` an anonymous caller.
  */
-export type KnownBy = 'certificate' | 'token' | 'owner' | 'gateway' | 'process' | 'nothing'
+export type KnownBy = 'certificate' | 'token' | 'signature' | 'owner' | 'gateway' | 'process' | 'nothing'
 
 /** The caller that requested an administrative operation. */
 export interface Actor {

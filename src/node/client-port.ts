@@ -8,7 +8,7 @@
  */
 import { NitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
-import { decodeResult } from '../../execution/codec.ts'
+import { decodeResult, isFrameCommand } from '../../execution/codec.ts'
 import type { RelayHandle } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
@@ -26,6 +26,7 @@ import {
 import type { Call, CallParams, CallValue } from '../wire/index.ts'
 import { auditedCall } from './admin/audit-recorder.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
+import { withFrameAudit } from './admin/frame-audit.ts'
 import type { Actor, Deed } from '../api/index.ts'
 import type { AdminService } from './admin/admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
@@ -173,6 +174,7 @@ export class ClientPort {
             const login = this.shared?.of(command) ?? this.login
             const refusal = login.refusal(command)
             if (refusal !== undefined) this.commands.failed(tag, refusal)
+            else if (isFrameCommand(command)) this.submitFrame(command, tag)
             else if (login.operation === undefined) replica.submit(command, this.commands, tag)
             else this.submitAudited(command, tag, login.actor, login.operation)
           })
@@ -209,6 +211,13 @@ export class ClientPort {
       this.options.logger.warn({ client: name, code: reason.code, stack: stackOf(error) }, 'bad message from a client')
       this.close(reason)
     }
+  }
+
+  /** A signed frame names its own user, so the login of this connection does not matter. */
+  private submitFrame(frame: Uint8Array, tag: number): void {
+    const { auditRecorder, replica } = this.options
+    const parts = { auditRecorder, replica, address: () => this.login.actor.address }
+    replica.submit(frame, withFrameAudit(frame, this.commands, parts), tag)
   }
 
   private submitAudited(command: Uint8Array, tag: number, actor: Actor, operation: Deed): void {

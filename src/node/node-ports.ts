@@ -100,6 +100,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     observer: given.observer,
     secrets: given.secrets,
     keys: given.keys,
+    signatures: given.signatures,
     certificates: given.certificates,
     folding: given.folding ?? threadFolding({ scheduler, logger }),
     sharing: given.sharing ?? (async () => (await import('./sharing-thread.ts')).threadSharing({ scheduler, logger })),

@@ -129,6 +129,8 @@ export class AdminService {
         return { ...(await this.hash()) }
       case 'card':
         return { ...this.card() }
+      case 'memberHistory':
+        return { proof: this.memberHistory() }
       case 'watches': {
         const list = this.watches()
         return { ...list, watches: list.watches.map((one) => ({ ...one })) }
@@ -311,6 +313,13 @@ export class AdminService {
       keys: dataDirectory.keys.pair.publicKeys,
       ...(operator && { operator }),
     }
+  }
+
+  /** The proof of the members of all epochs that this member knows. */
+  private memberHistory(): Uint8Array {
+    const { signed } = this.group.ordering
+    if (signed !== undefined) return signed.proof
+    throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT proves its members and gives receipts')
   }
 
   /** Facts of this node that are very cheap to get. */

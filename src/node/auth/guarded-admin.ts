@@ -14,6 +14,8 @@ export type Privilege = 'nobody' | 'user' | 'root'
 const nonRootCalls: ReadonlyMap<string, Privilege> = new Map([
   ['status', 'nobody'],
   ['join', 'nobody'],
+  // A client that signs has no login, and needs it to verify anything.
+  ['memberHistory', 'nobody'],
   ['members', 'user'],
   ['card', 'user'],
   // Authorized by the invite, or by the certificate that is being renewed.

@@ -21,6 +21,7 @@ const readingCalls: ReadonlySet<string> = new Set([
   'status',
   'members',
   'card',
+  'memberHistory',
   'hash',
   'watches',
   'trust.status',

@@ -21,7 +21,7 @@ import { nextTurn } from '../../waiting/index.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
 import { Interruption } from '../ports/interrupter.ts'
 import type { Interrupter } from '../ports/interrupter.ts'
-import type { CommittedRun } from './ordering.ts'
+import type { CommittedRun, FrameRecorder } from './ordering.ts'
 import type { Proposals, ProposedBatch } from './proposals.ts'
 import { recover } from './recover.ts'
 
@@ -30,6 +30,8 @@ export interface ApplierEvents {
   configuration(entry: Entry): void
   /** A configuration entry was skipped, because the machine already contains it. */
   passed(entry: Entry): void
+  /** The machine has started an entry. Returns undefined unless the entry has signed frames. */
+  started?(machine: Machine, entry: Entry): FrameRecorder | undefined
   /** The machine's applied index moved by one entry. */
   applied(entry: Entry): void
   /** A run is fully applied, and can be acknowledged to the core. */
@@ -40,6 +42,13 @@ export interface ApplierEvents {
   interrupted?(call: MethodCall, interruption: Interruption): void
   /** Whether applying has to wait, because flushing is behind. */
   mustWait(): boolean
+}
+
+/** The entry that is being applied. */
+interface OpenEntry {
+  readonly batch: ProposedBatch | undefined
+  readonly frames: FrameRecorder | undefined
+  done: number
 }
 
 const sliceMs = 5
@@ -59,7 +68,7 @@ export class Applier {
   private readonly events: ApplierEvents
   private readonly work: CommittedRun[] = []
   private position = 0
-  private open: { readonly batch: ProposedBatch | undefined; done: number } | undefined
+  private open: OpenEntry | undefined
   private scheduled = false
   private stopped = false
   /** The trust state of the last machine, while there is no machine. */
@@ -71,11 +80,12 @@ export class Applier {
   private readonly sink = (position: number, stored: Answer): void => {
     this.commands++
     const { open } = this
-    if (open?.batch === undefined) return
+    if (open === undefined) return
     const { batch } = open
     open.done = position + 1
-    const owner = batch.owners[position]
-    if (owner === undefined) return
+    const owner = batch?.owners[position]
+    if (open.frames?.take(position, stored, owner, batch?.tags[position] ?? 0) === true) return
+    if (batch === undefined || owner === undefined) return
     const answer = typeof stored === 'number' ? stored : (this.machine?.explained(stored) ?? stored)
     if (position > 0 && batch.owners[position - 1] !== owner) batch.owners[position - 1]?.runEnded?.()
     const tag = batch.tags[position] as number
@@ -181,6 +191,7 @@ export class Applier {
     this.unblocked.fire()
     if (open?.batch === undefined) return
     const error = new NitroError('Unavailable', 'this node replaces its state', { executed: 'maybe' })
+    open.frames?.abandon(error)
     this.proposals.abandon(open.batch, open.done, error)
   }
 
@@ -190,12 +201,10 @@ export class Applier {
     this.unblocked.fire()
     const { open } = this
     if (open?.batch === undefined) return
-    this.open = { batch: undefined, done: 0 }
-    this.proposals.abandon(
-      open.batch,
-      open.done,
-      new NitroError('Closed', 'the node is stopping', { executed: 'maybe' }),
-    )
+    this.open = { batch: undefined, frames: undefined, done: 0 }
+    const error = new NitroError('Closed', 'the node is stopping', { executed: 'maybe' })
+    open.frames?.abandon(error)
+    this.proposals.abandon(open.batch, open.done, error)
   }
 
   private schedule(): void {
@@ -285,7 +294,7 @@ export class Applier {
         return true
       }
       machine.startEntry(entry.index, entry.term, entry.data, batch !== undefined || isOwn === true)
-      this.open = { batch, done: 0 }
+      this.open = { batch, frames: this.events.started?.(machine, entry), done: 0 }
     }
     const { modules } = machine
     for (let sinceClockCheck = 1; machine.step(this.sink); sinceClockCheck++) {
@@ -294,6 +303,7 @@ export class Applier {
       if (this.clock.monotonicMs() >= untilMs) return false
     }
     machine.finishEntry()
+    this.open.frames?.finish()
     this.open.batch?.owners.at(-1)?.runEnded?.()
     this.open = undefined
     this.events.applied(entry)

@@ -3,7 +3,7 @@
  * `Intake` calls them.
  */
 import type { NitroError } from '../../../base/index.ts'
-import type { Caller } from '../../../execution/index.ts'
+import type { Caller, SignedFrame } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 
@@ -19,7 +19,14 @@ export interface Query {
 export interface BuiltinHooks {
   /** Throws unless a command may enter the log. Also called for commands that other members forward. */
   checkCommand?(method: number, args: Uint8Array): void
-  /** Returns true if it takes a client's command over, and queues it later. */
+  /** As `checkCommand`, and in addition to it, for a command in a signed frame. */
+  checkSigned?(method: number): void
+  /**
+   * A slow check of a command in a client's signed frame, which only the member that takes the frame makes. The frame is
+   * queued once the promise has resolved.
+   */
+  examineSigned?(method: number, args: Uint8Array, frame: SignedFrame): Promise<void> | undefined
+  /** Returns true if it takes a client's command over, and queues it later. Not called for commands in signed frames. */
   takeCommand?(method: number, command: Uint8Array, owner: CommandOwner, tag: number): boolean
   /** Returns the owner that gets the machine's answer to a query in place of `owner`. */
   interceptAnswer?(query: Query, owner: CommandOwner): CommandOwner

@@ -12,16 +12,19 @@ import {
   featureName,
   documentsFlag,
   findBuiltinQuery,
+  isFrame,
+  isFrameCommand,
   noFlag,
   notOnBftMessage,
   streamsFlag,
 } from '../../../execution/index.ts'
-import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
+import type { Builtin, BuiltinMethod, Caller, CommandHeader, SignedFrame } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { Interruption } from '../ports/interrupter.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { FrameIntake, forEachSigned } from './frame-intake.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
@@ -42,6 +45,8 @@ export interface IntakeOptions {
   readonly deployed: DeployedHooks
   readonly queryInterrupted: (program: string, method: string) => void
   readonly isBft: boolean
+  /** Whether the key in a frame has signed it for this cluster. */
+  readonly isSigned: (frame: SignedFrame) => boolean
   /** The error for requests while this member's state may be wrong. */
   readonly refusal: () => NitroError | undefined
   /** Whether a member is known to lack a flag. */
@@ -95,18 +100,41 @@ class WaitingQuery implements BarrierWaiter {
 
 export class Intake {
   private readonly options: IntakeOptions
+  private readonly frames: FrameIntake
 
   constructor(options: IntakeOptions) {
     this.options = options
+    this.frames = new FrameIntake({
+      ...options,
+      check: (frame) => this.checkFrame(frame),
+      propose: (frame, owner, tag) => this.proposeFrame(frame, owner, tag),
+    })
   }
 
   /** Validates and queues a command. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     const { proposals, memberStatus, wake } = this.options
     if (memberStatus.halted) return owner.failed(tag, stopping())
+    if (isFrameCommand(command)) return this.frames.submit(command, owner, tag)
     if (!this.admit(command, owner, tag, false)) return
     const uses = memberStatus.machine?.sessionUses
     proposals.submit(uses === undefined ? command : datedOpen(command, uses), owner, tag)
+    wake()
+  }
+
+  private checkFrame(frame: Uint8Array): void {
+    this.check(frame)
+    forEachSigned(frame, (command) => {
+      const header = checkCommand(command)
+      if (header.program === 0) this.requireActive(latin1(command, header.nameAt, header.nameEnd))
+    })
+  }
+
+  private proposeFrame(frame: Uint8Array, owner: CommandOwner, tag: number): void {
+    const { memberStatus, proposals, wake } = this.options
+    const refusal = memberStatus.halted ? stopping() : this.options.refusal()
+    if (refusal !== undefined) return owner.failed(tag, refusal)
+    proposals.submit(frame, owner, tag)
     wake()
   }
 
@@ -143,7 +171,18 @@ export class Intake {
     if (header.callerAt >= 0) this.requireFlag(authFlag, 'auth')
     if (row !== undefined)
       this.options.hooks[row.program]?.checkCommand?.(header.method, command.subarray(header.argsAt))
-    return header
+    if (!isFrame(header)) return header
+    forEachSigned(command, (inner) => this.checkSigned(inner))
+    // The header object is shared, and has been overwritten.
+    return checkCommand(command)
+  }
+
+  private checkSigned(command: Uint8Array): void {
+    const header = checkCommand(command)
+    if (isFrame(header) || header.callerAt >= 0)
+      throw new NitroError('InvalidArgument', 'a command in a signed frame names no caller, and is no frame')
+    this.check(command)
+    if (header.program !== 0) this.options.hooks[builtinCommand(header).program]?.checkSigned?.(header.method)
   }
 
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
@@ -165,8 +204,13 @@ export class Intake {
     if (!activation.offersMore && modules.count === 0) return true
     const name = latin1(command, header.nameAt, header.nameEnd)
     if (modules.has(name)) return !isLeader || !this.options.deployed.holds(name, command, owner, tag)
-    if (activation.awaits(name)) throw notActive(name)
+    this.requireActive(name)
     return true
+  }
+
+  private requireActive(program: string): void {
+    const { machine } = this.options.memberStatus
+    if (machine?.modules.has(program) === false && machine.activation.awaits(program)) throw notActive(program)
   }
 
   /** Rejects a feature until its flag is on. Members of a release that lacks the flag would halt at such a command. */

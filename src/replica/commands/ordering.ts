@@ -5,7 +5,7 @@
  */
 import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
-import type { Machine } from '../../../execution/index.ts'
+import type { Answer, Machine } from '../../../execution/index.ts'
 import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks } from './hooks.ts'
@@ -52,6 +52,16 @@ export interface CosigningPorts {
   readonly verify: (publicKeys: Uint8Array, text: Uint8Array, signature: Uint8Array) => boolean
   /** Sends a command in a batch of its own. */
   readonly submit: (command: Uint8Array, owner: CommandOwner) => void
+}
+
+/** Takes the answers to the signed frames of an entry that is being applied, in order to make receipts (BFT). */
+export interface FrameRecorder {
+  /** Returns true if this is a frame that has run. Then the recorder gives its owner the outcome. */
+  take(position: number, answer: Answer, owner: CommandOwner | undefined, tag: number): boolean
+  /** The entry is applied. */
+  finish(): void
+  /** The entry will not be finished. */
+  abandon(error: NitroError): void
 }
 
 /** Decides the order of commands for one member. */
@@ -108,6 +118,8 @@ export interface Ordering {
   linkLost(id: number): void
   /** All entries of a run are applied. */
   applied(run: CommittedRun): void
+  /** The machine has started an entry. Returns undefined if the entry has no signed frames. */
+  recordFrames?(machine: Machine, entry: Entry): FrameRecorder | undefined
   /** The machine has applied one more entry. */
   entryApplied(machine: Machine): void
   /** Applies a committed configuration entry, to the protocol and to the machine. */

@@ -106,13 +106,13 @@ export class Proposals {
     return false
   }
 
-  /** Fills an entry round-robin until it is full, has `most` commands, or nothing waits. */
-  fill(builder: EntryBuilder, term: number, most = Infinity): ProposedBatch {
+  /** Fills an entry round-robin until it is full, or nothing waits. */
+  fill(builder: EntryBuilder, term: number): ProposedBatch {
     const owners: CommandOwner[] = []
     const tags: number[] = []
     // An owner that has more commands goes to the back of the rotation.
-    while (this.rotationAt < this.rotation.length && tags.length < most) {
-      if (!this.takeRun(this.rotation[this.rotationAt] as OwnerQueue, builder, owners, tags, most)) break
+    while (this.rotationAt < this.rotation.length) {
+      if (!this.takeRun(this.rotation[this.rotationAt] as OwnerQueue, builder, owners, tags)) break
       this.rotationAt++
     }
     if (2 * this.rotationAt >= this.rotation.length) {
@@ -131,10 +131,9 @@ export class Proposals {
     builder: EntryBuilder,
     owners: CommandOwner[],
     tags: number[],
-    most: number,
   ): boolean {
     const { owner, commands } = queue
-    const end = Math.min(queue.at + Math.min(this.runCommands, most - tags.length), commands.length)
+    const end = Math.min(queue.at + this.runCommands, commands.length)
     for (; queue.at < end; queue.at++) {
       const command = commands[queue.at] as Uint8Array
       if (!builder.fits(command)) return false
@@ -148,8 +147,8 @@ export class Proposals {
     return true
   }
 
-  /** Moves the urgent commands before all others, and returns how many there are. */
-  promote(isUrgent: (command: Uint8Array) => boolean): number {
+  /** Moves the urgent commands before all others. */
+  promote(isUrgent: (command: Uint8Array) => boolean): void {
     const urgent: OwnerQueue[] = []
     const queues = this.rotation.slice(this.rotationAt)
     for (const queue of queues) {
@@ -170,7 +169,6 @@ export class Proposals {
     }
     this.rotation = [...urgent, ...queues.filter(({ commands }) => commands.length > 0)]
     this.rotationAt = 0
-    return urgent.length
   }
 
   /** Takes out every waiting command, to forward it to the leader or to fail it. */

@@ -86,6 +86,11 @@ export class Divergence {
     return stage === 'followed' || (alarm === undefined && this.doubt === undefined)
   }
 
+  /** Whether an honest member may have another state. */
+  get isInDoubt(): boolean {
+    return this.refusal !== undefined || this.doubt !== undefined
+  }
+
   // ---- events
 
   applied(machine: Machine): void {

@@ -7,9 +7,11 @@
  */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import type { CallObserver, Machine, ProgramSet } from '../../../execution/index.ts'
+import type { CallObserver, Machine, ProgramSet, SignedFrame } from '../../../execution/index.ts'
+import { nodeSignatures } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
+import { isSignedFor } from '../commands/frames.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
 import { Cosigning } from '../cosigning/cosigning.ts'
 import { Folds } from '../documents/folds.ts'
@@ -136,6 +138,7 @@ export class Group implements MemberStatus {
       {
         configuration: (entry) => this.ordering.configure(this.applier.machine as Machine, entry),
         passed: (entry) => this.ordering.passed(entry),
+        started: (current, entry) => this.ordering.recordFrames?.(current, entry),
         applied: (entry) => this.applied(entry),
         done: (run) => this.ordering.applied(run),
         failed: (error) => this.fail(error),
@@ -154,6 +157,8 @@ export class Group implements MemberStatus {
     )
     this.applier.machine = machine
     machine?.observeCalls(this.callObservers)
+    const isSigned = (frame: SignedFrame): boolean =>
+      isSignedFor(this.configuration.clusterId, frame, ports.signatures ?? nodeSignatures)
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
       parts,
@@ -167,6 +172,8 @@ export class Group implements MemberStatus {
       proposals: this.proposals,
       admit: (command, owner, tag) => this.intake.admit(command, owner, tag),
       check: (command) => void this.intake.check(command),
+      isSigned,
+      isStateInDoubt: () => this.divergence.isInDoubt,
       newestSnapshot: () => this.flusher.newestSnapshot(),
       viewHere: () => this.stored.viewHere(),
       barrier: (waiter) => this.barrier(waiter),
@@ -348,6 +355,7 @@ export class Group implements MemberStatus {
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.divergence.refusal,
       isBft: this.ordering.isBft,
+      isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
       wake: () => this.ordering.wake(),

@@ -14,6 +14,7 @@ import {
   messageOf,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
+import { signedCommandsFlag } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import { linkMessage, protocolVersions, refusalMessage, verifyPeer } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
@@ -149,6 +150,7 @@ export class Handshakes {
       capabilities: [
         capabilities.ownerLogin,
         ...(settings.consensus === 'bft' ? [capabilities.bft] : []),
+        ...(settings.flags?.includes(signedCommandsFlag) === true ? [capabilities.signedFrames] : []),
         capabilities.rooms,
         capabilities.errorMessages,
         capabilities.healthReports,

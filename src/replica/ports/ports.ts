@@ -15,6 +15,7 @@ import type {
   Scheduler,
   Secrets,
   Sharing,
+  Signatures,
   Wasm,
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
@@ -69,6 +70,8 @@ export interface ReplicaPorts {
   readonly secrets?: Secrets | undefined
   /** Members' keys. Default: the platform's. */
   readonly keys?: Keys | undefined
+  /** Verifies the frames that users sign. Default: the platform's. */
+  readonly signatures?: Signatures | undefined
   /** Issues and parses certificates. Default: the platform's. */
   readonly certificates?: Certificates | undefined
   readonly transport: Transport

@@ -1,7 +1,7 @@
 /** Implements `Ordering` with Raft: connects the Raft core to the log, the peer links and membership changes. */
 import { NitroError } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Snapshot, SoftState } from '../../../consensus/index.ts'
-import type { Machine } from '../../../execution/index.ts'
+import type { Machine, SignedFrame } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { CommittedRun, MemberPlan, Ordering, OrderingEvents, OrderingStatus } from '../commands/ordering.ts'
@@ -43,6 +43,10 @@ export interface RaftOptions {
   readonly admit: (command: Uint8Array, owner: CommandOwner, tag: number) => boolean
   /** Throws if a command that another member has admitted may not come into the log. */
   readonly check: (command: Uint8Array) => void
+  /** Whether the key in a frame has signed it for this cluster. */
+  readonly isSigned: (frame: SignedFrame) => boolean
+  /** Whether an honest member may have another state. */
+  readonly isStateInDoubt: () => boolean
   /** The newest flushed position, for peers that need a snapshot. */
   readonly newestSnapshot: () => Snapshot | 'snapshotTemporarilyUnavailable'
   /** Flushes the current state and returns a view of it. Call between two entries. */

@@ -69,6 +69,8 @@ export interface Batch {
 export interface BatchRules extends MarkTiming {
   /** Judges the signature of a batch. */
   readonly checkMaker?: (batch: Batch) => Verdict
+  /** Judges the signed frames of a batch, given the verdict on all else. */
+  readonly checkFrames?: (batch: Batch, others: Verdict) => Verdict
   /** Whether to take a batch that no block has named. */
   readonly takesUnasked?: (batch: Batch) => boolean
 }
@@ -205,7 +207,7 @@ export class Batches implements Omit<Content, 'change'> {
       const verdict = this.admit(command, commands === 1)
       if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
     })
-    return worst
+    return this.rules.checkFrames?.(batch, worst) ?? worst
   }
 
   private keep(batch: Batch, verdict: Verdict): void {

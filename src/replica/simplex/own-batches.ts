@@ -4,9 +4,9 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Crypto, Metrics, Random } from '../../../base/index.ts'
-import { EntryBuilder } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
+import { BatchBuilder } from './batch-builder.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
 import type { Pacer } from './pacer.ts'
@@ -23,6 +23,8 @@ interface BatchContent {
   readonly reads: readonly Uint8Array[]
   readonly madeAtMs: number
   readonly isSingle?: true
+  /** How many more commands it has than it seems, because of its frames. */
+  readonly hidden?: number
 }
 
 interface SentBatch extends BatchContent {
@@ -45,7 +47,7 @@ export interface OwnBatchesOptions {
 
 export class OwnBatches {
   private readonly options: OwnBatchesOptions
-  private readonly builder = new EntryBuilder()
+  private readonly builder = new BatchBuilder()
   private readonly inFlight = new Map<string, SentBatch>()
   private reads: Uint8Array[] = []
   private wantsTime = false
@@ -70,12 +72,19 @@ export class OwnBatches {
     const isNeeded = reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
     if ((!isNeeded && proposals.queued === 0) || this.inFlight.size - this.singles >= inFlightMax) return undefined
     this.builder.clear()
-    const proposed = pacer.fill(this.builder)
+    const proposed = pacer.fill(this.builder, this.hidden)
     if (!isNeeded && this.builder.count === 0) return undefined
     this.reads = []
     this.wantsTime = false
     const madeAtMs = this.options.clock.monotonicMs()
-    return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs }, view)
+    const hidden = this.builder.work - this.builder.count
+    return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs, hidden }, view)
+  }
+
+  private get hidden(): number {
+    let count = 0
+    for (const { hidden = 0 } of this.inFlight.values()) count += hidden
+    return count
   }
 
   private get singles(): number {

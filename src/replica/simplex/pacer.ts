@@ -4,11 +4,13 @@
  * is kept for errors of the estimate.
  */
 import type { Metrics } from '../../../base/index.ts'
-import { CommandHeader, basePrice, decodeCommandHeader, mayOverdraw, noFuel } from '../../../execution/index.ts'
-import type { EntryBuilder, Machine } from '../../../execution/index.ts'
+import { CommandHeader, basePrice, decodeCommandHeader, decodeFrameCommand, isFrameCommand, mayOverdraw, noFuel } from '../../../execution/index.ts'
+import type { Machine } from '../../../execution/index.ts'
 import { errorOfResult } from '../../wire/index.ts'
+import { commandsIn } from '../commands/frames.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import type { MemberStatus } from '../members/member-status.ts'
+import type { BatchBuilder } from './batch-builder.ts'
 
 export interface PacerOptions {
   readonly memberStatus: Pick<MemberStatus, 'machine' | 'selfId'>
@@ -41,20 +43,30 @@ export class Pacer {
     metrics.set('nitrostate_bft_fuel_left_ratio', Math.max(0, this.leftIn(machine)) / machine.buckets.rate)
   }
 
-  /** Fills an entry with the waiting commands that this member can pay for. Keep-alives overtake those that must wait. */
-  fill(builder: EntryBuilder): ProposedBatch {
+  /**
+   * Fills an entry with the waiting commands that this member can pay for. Keep-alives overtake those that must wait.
+   * `hidden`: the commands in flight that `proposals` does not count, because it counts a frame as one.
+   */
+  fill(builder: BatchBuilder, hidden: number): ProposedBatch {
     const { proposals } = this.options
-    const affordable = this.affordable()
-    if (affordable >= proposals.queued || !this.maySearch) return proposals.fill(builder, 0, affordable)
+    builder.enough = Math.max(0, this.affordable() - hidden)
+    if (builder.enough >= proposals.queued || !this.maySearch) return proposals.fill(builder, 0)
     this.maySearch = false
-    const urgent = proposals.promote((command) => {
-      decodeCommandHeader(command, 0, command.length, this.header)
-      return mayOverdraw(this.header)
+    proposals.promote((command) => {
+      const isUrgent = this.isUrgent(command)
+      if (isUrgent) builder.enough += commandsIn(command)
+      return isUrgent
     })
-    const batch = proposals.fill(builder, 0, urgent + affordable)
+    const batch = proposals.fill(builder, 0)
     // Clients send them again, and can then name the cause if they time out.
     if (this.isDeepInDebt) proposals.failWaiting(errorOfResult(noFuel))
     return batch
+  }
+
+  private isUrgent(command: Uint8Array): boolean {
+    if (isFrameCommand(command)) return decodeFrameCommand(command).commands.every((inner) => this.isUrgent(inner))
+    decodeCommandHeader(command, 0, command.length, this.header)
+    return mayOverdraw(this.header)
   }
 
   /** Whether commands would have to wait for seconds. */

@@ -14,7 +14,7 @@ import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { CommittedRun, CosigningPorts, Ordering, OrderingStatus } from '../commands/ordering.ts'
+import type { CommittedRun, CosigningPorts, FrameRecorder, Ordering, OrderingStatus } from '../commands/ordering.ts'
 import type { VoteLogLocation } from '../data/vote-log-files.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -30,6 +30,7 @@ import { EpochInstance } from './epoch-instance.ts'
 import { VoterSet } from './voter-set.ts'
 import { Evidence } from './evidence.ts'
 import { FinalLog } from './final-log.ts'
+import { frameVerdict } from './frame-verdict.ts'
 import { FuelOrders } from './fuel-orders.ts'
 import { Inbox } from './inbox.ts'
 import { StateTransfer } from './state-transfer.ts'
@@ -43,6 +44,7 @@ import { Pacer } from './pacer.ts'
 import { BlockSync } from './block-sync.ts'
 import { QuorumMonitor } from './quorum-monitor.ts'
 import { QuorumReads } from './reads.ts'
+import { Receipts } from './receipts.ts'
 import { Signatures } from './signatures.ts'
 import type { Signing } from './signatures.ts'
 import { BftStateChecks } from './bft-state-checks.ts'
@@ -76,6 +78,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private readonly blockSync: BlockSync
   private readonly inbox: Inbox
   private readonly reads: QuorumReads
+  private readonly receipts: Receipts
   private readonly stateTransfer: StateTransfer
   readonly states: BftStateChecks
   private readonly evidenceStore: Evidence
@@ -129,6 +132,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
       checkMaker: batchSignatures.check,
+      checkFrames: (batch, others) => frameVerdict(options.isSigned, batch, others),
       takesUnasked: new UnpaidBatches(options.memberStatus, ports.clock, () => this.now()).takes,
     })
     this.clusterHooks = new FuelOrders(this.voterSet, options.verify)
@@ -222,6 +226,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       readState: (context, index) => options.events.readState(context, index),
       inLog: (context) => own.read(context),
     })
+    this.receipts = new Receipts({ ...options, epochs: () => this.voterSet.epochs, timeoutMs: 8 * this.delayMs })
     this.inbox = new Inbox({
       batches,
       voterSet,
@@ -325,6 +330,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.evidenceStore.sendTo(this.voterSet.others)
     this.activations.tick()
     this.pacer.tick()
+    this.receipts.tick()
     this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.outbox.flush()
   }
@@ -411,6 +417,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   message(from: number, kind: number, payload: Uint8Array): boolean {
+    if (kind === frameKinds.receipts) {
+      this.receipts.message(from, payload)
+      return true
+    }
     if (kind !== frameKinds.bft) return false
     if (this.isStopped || this.options.health.isHung) return true
     this.inbox.take(from, payload)
@@ -490,6 +500,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.wake()
   }
 
+  recordFrames(machine: Machine, entry: Entry): FrameRecorder | undefined {
+    return this.receipts.record(machine, entry)
+  }
+
   entryApplied(machine: Machine): void {
     this.logClock.applied(machine.logTime)
     this.states.applied(machine.appliedIndex)
@@ -513,5 +527,6 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   failForwarded(error: NitroError): void {
     this.own.failAll(error)
+    this.receipts.failAll(error)
   }
 }

@@ -4,13 +4,14 @@
  * sends a dropped one again.
  */
 import type { Clock } from '../../../base/index.ts'
+import { framesIn } from '../commands/frames.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Batch } from './batches.ts'
 import { ResponseQuota } from './response-quota.ts'
 
 const bytesPerSecond = 1 << 20
 /** The bytes that are charged for verifying a signature. */
-const priceOfBatch = 8 << 10
+const priceOfSignature = 8 << 10
 
 export class UnpaidBatches {
   private readonly memberStatus: Pick<MemberStatus, 'machine'>
@@ -25,14 +26,14 @@ export class UnpaidBatches {
   }
 
   /** Whether to take a batch that no block has named. */
-  readonly takes = ({ bytes, commands, from, maker }: Batch): boolean => {
+  readonly takes = ({ bytes, commands, entry, from, maker }: Batch): boolean => {
     const { machine } = this.memberStatus
     if (machine === undefined || machine.buckets.rate === 0 || !machine.buckets.limitsAll) return true
     // Honest members send reads and log time in empty batches, which they do not sign.
     if (commands === 0 && maker === undefined) return true
     if (commands > 0 && maker === from && machine.buckets.leftOf(from, this.now() - machine.logTime) > 0) return true
     if (!this.quota.allows(from)) return false
-    this.quota.charge(from, priceOfBatch + bytes.length)
+    this.quota.charge(from, priceOfSignature * (1 + (framesIn(entry)?.size ?? 0)) + bytes.length)
     return true
   }
 }

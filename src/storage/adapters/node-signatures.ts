@@ -1,7 +1,7 @@
 /** Implements the `Signatures` port with node:crypto: ECDSA on the curve P-256 with SHA-256. */
 import { createECDH, createHmac, createPrivateKey, createPublicKey, sign, verify } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import { utf8 } from '../../../base/index.ts'
+import { latin1, utf8 } from '../../../base/index.ts'
 import type { SigningKey, Signatures } from '../../../base/index.ts'
 
 const coordinateBytes = 32
@@ -41,7 +41,22 @@ function jwkOf(publicKey: Uint8Array): { readonly kty: string; readonly crv: str
   return { kty: 'EC', crv: 'P-256', x: text(0), y: text(coordinateBytes) }
 }
 
+/** Parsing a key costs about as much as verifying with it, and the same users sign again and again. Oldest first. */
+const parsedKeys = new Map<string, KeyObject>()
+const parsedKeysMax = 1024
+
 function keyOf(publicKey: Uint8Array): KeyObject | undefined {
+  const name = latin1(publicKey)
+  const known = parsedKeys.get(name)
+  if (known !== undefined) return known
+  const key = parse(publicKey)
+  if (key === undefined) return undefined
+  if (parsedKeys.size >= parsedKeysMax) parsedKeys.delete(parsedKeys.keys().next().value as string)
+  parsedKeys.set(name, key)
+  return key
+}
+
+function parse(publicKey: Uint8Array): KeyObject | undefined {
   if (publicKey.length !== 2 * coordinateBytes) return undefined
   try {
     return createPublicKey({ key: jwkOf(publicKey), format: 'jwk' })
