@@ -149,9 +149,18 @@ export const metricTable = {
   ],
   nitrostate_bft_fuel_refusals_total: ['counter', 'Commands of this member that were refused for lack of fuel.'],
   nitrostate_bft_frames_answered_total: ['counter', 'Signed frames that this member has answered with a receipt.'],
-  nitrostate_bft_frames_refused_total: ['counter', 'Signed frames that this member has refused before they entered the log.'],
-  nitrostate_bft_frames_unproven_total: ['counter', 'Signed frames of this member that were applied, but got no receipt.'],
-  nitrostate_bft_receipt_duration_seconds: ['histogram', 'Time from applying signed frames until enough members have signed their receipt.'],
+  nitrostate_bft_frames_refused_total: [
+    'counter',
+    'Signed frames that this member has refused before they entered the log.',
+  ],
+  nitrostate_bft_frames_unproven_total: [
+    'counter',
+    'Signed frames of this member that were applied, but got no receipt.',
+  ],
+  nitrostate_bft_receipt_duration_seconds: [
+    'histogram',
+    'Time from applying signed frames until enough members have signed their receipt.',
+  ],
   nitrostate_bft_receipt_mismatches_total: ['counter', "Signatures of peers that did not fit this member's answers."],
   nitrostate_bft_members_accused: ['gauge', 'Members that are proven to be Byzantine.'],
   nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was disconnected for an invalid signature.'],

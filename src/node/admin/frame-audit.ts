@@ -24,7 +24,8 @@ export function withFrameAudit(command: Uint8Array, owner: CommandOwner, parts: 
   const { deeds, frame } = audited
   const { auditRecorder, replica } = parts
   const address = parts.address()
-  const isOwnKey = (): boolean => replica.group?.applier.trust?.isKeyOf(latin1(utf8(frame.user)), frame.publicKey) === true
+  const isOwnKey = (): boolean =>
+    replica.group?.applier.trust?.isKeyOf(latin1(utf8(frame.user)), frame.publicKey) === true
   // The frame may remove its own key, or add it.
   const wasOwnKey = isOwnKey()
   const record = (hasRun: boolean, outcomeOf: (position: number) => string, index?: number): void => {

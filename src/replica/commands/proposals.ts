@@ -126,12 +126,7 @@ export class Proposals {
    * Adds a run of one owner's commands to the entry, and requeues the owner if it has more. Returns false when the
    * entry is full.
    */
-  private takeRun(
-    queue: OwnerQueue,
-    builder: EntryBuilder,
-    owners: CommandOwner[],
-    tags: number[],
-  ): boolean {
+  private takeRun(queue: OwnerQueue, builder: EntryBuilder, owners: CommandOwner[], tags: number[]): boolean {
     const { owner, commands } = queue
     const end = Math.min(queue.at + this.runCommands, commands.length)
     for (; queue.at < end; queue.at++) {

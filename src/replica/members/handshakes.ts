@@ -150,7 +150,6 @@ export class Handshakes {
       capabilities: [
         capabilities.ownerLogin,
         ...(settings.consensus === 'bft' ? [capabilities.bft] : []),
-        ...(settings.flags?.includes(signedCommandsFlag) === true ? [capabilities.signedFrames] : []),
         capabilities.rooms,
         capabilities.errorMessages,
         capabilities.healthReports,
@@ -161,6 +160,7 @@ export class Handshakes {
         ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
         ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
         ...(this.options.announcesAddress?.() === true ? [capabilities.announcesAddress] : []),
+        ...(settings.flags?.includes(signedCommandsFlag) === true ? [capabilities.signedFrames] : []),
       ],
     }
   }

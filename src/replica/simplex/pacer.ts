@@ -4,7 +4,15 @@
  * is kept for errors of the estimate.
  */
 import type { Metrics } from '../../../base/index.ts'
-import { CommandHeader, basePrice, decodeCommandHeader, decodeFrameCommand, isFrameCommand, mayOverdraw, noFuel } from '../../../execution/index.ts'
+import {
+  CommandHeader,
+  basePrice,
+  decodeCommandHeader,
+  decodeFrameCommand,
+  isFrameCommand,
+  mayOverdraw,
+  noFuel,
+} from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { errorOfResult } from '../../wire/index.ts'
 import { commandsIn } from '../commands/frames.ts'
