@@ -5,11 +5,11 @@
  */
 import { NitroError, emptyBytes } from '../../base/index.ts'
 import type { ByteReader, Fields } from '../../base/index.ts'
-import { ceremonyOf } from '../draws/ceremony.ts'
+import { ceremonyOf, keyOf } from '../draws/ceremony.ts'
 import type { Ceremony, Round } from '../draws/ceremony.ts'
 import type { Draws } from '../draws/draws.ts'
 import { startRound, endPhase, recordMessage, requestRound } from '../draws/rounds.ts'
-import { advance, dueMs, grantRound, rescheduled, voteForNewKey } from '../draws/schedule.ts'
+import { advance, dueMs, grantRound, orderNewKey, rescheduled, voteForNewKey } from '../draws/schedule.ts'
 import type { ClusterFacts } from '../draws/schedule.ts'
 import { drawnKey, statementFields, statements } from '../format/draw-codec.ts'
 import { readClusterId } from '../format/member-table.ts'
@@ -92,6 +92,11 @@ export function advanceRounds(parts: RoundParts, configuration: Uint8Array): voi
   if (ceremony.schedule !== undefined) parts.draws.change(advance(ceremony, factsOf(parts, configuration)))
 }
 
+/** On BFT, between entries: replaces the key, as a signed change of the operators orders. Throws `StateDamaged`. */
+export function renewDrawKey(parts: RoundParts, configuration: Uint8Array): void {
+  parts.draws.change(orderNewKey(parts.draws.ceremony, factsOf(parts, configuration)))
+}
+
 /** The log time at which {@link advanceRounds} has something to do. */
 export function roundsDueMs(parts: RoundParts, configuration: Uint8Array): number {
   const ceremony = parts.draws.ceremonyInMemory
@@ -124,9 +129,10 @@ function withStatement(round: Round, fields: Fields): Partial<Round> {
   }
 }
 
-/** Answers with nothing. The member that was asked adds the key, since it knows which cluster it belongs to. */
-export function drawKey(): Uint8Array {
-  return okResult(emptyBytes)
+/** Answers with the public key, or with nothing while there is none. Only a verified read gets this answer as it is. */
+export function drawKey({ configuration, draws }: DrawContext): Uint8Array {
+  const { shared } = ceremonyOf(draws.ceremony, readClusterId(configuration()))
+  return okResult(shared === null ? emptyBytes : keyOf(shared))
 }
 
 /** Answers with the proof of a name, or with nothing while the draw is pending. Throws `NotFound`. */
