@@ -14,16 +14,7 @@ export async function keys(report: Report, directory: string): Promise<void> {
   const [server, admin, ada, heir] = ['server', 'admin', 'ada', 'heir'].map((name) => new Machine(directory, name))
   const operator = `--operator-key ${join(directory, 'operator.key')}`
   const founder = await server.ok(`trust operator-key ${join(directory, 'operator.key')}`)
-  const args = [
-    '--consensus',
-    'bft',
-    '--operator',
-    founder,
-    '--tls',
-    'on',
-    '--founding-secret',
-    'a secret of enough characters',
-  ]
+  const args = ['--consensus', 'bft', '--operator', founder, '--tls', 'on']
   const make = (name: string): Promise<Cluster> => {
     const entering = async () => ({ owner: await ownerOf(join(directory, name, 'n1')) })
     return Cluster.make({ directory: join(directory, name), founders, args, entering, hasLiar: false })
