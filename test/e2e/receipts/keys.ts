@@ -14,7 +14,9 @@ export async function keys(report: Report, directory: string): Promise<void> {
   const [server, admin, ada, heir] = ['server', 'admin', 'ada', 'heir'].map((name) => new Machine(directory, name))
   const operator = `--operator-key ${join(directory, 'operator.key')}`
   const founder = await server.ok(`trust operator-key ${join(directory, 'operator.key')}`)
-  const args = ['--consensus', 'bft', '--operator', founder, '--tls', 'on']
+  const secret = join(directory, 'founding.secret')
+  writeFileSync(secret, 'a founding secret of enough characters')
+  const args = ['--founding-secret', secret, '--consensus', 'bft', '--operator', founder, '--tls', 'on']
   const make = (name: string): Promise<Cluster> => {
     const entering = async () => ({ owner: await ownerOf(join(directory, name, 'n1')) })
     return Cluster.make({ directory: join(directory, name), founders, args, entering, hasLiar: false })
@@ -22,7 +24,7 @@ export async function keys(report: Report, directory: string): Promise<void> {
   let cluster = await make('first')
   const owner = (): string => `--data-dir ${cluster.at('n1').dataDir}`
   try {
-    await cluster.startWhole(founders)
+    await startAll(cluster)
     const first = await cluster.only('n1')
     await until('the cluster has users', () => first.auth.userGet('root'))
 
@@ -87,7 +89,7 @@ export async function keys(report: Report, directory: string): Promise<void> {
       cluster = await make('restored')
       for (const name of founders)
         await server.ok(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8)])
-      await cluster.startWhole(founders)
+      await startAll(cluster)
       const { admin: restored, trust } = await cluster.only('n1')
       const moved = `--endpoints ${cluster.endpoints().join()}`
       await ada.refused('CertificateInvalid', `login --renew ${moved}`)
@@ -106,4 +108,11 @@ export async function keys(report: Report, directory: string): Promise<void> {
   } finally {
     await cluster.close()
   }
+}
+
+/** `startWhole` waits for one leader, unless the cluster has a liar. */
+async function startAll(cluster: Cluster): Promise<void> {
+  for (const name of founders) cluster.start(name)
+  for (const name of founders)
+    await until(`${name} is ready`, async () => (await cluster.status(name))?.ready || undefined)
 }
