@@ -2,7 +2,7 @@
  * The replicated state machine. It applies committed log entries, answers queries, and produces the batches that
  * persist its state. The order of calls is:
  *
- *   load* finishLoad   then per entry: startEntry step* finishEntry | applyConfiguration | skipEntry
+ *   load* finishLoad   then per entry: startEntry step* finishEntry | runOrder* applyConfiguration | skipEntry
  *                      between entries: seal, later flushed; queries at any time
  *
  * Everything is synchronous and depends only on the log. Commands are atomic for queries, and entries are atomic for

@@ -1,9 +1,9 @@
 /** What members still do by themselves once signatures are required, and what a restore makes of the requirement. */
 import { expect, test } from 'vitest'
+import { hex } from '../../base/index.ts'
 import { encodeSignatureRule } from '../../execution/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { changeText, withSignatures } from '../../src/proofs/signed-change.ts'
-import { hex } from '../../base/index.ts'
 import { nodeCrypto, nodeKeys, saveSnapshotFile } from '../../src/storage/index.ts'
 import { call } from '../execution/harness.ts'
 import { key } from './signed-members.ts'
@@ -49,7 +49,7 @@ test('a member starts again, and reads, but neither its owner nor its initial se
   const { refused, commands } = a.replica.group.machine.billing.spendingOf(2)
   await world.pass(3_000)
   expect(a.replica.group.machine.billing.spendingOf(2)).toMatchObject({ refused, commands })
-  expect([await again.store.getText('a'), (await again.admin.settings()).quotaKeys]).toEqual(['1', 0])
+  expect([(await again.store.get('a')).text(), (await again.admin.settings()).quotaKeys]).toEqual(['1', 0])
 })
 
 test.each([
@@ -59,7 +59,7 @@ test.each([
   await using world = new BftWorld()
   const [node] = await restored(world, names, options)
   await node.store.put('b', '2')
-  expect(await node.store.getText('a')).toBe('1')
+  expect((await node.store.get('a')).text()).toBe('1')
 })
 
 test('a restore into BFT keeps the requirement, until the new operator ends it', async () => {
