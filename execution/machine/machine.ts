@@ -245,6 +245,8 @@ export class Machine {
     if (deactivated !== undefined) this.parts.signedSessions.forgetAll()
     // On Raft nobody could sign.
     if (deactivated !== undefined && !this.makers.isBft) this.auth.requireSignatures(undefined)
+    // Members that were restored without the cluster secret must make a new authority.
+    if (deactivated !== undefined) this.trust.allowAuthority(this.logTime)
   }
 
   /** Sets who is told of the calls of programs in code. */

@@ -24,7 +24,7 @@ import { SignedHarness, frame, keyOf, openAt, read, resultsOf } from './harness.
 const tally = defineProgram({
   name: 'tally',
   version: 1,
-  methods: { add: (tx) => void tx.put(`tally/${tx.random()}`, '') },
+  methods: { add: (tx) => tx.put(`tally/${tx.random()}`, '') },
   queries: { size: (view) => view.range({ start: 'tally/', end: 'tally0' }).length },
 })
 const nothing = encodeValue(null)
