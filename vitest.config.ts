@@ -17,6 +17,7 @@ const long = [
   'test/storage/{damage,separated,window}.test.ts',
   'test/store/collections/types.test.ts',
   'test/node/bft*.test.ts',
+  'test/node/verify/*.test.ts',
   'test/node/trust/bft-*.test.ts',
   'test/node/disk-room.test.ts',
   'test/replica/catching-up.test.ts',
