@@ -10,6 +10,8 @@ export interface OpenSync {
   readonly store: Store
   readonly session: OpenSession
   readonly revoke: (lease: number) => Promise<unknown>
+  /** How much longer than requested a hold may last. Default: as the protocol of the test run has it. */
+  readonly graceMs?: number
   pass(ms: number): Promise<void>
 }
 

@@ -189,7 +189,7 @@ function lockSuite(open: () => OpenSync): void {
       expect(await isGuarded(next.value)).toBe(true)
       await opened.pass(1_000)
       expect(next.value).toMatchObject({ state: 'held' })
-      await opened.pass(1_500 + graceMs)
+      await opened.pass(1_500 + (opened.graceMs ?? graceMs))
       expect(next.value).toMatchObject({ state: 'lost' })
       expect((await sync.inspect(name)).holders).toEqual([])
     })
@@ -228,7 +228,7 @@ function lockSuite(open: () => OpenSync): void {
       await expect(sync.withLock(name, () => opened.pass(2_000), { maxHold: 1_000 })).rejects.toMatchObject({
         code: 'LockLost',
       })
-      await opened.pass(graceMs)
+      await opened.pass(opened.graceMs ?? graceMs)
       const free = await other.tryLock(name)
       expect(free).toBeDefined()
       await free?.unlock()

@@ -7,6 +7,7 @@ import { connect as connectPage } from '../../../src/client/web.ts'
 import { verification as portable } from '../../../src/client/verify/web.ts'
 import { inThreadSharing } from '../../../src/draws/in-thread.ts'
 import { verifyReceipt } from '../../../src/proofs/verify-receipt.ts'
+import { leaseGraceMs } from '../../../src/replica/index.ts'
 import { get } from '../../../src/store/index.ts'
 import { leaseSuite } from '../../compliance/leases.ts'
 import { storeSuite } from '../../compliance/store.ts'
@@ -45,7 +46,7 @@ describe('the store and the leases of a verifying client', () => {
 describe('the locks of two verifying clients', () => {
   syncSuite(() => {
     const { sync, store, session, leases } = client
-    return { sync, other: other.sync, store, session, revoke: (lease) => leases.revoke(lease), pass }
+    return { sync, other: other.sync, store, session, revoke: (lease) => leases.revoke(lease), pass, graceMs: leaseGraceMs }
   })
 })
 
