@@ -25,25 +25,24 @@ import type { Connection } from '../connection.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import type { LightClient } from './light-client.ts'
+import { hasHonest } from './member-links.ts'
 import type { MemberLink, MemberLinks } from './member-links.ts'
 import { Patience } from './patience.ts'
 
 /** How much a member is doubted for a failure that an honest one may have, and for a false receipt. */
 const doubts = { failure: 1, lie: 16 } as const
 
-export interface FrameLimits {
-  readonly commands: number
+const limits = {
+  commands: 256,
   /** Of the commands of a frame. A larger command gets a frame of its own. */
-  readonly bytes: number
+  bytes: 256 * 1024,
   /** Frames without an answer. Further commands wait, and then share a frame. */
-  readonly inFlight: number
-}
-
-const defaultLimits: FrameLimits = { commands: 256, bytes: 256 * 1024, inFlight: 8 }
+  inFlight: 8,
+} as const
 
 /** One attempt of a request, until it gets a receipt. */
 export interface Submission {
-  /** Whether it goes before the commands that wait. */
+  /** Whether it goes before the commands that wait. Members short of fuel prefer frames that hold nothing else. */
   readonly isUrgent: boolean
   readonly sizeBytes: number
   /** False once it has an answer, or the caller has given up. */
@@ -65,7 +64,6 @@ export interface FrameSenderOptions {
   readonly light: LightClient
   /** Called when a member is left. */
   readonly left: (address: string) => void
-  readonly limits?: FrameLimits | undefined
 }
 
 interface Frame extends SentFrame {
@@ -82,7 +80,6 @@ export class FrameSender {
   /** Why the last member was left; undefined if a receipt has come since. */
   lastFailure: NitroError | undefined
   private readonly options: FrameSenderOptions
-  private readonly limits: FrameLimits
   private readonly patience: Patience
   private readonly backoff: Backoff
   private queue: Submission[] = []
@@ -91,8 +88,8 @@ export class FrameSender {
   private readonly frames = new Set<Frame>()
   private link: MemberLink | undefined
   private lastLeft: MemberLink | undefined
-  /** The members that have refused a frame with this command for good. */
-  private readonly refusers = new WeakMap<Submission, Set<MemberLink>>()
+  /** The refusals of frames that this command may have caused. */
+  private readonly refusals = new WeakMap<Submission, Map<MemberLink, NitroError>>()
   /** Frames leave in their order, however long each takes to sign. */
   private signing: Promise<void> = Promise.resolve()
   private pause: Timer | undefined
@@ -103,7 +100,6 @@ export class FrameSender {
   constructor(options: FrameSenderOptions) {
     const { clock, random } = options.settings.ports
     this.options = options
-    this.limits = options.limits ?? defaultLimits
     this.patience = new Patience(clock)
     this.backoff = new Backoff(random, 10, 500)
   }
@@ -135,10 +131,10 @@ export class FrameSender {
     const route = light.trusted && this.route(light.trusted)
     if (route === undefined) {
       const refusal = links.refusal(light.faulty)
-      if (refusal !== undefined) for (const one of this.queue.splice(0)) one.failed(refusal.error)
+      if (refusal !== undefined) for (const one of this.queue.splice(0)) one.failed(refusal)
       return
     }
-    while (this.frames.size < this.limits.inFlight) {
+    while (this.frames.size < limits.inFlight || this.queue[0]?.isUrgent === true) {
       const submissions = this.gather()
       if (submissions.length === 0) return
       this.send(submissions, route.link, route.connection)
@@ -177,14 +173,15 @@ export class FrameSender {
     let taken = 0
     for (const submission of this.queue) {
       // Members refuse a frame as a whole, so a command that may be the cause must not hold up others.
-      const isAlone = (this.refusers.get(submission)?.size ?? 0) > 1
+      const isAlone = (this.refusals.get(submission)?.size ?? 0) > 1
       const isOpen = submission.isOpen()
-      if (isOpen && gathered.length > 0 && (isAlone || sizeBytes + submission.sizeBytes > this.limits.bytes)) break
+      const fits = submission.isUrgent === gathered[0]?.isUrgent && sizeBytes + submission.sizeBytes <= limits.bytes
+      if (isOpen && gathered.length > 0 && (isAlone || !fits)) break
       taken++
       if (!isOpen) continue
       gathered.push(submission)
       sizeBytes += submission.sizeBytes
-      if (isAlone || gathered.length === this.limits.commands) break
+      if (isAlone || gathered.length === limits.commands) break
     }
     this.queue.splice(0, taken)
     return gathered
@@ -276,16 +273,28 @@ export class FrameSender {
     this.flushLater()
   }
 
-  /** A member says that it has not taken a frame. That ends a request only if enough members say so. */
+  /** A member says that it has not taken a frame, and perhaps which command is the cause. */
   private refused(frame: Frame, error: NitroError): void {
-    const { light, links } = this.options
-    for (const submission of isRetryable(error) ? [] : frame.submissions) {
-      const refusers = (this.refusers.get(submission) ?? new Set<MemberLink>()).add(frame.link)
-      this.refusers.set(submission, refusers)
-      if (frame.submissions.length > 1 || !links.areEnough(refusers, light.faulty)) continue
-      submission.failed(new NitroError(error.code, error.message, { details: error.details, retryable: false }))
+    const { submissions, link } = frame
+    const named = submissions[Number(error.details['command'])]
+    const isLasting = !isRetryable(error)
+    for (const submission of named === undefined ? submissions.filter(() => isLasting) : [named]) {
+      const refusals = (this.refusals.get(submission) ?? new Map<MemberLink, NitroError>()).set(link, error)
+      this.refusals.set(submission, refusals)
+      const verdict = isLasting && submissions.length === 1 ? this.verdictOf(refusals, error) : undefined
+      if (verdict !== undefined) submission.failed(verdict)
     }
     this.failed(frame, error, doubts.failure)
+  }
+
+  /** The error that ends a request, if enough members have refused it alike. Its code is theirs only if one of them must be honest. */
+  private verdictOf(refusals: ReadonlyMap<MemberLink, NitroError>, cause: NitroError): NitroError | undefined {
+    const { light, links } = this.options
+    const { code, message } = cause
+    const alike = new Set([...refusals].flatMap(([link, error]) => (error.code === code ? [link] : [])))
+    if (!links.areEnough(alike, light.faulty)) return undefined
+    if (hasHonest(alike, light.faulty)) return new NitroError(code, message, { retryable: false, cause })
+    return new NitroError('Unavailable', `every member refuses the request: ${message}`, { retryable: false, cause })
   }
 
   private failed(frame: Frame, error: NitroError, weight: number): void {

@@ -127,17 +127,19 @@ export class MemberLinks {
     this.addresses.splice(0, Infinity, ...this.links.map(({ address }) => address))
   }
 
-  /** Whether one of these links leads to an honest member, or there is no other link to try. */
+  /** Whether one of these links leads to an honest member, or they are several and there is no other to try. */
   areEnough(links: ReadonlySet<MemberLink>, faulty: number): boolean {
-    return [...links].filter(({ isGiven }) => isGiven).length > faulty || this.links.every((one) => links.has(one))
+    // Without a history, no request has been sent and no lock is held.
+    const areSeveral = links.size > faulty || faulty === Infinity
+    return hasHonest(links, faulty) || (areSeveral && this.links.every((one) => links.has(one)))
   }
 
-  /** A lasting refusal that enough nodes give, and their number. */
-  refusal(faulty: number): { readonly error: NitroError; readonly count: number } | undefined {
+  /** A lasting refusal that enough nodes give. */
+  refusal(faulty: number): NitroError | undefined {
     for (const { refusal: error } of this.links) {
       if (error === undefined) continue
       const agreeing = new Set(this.links.filter(({ refusal }) => refusal?.code === error.code))
-      if (this.areEnough(agreeing, faulty)) return { error, count: agreeing.size }
+      if (this.areEnough(agreeing, faulty)) return error
     }
     return undefined
   }
@@ -145,6 +147,10 @@ export class MemberLinks {
   async close(): Promise<void> {
     await Promise.all(this.links.map((link) => link.close()))
   }
+}
+
+export function hasHonest(links: ReadonlySet<MemberLink>, faulty: number): boolean {
+  return [...links].filter(({ isGiven }) => isGiven).length > faulty
 }
 
 /** The error for a node whose hello shows that it takes no signed frames. */

@@ -91,7 +91,7 @@ export class Verifier {
     this.sender.wake()
     this.changed()
     const refusal = links.refusal(light.faulty)
-    if (refusal?.error.code === 'WrongCluster' && refusal.count > light.faulty) this.client?.replaced(refusal.error)
+    if (refusal?.code === 'WrongCluster') this.client?.replaced(refusal)
   }
 
   /**
@@ -109,9 +109,9 @@ export class Verifier {
       await this.requests.query('nitro signed', 'rule', emptyBytes, { signal, timeoutMs })
     } catch (error) {
       if (signal?.aborted === true || !isNitroError(error)) throw error
-      if (error.code === 'UnknownProgram') throw flagIsOff(error)
-      if (error.code === 'Timeout') throw this.unavailable()
-      throw error.code === 'AuthFailed' && error.details['reason'] === 'key' ? unknownKey(signer, error) : error
+      if (error.code === 'AuthFailed' && error.details['reason'] === 'key') throw unknownKey(signer, error)
+      if (this.sender.lastFailure?.code === 'UnknownProgram') throw flagIsOff(error)
+      throw error.code === 'Timeout' ? this.unavailable() : error
     }
   }
 
@@ -121,7 +121,7 @@ export class Verifier {
       this.changed = () => {
         const refusal = links.refusal(light.faulty)
         if (light.trusted !== undefined) resolve()
-        else if (refusal !== undefined) reject(refusal.error)
+        else if (refusal !== undefined) reject(refusal)
         else if (settings.failFast && links.all.every((link) => link.hasFailed && link.connection === undefined))
           reject(this.unavailable())
       }

@@ -159,7 +159,29 @@ describe('a verifying client', () => {
     const frame = (one: SentFrame): boolean => !latin1(one.command).includes('poison') || refuse(one)
     for (const address of addresses) faults.set(address, { frame })
     const [error] = await Promise.all([failure(client.store.put('poison', 'v')), client.store.put(key, 'v')])
-    expect(error).toMatchObject({ code: 'ProtocolMismatch', executed: 'maybe' })
+    expect(error).toMatchObject({ code: 'Unavailable', executed: 'maybe', cause: { code: 'ProtocolMismatch' } })
+    await using knowing = await cluster.connect({}, { endpoints: addresses })
+    expect(await failure(knowing.store.put('poison', 'v'))).toMatchObject({ code: 'ProtocolMismatch', executed: 'maybe' })
+  })
+
+  test('lets no member choose the code of an error, not even the only one that it knows', async () => {
+    const hiding = (_: number, bytes: Uint8Array): Uint8Array => fromLatin1(latin1(bytes).replaceAll(/[abc]:1/g, 'd:1'))
+    faults.set('d:1', { message: hiding })
+    await using client = await cluster.connect()
+    await client.store.put('warm', 'up')
+    faults.set('d:1', { frame: answering(refusal('LeaseNotFound')) })
+    const error = await failure(client.leases.keepAlive(1, { timeoutMs: 2_000 }))
+    expect(error).toMatchObject({ code: 'Timeout', executed: 'maybe' })
+    expect([...cluster.dialed]).toEqual(['d:1'])
+  })
+
+  test('sends keep-alives in a frame of their own, which members prefer when fuel is short', async () => {
+    await using client = await cluster.connect()
+    const { id } = await client.leases.grant({ ttlMs: 60_000 })
+    sent.length = 0
+    const renewed = client.leases.keepAlive(id)
+    await Promise.all([renewed, client.store.put(key, 'v')])
+    expect(sent.map(({ commands }) => commands.map((one) => decodeCommand(one).method))).toEqual([['keepAlive'], ['put']])
   })
 
   test('reports a refusal that the session has stored as not executed', async () => {
