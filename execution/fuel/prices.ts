@@ -27,8 +27,8 @@ export const prices = {
   moduleCrash: 2_000_000,
   /** A byte of a deployed module, which every member validates and compiles. */
   moduleByte: 250,
-  /** A signed frame, whose signature voters verify in other threads. */
-  frame: 20_000,
+  /** A signed frame, whose signature every voter verifies. */
+  frame: 100_000,
   /** A command in a frame, and each of its bytes: both its session and its receipt hash it. */
   signedCommand: 3_000,
   signedByte: 10,

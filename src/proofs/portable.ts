@@ -1,6 +1,6 @@
 /** SHA-256 and Ed25519 in plain JavaScript, for checking proofs where `node:crypto` is missing. */
 import { ed25519 } from '@noble/curves/ed25519.js'
-import { sha256 } from '@noble/hashes/sha2.js'
+import { portableSha256 } from '../../base/index.ts'
 import type { Hash } from './merkle-tree.ts'
 
 export interface ProofPorts {
@@ -10,7 +10,7 @@ export interface ProofPorts {
 }
 
 export const portablePorts: ProofPorts = {
-  crypto: { sha256: (data) => sha256(data) },
+  crypto: { sha256: portableSha256 },
   // ZIP 215 accepts every signature that OpenSSL accepts. With stricter rules, a Byzantine member could make a signature
   // that honest members put into a receipt, and that fails here.
   verify: (publicKeys, text, signature) =>

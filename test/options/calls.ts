@@ -5,6 +5,7 @@ import * as net from '../../net/node.ts'
 import * as nitro from '../../src/index.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import * as service from '../../src/platform/service/index.ts'
+import { verifyReceipt } from '../../src/proofs/verify-receipt.ts'
 import * as testing from '../../src/testing/index.ts'
 import type { StreamFixture } from '../service/streams/fixture.ts'
 
@@ -262,6 +263,7 @@ export async function libraryCalls(): Promise<Calls> {
   const doc = new Doc({ replica: 1 })
   return {
     openMesh,
+    verifyReceipt: needing({ clusterId: '00'.repeat(32) }, (options) => verifyReceipt(bytes, options)),
     ...methods('Mesh', mesh, { joined: [] }),
     ...methods('GossipContext', context, { tell: [1] }),
     ...methods('VirtualMesh', virtual, { open: ['b'] }),

@@ -11,6 +11,7 @@ import { printDone, printRecord, printRows, type OutputFormat } from '../output.
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
 import { proposalCommand } from './trust-proposal.ts'
 import { renewCommand, rotateCommand } from './trust-rotate.ts'
+import { verifyCommand } from './trust-verify.ts'
 
 const examples = `
 Examples:
@@ -37,6 +38,7 @@ export function trustCommand(context: CliContext): Command {
     .addCommand(renewCommand(context))
     .addCommand(operatorKeyCommand(context))
     .addCommand(proposalCommand(context))
+    .addCommand(verifyCommand(context))
 }
 
 function statusCommand(context: CliContext): Command {

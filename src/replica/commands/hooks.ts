@@ -19,8 +19,6 @@ export interface Query {
 export interface BuiltinHooks {
   /** Throws unless a command may enter the log. Also called for commands that other members forward. */
   checkCommand?(method: number, args: Uint8Array): void
-  /** As `checkCommand`, and in addition to it, for a command in a signed frame. */
-  checkSigned?(method: number): void
   /**
    * A slow check of a command in a client's signed frame, which only the member that takes the frame makes. The frame is
    * queued once the promise has resolved.

@@ -177,12 +177,10 @@ export class Intake {
     return checkCommand(command)
   }
 
+  /** The machine refuses what else has no place in a frame, such as a member's statement, and gives a receipt for that. */
   private checkSigned(command: Uint8Array): void {
-    const header = checkCommand(command)
-    if (isFrame(header) || header.callerAt >= 0)
-      throw new NitroError('InvalidArgument', 'a command in a signed frame names no caller, and is no frame')
+    if (isFrame(checkCommand(command))) throw new NitroError('InvalidArgument', 'a signed frame holds another frame')
     this.check(command)
-    if (header.program !== 0) this.options.hooks[builtinCommand(header).program]?.checkSigned?.(header.method)
   }
 
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */

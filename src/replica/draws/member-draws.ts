@@ -116,11 +116,6 @@ export class MemberDraws implements BuiltinHooks {
     return false
   }
 
-  /** A statement in a signed frame would count as one of the member that took the frame. */
-  checkSigned(method: number): void {
-    if (method !== drawMethods.draw) throw notFromMember()
-  }
-
   /** BFT voters leave the author to the machine, because their own tables of members may lag. */
   checkCommand(method: number, args: Uint8Array): void {
     if (this.options.ordering.isBft) return

@@ -2,7 +2,7 @@
  * Validates the deployment of a WebAssembly module on the node that receives it, before it enters the log. Checks that
  * the caller may deploy and that the module runs.
  */
-import { NitroError, concatBytes, encodeValue } from '../../../base/index.ts'
+import { NitroError, concatBytes, encodeValue, isNitroError, latin1, utf8 } from '../../../base/index.ts'
 import {
   CommandHeader,
   callerOf,
@@ -14,7 +14,7 @@ import {
   moduleFields,
   moduleLimits,
 } from '../../../execution/index.ts'
-import type { Caller } from '../../../execution/index.ts'
+import type { Caller, SignedFrame } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { ModulesOptions } from './options.ts'
 import { stopping } from './wasm-compiler.ts'
@@ -56,6 +56,23 @@ export class DeployValidator {
     for (const warning of examined.warnings ?? [])
       this.options.ports.logger.warn({ program: examined.name, warning }, 'a module is deployed with a warning')
     this.options.propose(concatBytes([command.subarray(0, header.argsAt), encodeValue(examined)]), owner, tag)
+  }
+
+  /**
+   * Validates a signed deploy, whose arguments the client has prepared. Rejects like {@link deploy}. If its signer may not
+   * deploy, nothing is compiled: the machine refuses the command, and the client gets a receipt for that.
+   */
+  async signed(args: Uint8Array, { publicKey, user }: SignedFrame): Promise<void> {
+    const { machine } = this.options.memberStatus
+    if (machine?.trust.isKeyOf(latin1(utf8(user)), publicKey) === false) return
+    try {
+      const { methods } = await this.examined(args, { user, authRevision: machine?.auth.revision ?? 0 })
+      if (methods.toSorted().join() === moduleFields(args).texts('methods').toSorted().join()) return
+    } catch (error) {
+      if (isNitroError(error) && ['PermissionDenied', 'InvalidArgument'].includes(error.code)) return
+      throw error
+    }
+    throw new NitroError('InvalidModule', 'the deploy names other methods than its module has')
   }
 
   /** Answers a dry run of a deploy. Rejects like {@link deploy}. */

@@ -4,7 +4,7 @@
  */
 import { asNitroError } from '../../../base/index.ts'
 import { moduleMethods } from '../../../execution/index.ts'
-import type { Caller } from '../../../execution/index.ts'
+import type { Caller, SignedFrame } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { BuiltinHooks, DeployedHooks } from '../commands/hooks.ts'
@@ -102,6 +102,11 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
     const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
     this.use(({ validator: examiner }) => void examiner.deploy(command, owner, tag).catch(failed), failed)
     return true
+  }
+
+  examineSigned(method: number, args: Uint8Array, frame: SignedFrame): Promise<void> | undefined {
+    if (method !== moduleMethods.deploy) return undefined
+    return new Promise((resolve, reject) => this.use(({ validator }) => resolve(validator.signed(args, frame)), reject))
   }
 
   takeQuery(method: string, args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): boolean {

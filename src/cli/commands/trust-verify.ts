@@ -1,0 +1,77 @@
+/** `nitrostate trust verify`: checks a receipt without a connection, and prints what it proves. */
+import { readFile } from 'node:fs/promises'
+import { Command, InvalidArgumentError } from 'commander'
+import { NitroError, isBytes, messageOf } from '../../../base/index.ts'
+import type { VerifiedReceipt } from '../../proofs/verify-receipt.ts'
+import { homePath } from '../../server/index.ts'
+import { integer } from '../arguments.ts'
+import { bytesMember, textOf } from '../bytes-text.ts'
+import type { CliContext } from '../context.ts'
+import { printRecord, type OutputFormat, type Row } from '../output.ts'
+import { addSharedOptions } from '../shared-options.ts'
+
+interface VerifyFlags {
+  readonly cluster: string
+  readonly minEpoch?: number
+  readonly allowRefusal?: boolean
+  readonly output?: OutputFormat
+}
+
+export function verifyCommand(context: CliContext): Command {
+  return addSharedOptions(new Command('verify'), ['output'])
+    .description('check a receipt of a BFT cluster without a connection, and print what it proves')
+    .argument('<file>', 'the receipt, as --receipt has saved it')
+    .requiredOption('--cluster <id>', 'id of the cluster, from a source that you trust', clusterId)
+    .option('--min-epoch <number>', 'refuse receipts that members of earlier epochs have signed', integer(0))
+    .option('--allow-refusal', 'also accept the receipt of a request that was refused')
+    .action(async (file: string, _options: unknown, command: Command) => {
+      const { allowRefusal, cluster, minEpoch, output = 'table' } = command.optsWithGlobals<VerifyFlags>()
+      const bytes = await readFile(homePath(file)).catch((error: unknown) => {
+        throw new NitroError('InvalidArgument', `the receipt ${file} cannot be read: ${messageOf(error)}`)
+      })
+      const { verifyReceipt } = await import('../../proofs/verify-receipt.ts')
+      const receipt = verifyReceipt(bytes, { clusterId: cluster, minEpoch, allowRefusal })
+      await printRecord(context, output, rowOf(receipt, output === 'table'), 'index')
+    })
+}
+
+function clusterId(value: string): string {
+  if (/^[\da-f]{64}$/i.test(value)) return value
+  throw new InvalidArgumentError('Give all 64 hexadecimal digits of the id.')
+}
+
+function rowOf(receipt: VerifiedReceipt, isTable: boolean): Row {
+  const { args, argsBytes, epoch, error, index, isFinal, kind, logTime, method, program, result, resultBytes } = receipt
+  const shown = (value: unknown, bytes: Uint8Array | undefined): Row[string] => {
+    const json = printable(value === undefined && bytes !== undefined ? { encoded: bytes } : value)
+    return isTable ? JSON.stringify(json) : (json as Row[string])
+  }
+  return {
+    cluster: receipt.clusterId,
+    epoch,
+    index,
+    time: new Date(receipt.wallTime).toISOString(),
+    logTime,
+    signers: receipt.signers,
+    user: receipt.user,
+    publicKey: receipt.publicKey,
+    kind,
+    program,
+    method,
+    args: shown(args, argsBytes),
+    ...(error === undefined ? { result: shown(result, resultBytes) } : { refused: error.code, isFinal }),
+  }
+}
+
+/** Turns a decoded value into JSON. Bytes become text or base64, as in all other output. */
+function printable(value: unknown): unknown {
+  if (typeof value === 'bigint') return String(value)
+  if (isBytes(value)) return textOf(value) ?? bytesMember('bytes', value)
+  if (Array.isArray(value)) return value.map(printable)
+  if (typeof value !== 'object' || value === null) return value
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([name, field]) =>
+      isBytes(field) ? Object.entries(bytesMember(name, field)) : [[name, printable(field)]],
+    ),
+  )
+}
