@@ -1,7 +1,7 @@
 /** `nitrostate trust verify`: checks a receipt without a connection, and prints what it proves. */
 import { readFile } from 'node:fs/promises'
-import { Command, InvalidArgumentError } from 'commander'
-import { NitroError, isBytes, messageOf } from '../../../base/index.ts'
+import { Command } from 'commander'
+import { NitroError, hex, isBytes, messageOf } from '../../../base/index.ts'
 import type { VerifiedReceipt } from '../../proofs/verify-receipt.ts'
 import { homePath } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
@@ -9,9 +9,10 @@ import { bytesMember, textOf } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
 import { addSharedOptions } from '../shared-options.ts'
+import { clusterIdOf } from './login-key.ts'
 
 interface VerifyFlags {
-  readonly cluster: string
+  readonly cluster: Uint8Array
   readonly minEpoch?: number
   readonly allowRefusal?: boolean
   readonly output?: OutputFormat
@@ -21,7 +22,7 @@ export function verifyCommand(context: CliContext): Command {
   return addSharedOptions(new Command('verify'), ['output'])
     .description('check a receipt of a BFT cluster without a connection, and print what it proves')
     .argument('<file>', 'the receipt, as --receipt has saved it')
-    .requiredOption('--cluster <id>', 'id of the cluster, from a source that you trust', clusterId)
+    .requiredOption('--cluster <id>', 'id of the cluster, from a source that you trust', clusterIdOf)
     .option('--min-epoch <number>', 'refuse receipts that members of earlier epochs have signed', integer(0))
     .option('--allow-refusal', 'also accept the receipt of a request that was refused')
     .action(async (file: string, _options: unknown, command: Command) => {
@@ -30,14 +31,9 @@ export function verifyCommand(context: CliContext): Command {
         throw new NitroError('InvalidArgument', `the receipt ${file} cannot be read: ${messageOf(error)}`)
       })
       const { verifyReceipt } = await import('../../proofs/verify-receipt.ts')
-      const receipt = verifyReceipt(bytes, { clusterId: cluster, minEpoch, allowRefusal })
+      const receipt = verifyReceipt(bytes, { clusterId: hex(cluster), minEpoch, allowRefusal })
       await printRecord(context, output, rowOf(receipt, output === 'table'), 'index')
     })
-}
-
-function clusterId(value: string): string {
-  if (/^[\da-f]{64}$/i.test(value)) return value
-  throw new InvalidArgumentError('Give all 64 hexadecimal digits of the id.')
 }
 
 function rowOf(receipt: VerifiedReceipt, isTable: boolean): Row {

@@ -132,7 +132,10 @@ export class AuditStream {
 }
 
 function isPermanent(error: unknown): boolean {
-  return !isNitroError(error) || ['UnknownProgram', 'LimitExceeded', 'Closed', 'Removed'].includes(error.code)
+  return (
+    !isNitroError(error) ||
+    ['UnknownProgram', 'LimitExceeded', 'SignatureRequired', 'Closed', 'Removed'].includes(error.code)
+  )
 }
 
 /** Replaces lone surrogates, for which msgpackr would write invalid UTF-8 that readers of the stream refuse. */

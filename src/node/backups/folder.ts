@@ -50,6 +50,15 @@ export class BackupFolder {
     await this.remove([...others.filter(isUnshipped), ...good.slice(keep - 1)])
   }
 
+  /** The latest good backup, with the time in its name. */
+  async newest(): Promise<{ readonly file: string; readonly timeMs: number } | undefined> {
+    const file = (await this.ownNames()).findLast((name) => !name.endsWith('.tmp') && !isUnshipped(name))
+    if (file === undefined) return undefined
+    const time = file.slice(this.prefix.length).replace(/^(....)(..)(..)T(..)(..)(..)Z.*/, '$1-$2-$3T$4:$5:$6Z')
+    const timeMs = Date.parse(time)
+    return Number.isNaN(timeMs) ? undefined : { file, timeMs }
+  }
+
   /** Oldest first. */
   private async ownNames(): Promise<readonly string[]> {
     return (await this.files.list(this.dir)).filter((name) => this.pattern.test(name))

@@ -5,9 +5,11 @@ import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import type { AdminService } from '../admin/admin-service.ts'
 import { runShellCommand } from './command.ts'
+import { BackupFolder } from './folder.ts'
 import { makeBackup } from './maker.ts'
 import type { MakerParts } from './maker.ts'
 import type { BackupPlan } from './options.ts'
+import { BackupRecords } from './records.ts'
 import { BackupSchedule } from './schedule.ts'
 import { backupStatus, measureBackups } from './status.ts'
 
@@ -32,7 +34,8 @@ export function startBackups({
   files,
 }: BackupParts): BackupSchedule | undefined {
   const { ports } = replica
-  service.backupStatus = () => backupStatus(replica, plan)
+  const records = new BackupRecords(replica)
+  service.backupStatus = () => backupStatus(replica, records, plan)
   if (ports.metrics !== silentMetrics) measureBackups(service.backupStatus, ports, replica.stopped)
   if (plan === undefined) return undefined
   const maker: MakerParts = {
@@ -49,6 +52,8 @@ export function startBackups({
     replica,
     store,
     session,
+    records,
+    newestFile: () => new BackupFolder(files, plan.dir, records.clusterId).newest(),
     isReady: () => service.waitingFor === '',
     make: (...args) => makeBackup(maker, ...args),
   })

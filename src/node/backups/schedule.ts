@@ -4,22 +4,26 @@
  * A backup is due from the first scheduled time after the last good one, until some member records a newer one. So a time
  * that was missed, or whose maker failed or ended, is made up once. A member claims a due backup with a key on a lease. That
  * write goes through the log, so the member's state is current. The claim only saves work: two backups at once do no harm.
+ * While signatures are required, nothing can be claimed, and each member makes all its backups itself.
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { atMost, pause, unlessAborted } from '../../waiting/index.ts'
+import type { BackupFolder } from './folder.ts'
 import { CommandFailed } from './maker.ts'
 import type { BackupPlan } from './options.ts'
 import { decodeRecord, encodeRecord, makerKey, recordKey } from './record.ts'
 import type { BackupRecord } from './record.ts'
-import { appliedRecord, clusterIdOf } from './status.ts'
+import type { BackupRecords } from './records.ts'
 
 export interface ScheduleParts {
   readonly plan: BackupPlan
   readonly replica: Replica
   readonly store: Store
   readonly session: OpenSession
+  readonly records: BackupRecords
+  readonly newestFile: BackupFolder['newest']
   readonly isReady: () => boolean
   /** Makes a backup, and returns the name of its file. */
   readonly make: (clusterId: string, timeMs: number, signal: AbortSignal) => Promise<string>
@@ -75,24 +79,37 @@ export class BackupSchedule {
 
   /** Returns how long to wait before the next step. */
   private async step(): Promise<number> {
-    const { replica, store, session } = this.parts
+    const { records, replica, store, session } = this.parts
+    if (!records.isShared) return this.stepAlone()
     const { name } = replica.options
     const { signal } = this.stopping
-    const known = appliedRecord(replica)
+    const known = records.current
     if (!this.isDue(known)) return pollMs
     if (known?.last !== undefined && known.last.member !== name)
       await pause(replica.ports.scheduler, headStartMs, signal)
     // A disk that hangs gets no second backup, since each would block one of the few threads that do file I/O.
     await unlessAborted(this.work, signal)
-    if (!this.isDue(appliedRecord(replica))) return pollMs
+    if (!this.isDue(records.current)) return pollMs
     if ((await store.get(makerKey, { signal })) !== undefined) return Math.min(claimedMs, this.periodMs())
     const claim = await session({ ttlMs: claimTtlMs })
     try {
       if (!(await store.putIfAbsent(makerKey, name, { lease: claim.lease, signal })).succeeded) return pollMs
-      return this.isDue(appliedRecord(replica)) ? await this.attempt() : pollMs
+      return this.isDue(records.current) ? await this.attempt() : pollMs
     } finally {
       await claim[Symbol.asyncDispose]()
     }
+  }
+
+  private async stepAlone(): Promise<number> {
+    const { newestFile, records, replica } = this.parts
+    await unlessAborted(this.work, this.stopping.signal)
+    if (records.own === undefined) {
+      // Otherwise each start would make a backup, and restarts could push all older ones out.
+      const reading = newestFile().catch(() => undefined)
+      const newest = await unlessAborted(reading, this.stopping.signal)
+      records.own = { last: newest && { ...newest, member: replica.options.name } }
+    }
+    return this.isDue(records.own) ? this.attempt() : pollMs
   }
 
   private isDue(record: BackupRecord | undefined): boolean {
@@ -144,7 +161,7 @@ export class BackupSchedule {
       late.abort(new NitroError('Timeout', `the backup has taken more than ${plan.timeoutMs} ms`)),
     )
     const signal = AbortSignal.any([late.signal, this.stopping.signal])
-    const work = make(clusterIdOf(replica), timeMs, signal)
+    const work = make(this.parts.records.clusterId, timeMs, signal)
     this.work = work.catch(() => undefined)
     try {
       return await unlessAborted(work, signal)
@@ -154,10 +171,11 @@ export class BackupSchedule {
   }
 
   private async record(change: (before: BackupRecord) => BackupRecord): Promise<void> {
-    const clusterId = clusterIdOf(this.parts.replica)
-    await this.parts.store.update(recordKey, (entry) =>
-      encodeRecord(clusterId, change(decodeRecord(clusterId, entry?.value))),
-    )
+    const { records, store } = this.parts
+    const { clusterId } = records
+    records.own = records.isShared ? undefined : change(records.own ?? {})
+    if (!records.isShared) return
+    await store.update(recordKey, (entry) => encodeRecord(clusterId, change(decodeRecord(clusterId, entry?.value))))
   }
 }
 

@@ -1,31 +1,19 @@
 /** Reports the cluster's scheduled backups in a member's status and metrics, also on members that make none. */
-import { hex, utf8 } from '../../../base/index.ts'
 import type { Metrics, Scheduler } from '../../../base/index.ts'
-import { decodeResult } from '../../../execution/codec.ts'
 import type { BackupStatus } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
-import { entryOfGet } from '../../store/index.ts'
 import type { BackupPlan } from './options.ts'
-import { decodeRecord, recordKey } from './record.ts'
-import type { BackupRecord } from './record.ts'
+import type { BackupRecords } from './records.ts'
 
 const measureMs = 1_000
 
-/** The cluster's id in hexadecimal; empty before it has formed. */
-export function clusterIdOf({ dataDirectory }: Replica): string {
-  return hex(dataDirectory.identity.clusterId ?? new Uint8Array(0))
-}
-
-/** The record as far as this member has applied the log; undefined while it has no usable state. */
-export function appliedRecord(replica: Replica): BackupRecord | undefined {
-  const bytes = replica.group?.machine?.query('kv', 'get', utf8(recordKey))
-  const result = bytes && decodeResult(bytes)
-  return result?.ok === true ? decodeRecord(clusterIdOf(replica), entryOfGet(result.payload)?.value) : undefined
-}
-
 /** Only a member with a schedule reports that backups fail or are overdue, so those reports end when the schedule is removed. */
-export function backupStatus(replica: Replica, plan: BackupPlan | undefined): BackupStatus | undefined {
-  const record = appliedRecord(replica)
+export function backupStatus(
+  replica: Replica,
+  records: BackupRecords,
+  plan: BackupPlan | undefined,
+): BackupStatus | undefined {
+  const record = records.current
   if (record === undefined) return undefined
   const { last, failure } = record
   const { clock } = replica.ports
