@@ -3,10 +3,13 @@ import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { signFuelOrder } from '../../execution/index.ts'
+import { ByteWriter } from '../../base/index.ts'
+import { encodeCommand, signFuelOrder } from '../../execution/index.ts'
 import { runCli } from '../../src/cli/index.ts'
+import { historyIn, propose, signedBytes, signedWith } from '../../src/cli/proposals/proposal.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import { makeOperatorKey, type OperatorKey } from '../../src/identity/index.ts'
+import type { Epochs } from '../../src/proofs/epochs.ts'
 import { signChange } from '../../src/replica/index.ts'
 import { VoterSet } from '../../src/replica/simplex/voter-set.ts'
 import { simulatedSharing } from '../../src/testing/ports/secret-sharing.ts'
@@ -139,6 +142,25 @@ test('one proposal sets the fuel and an address, and replaces the key of draws',
   await cluster.world.pass(15_000)
   expect((await ok('draw --key')).out).not.toBe(old)
   expect((await ok('member list -o json')).out).toContain('d:2')
+})
+
+test('each member runs an order once, and a refused order leaves the rest of its change in force', async () => {
+  const [name, writer] = [new ByteWriter(), new ByteWriter()]
+  name.string('auditor')
+  encodeCommand(writer, { program: 'auth', method: 'roleAdd', args: name.take() })
+  const { admin } = cluster.node('a')
+  const order = async (fuel: number): Promise<void> => {
+    const history = historyIn(await admin.card()) as Epochs
+    await admin.changeMembers(
+      signedBytes(signedWith(propose(history, { fuel, orders: [writer.take()] }), keys.founder)),
+    )
+  }
+  await order(500e6)
+  await expect(order(600e6)).rejects.toMatchObject({ code: 'RoleExists' })
+  expect(await rate()).toBe(600e6)
+  await cluster.world.pass(1000)
+  const hashes = await Promise.all([...cluster.nodes.values()].map(async (one) => (await one.admin.hash()).hash))
+  expect(new Set(hashes).size).toBe(1)
 })
 
 test('a lone operator replaces its key, and goes on with --operator-key', async () => {

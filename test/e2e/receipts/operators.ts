@@ -1,4 +1,5 @@
 /** Four operators pass a file around to replace a member of an encrypted BFT cluster, while clients write. */
+import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeProposal, signedBytes } from '../../../src/cli/proposals/proposal.ts'
@@ -24,11 +25,21 @@ export async function operators(report: Report, directory: string, isShort: bool
   for (const name of companies) keys.set(name, await offline.ok(`trust operator-key ${keyFile(name)}`))
   const sign = (file: string, name: string): Promise<string> =>
     offline.ok(`trust proposal sign ${file} --operator-key ${keyFile(name)}`)
-  const args = ['--consensus', 'bft', '--operator', keys.get('acme') ?? '', '--tls', 'on']
+  const secret = join(directory, 'founding-secret')
+  writeFileSync(secret, randomBytes(32).toString('hex'), { mode: 0o600 })
+  const args = ['--consensus', 'bft', '--operator', keys.get('acme') ?? '', '--tls', 'on', '--founding-secret', secret]
   const entering = async () => ({ owner: await ownerOf(join(directory, 'n1')) })
   const cluster = await Cluster.make({ directory, founders, args, entering, hasLiar: false })
+  const allServe = (): Promise<true> =>
+    until(
+      'all members serve',
+      async () =>
+        (await Promise.all(founders.map((name) => cluster.status(name)))).every((one) => one?.ready) || undefined,
+      { why: () => cluster.tails(founders) },
+    )
   try {
-    await cluster.startWhole(founders)
+    for (const name of founders) cluster.start(name)
+    await allServe()
     const { admin, trust } = await cluster.only('n1')
     await until('flag 15 is on', async () => (await admin.status()).active.includes('flag 15') || undefined)
     await laptop.ok(`login ${(await trust.invite({ user: 'ada', role: 'root' })).invite}`)
@@ -82,14 +93,15 @@ export async function operators(report: Report, directory: string, isShort: bool
       writeFileSync(file, `Please sign.\r\n${readFileSync(file, 'utf8').replaceAll('\n', '\r\n> ')}`)
       await sign(file, 'dyna')
       await laptop.ok(`trust proposal submit ${file}`)
-      await cluster.whole(founders)
+      await allServe()
       await load.progress(50)
     })
     await load.stop()
     if (!isShort) {
       await report.check('all members know the operators after they were killed', async () => {
         await Promise.all(founders.map((name) => cluster.server(name).kill()))
-        await cluster.startWhole(founders)
+        for (const name of founders) cluster.start(name)
+        await allServe()
         for (const name of founders) expect((await cluster.status(name))?.operators?.length === 4, `${name} does not`)
       })
     }
