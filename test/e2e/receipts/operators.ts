@@ -45,7 +45,6 @@ export async function operators(report: Report, directory: string, isShort: bool
     await laptop.ok(`login ${(await trust.invite({ user: 'ada', role: 'root' })).invite}`)
     const promises = new ExpectedState()
     const load = new Load([await cluster.client(['n1'])], promises)
-    load.start()
 
     await report.check('the founder and three more operators sign the first list', async () => {
       const file = join(directory, 'operators.proposal')
@@ -92,6 +91,8 @@ export async function operators(report: Report, directory: string, isShort: bool
     await report.check('a third signature, on a copy that came by mail, replaces the member', async () => {
       writeFileSync(file, `Please sign.\r\n${readFileSync(file, 'utf8').replaceAll('\n', '\r\n> ')}`)
       await sign(file, 'dyna')
+      load.start()
+      await load.progress(20)
       await laptop.ok(`trust proposal submit ${file}`)
       await allServe()
       await load.progress(50)
