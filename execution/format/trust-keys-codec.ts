@@ -18,6 +18,7 @@ import { readPermissions } from './permission.ts'
 import { kindOf, trustFields } from './trust-codec.ts'
 import type { InviteKind } from './trust-codec.ts'
 
+/** Bytes of a user's public key. */
 export const userKeyBytes = 64
 const keyIdBytes = 16
 
@@ -36,6 +37,7 @@ export interface RedeemArgs {
   readonly isDevice: boolean
 }
 
+/** Arguments of these methods as bytes. */
 export function encodeKeyArgs(args: UserKeyArgs | RedeemArgs | Record<string, never>): Uint8Array {
   return encodeValue(args as unknown as Value)
 }
@@ -90,6 +92,7 @@ export function decodeInvites(payload: Uint8Array): readonly ListedInvite[] {
   return trustFields(payload).list('invites', listedInviteOf)
 }
 
+/** A key of a user. */
 export interface ReviewedKey {
   readonly key: Uint8Array
   /** The number of the invite by which the key came; 0 if it was added. */
@@ -98,6 +101,7 @@ export interface ReviewedKey {
   readonly addedMs: number
 }
 
+/** A user, with its roles and keys in byte order. */
 export interface ReviewedUser {
   readonly name: string
   readonly roles: readonly string[]

@@ -2,8 +2,16 @@
  * The trust program's handlers for the keys with which users sign commands, and the review of users, roles and keys that
  * precedes requiring signatures.
  */
-import { ByteReader, ByteWriter, NitroError, encodeValue, equalBytes, latin1 } from '../../base/index.ts'
-import { portableSha256, utf8 } from '../../base/index.ts'
+import {
+  ByteReader,
+  ByteWriter,
+  NitroError,
+  encodeValue,
+  equalBytes,
+  latin1,
+  portableSha256,
+  utf8,
+} from '../../base/index.ts'
 import type { Fields, Value } from '../../base/index.ts'
 import { root } from '../auth/auth.ts'
 import type { Auth } from '../auth/auth.ts'

@@ -46,7 +46,9 @@ export function isReservedWord(word: string, root: Command): boolean {
 
 /** Undefined if the command line names no service. */
 export function callWordsOf(args: Words, root: Command): CallWords | undefined {
-  const flags = new Set(addCallOptions(new Command()).options.flatMap(({ short, long }) => [short, long]))
+  // Flags without a value are left to the service, whose input may have a field such as `verify`.
+  const options = addCallOptions(new Command()).options.filter(({ required }) => required)
+  const flags = new Set(options.flatMap(({ short, long }) => [short, long]))
   const cliOptions: string[] = []
   const left = [...args]
   const nextWord = (): string | undefined => {

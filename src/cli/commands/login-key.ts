@@ -50,21 +50,25 @@ export async function addKey(context: CliContext, path: string, flags: ClusterFl
   const identity = identityWith(context, content)
   const client = await context.connect({ endpoints, identity })
   try {
-    const clusterId =
-      flags.cluster ?? content.signing?.clusterId ?? (await signingStatus(client, {}).catch(noKeys)).clusterId
+    const { clusterId: named } = await signingStatus(client, {}).catch(noKeys)
+    const clusterId = flags.cluster ?? content.signing?.clusterId ?? named
+    if (!equalBytes(clusterId, named)) {
+      const message = `${client.endpoint} belongs to the cluster ${hex(named)}, not to ${hex(clusterId)}`
+      throw withHint(new NitroError('WrongCluster', message), 'check --cluster, or ask another member with --endpoints')
+    }
     const signing = inCluster(
       content.signing ?? { secret: newSigningSecret(context.random), clusterId, epoch: 0 },
       clusterId,
     )
     await writeIdentityFile(path, { ...content, signing })
     try {
-      await callOf(client, 'trust.addKey', { key: signingKeyOf(signing.secret).publicKey }, {}).catch(noKeys)
-      await mustVerify(context, { ...content, signing }, endpoints)
+      await callOf(client, 'trust.addKey', { key: signingKeyOf(signing.secret).publicKey }, {})
     } catch (error) {
       // A key that the cluster has certainly refused would only make later commands try to sign.
-      if (isNitroError(error) && error.executed === 'no' && !error.retryable) await writeIdentityFile(path, content)
+      if (isNitroError(error) && error.executed === 'no') await writeIdentityFile(path, content)
       throw error
     }
+    await mustVerify(context, { ...content, signing }, endpoints)
     await noteKey(context, identity.user, signing)
     if (flags.cluster === undefined && content.signing === undefined)
       await note(context, 'One member has named that cluster id. Compare it with the id that the operators publish.')
