@@ -4,7 +4,8 @@
  *
  *   u8 format, signed head, uint position of the first leaf, uint count, {u8 isStored, blob result}*, {32 bytes}* proof
  */
-import { ByteReader, ByteWriter, equalBytes } from '../../base/index.ts'
+import { ByteReader, equalBytes } from '../../base/index.ts'
+import type { ByteWriter } from '../../base/index.ts'
 import { MerkleTree } from './merkle-tree.ts'
 import type { Hash } from './merkle-tree.ts'
 import {

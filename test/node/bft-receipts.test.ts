@@ -279,7 +279,7 @@ describe('a receipt', () => {
       expect((await run(kept.refused, '--cluster', clusterId, '--allow-refusal')).out).toMatch(/refused +LeaseNotFound/)
       for (const failed of [
         await run(kept.late, '--cluster', clusterId, '--min-epoch', '3'),
-        await run(kept.late.with(-1, kept.late.at(-1) ^ 1), '--cluster', clusterId),
+        await run(kept.late.with(kept.late.length - 1, kept.late.at(-1) ^ 1), '--cluster', clusterId),
         await run(kept.refused, '--cluster', clusterId),
         await run(kept.late),
       ])

@@ -34,7 +34,7 @@ describe('a voter', () => {
     expect(verdictOn([good, putCommand('k'), good])).toEqual(['yes', 2])
     const foreign = signedFrame(new Uint8Array(32), [signedGet('k')])
     const offCurve = good.with(10, good[10] ^ 1)
-    const altered = good.with(-65, good.at(-65) ^ 1)
+    const altered = good.with(good.length - 65, good.at(-65) ^ 1)
     const zeros = good.slice().fill(0, -64)
     for (const bad of [foreign, offCurve, altered, zeros]) expect(verdictOn([good, bad, good])).toEqual(['never', 2])
   })
