@@ -29,6 +29,8 @@ import type { FrameSender } from './frame-sender.ts'
 
 /** An upper bound for everything in a frame of one command, except the command's arguments. */
 const headerBytesMax = 2048
+/** The client calls these only for itself: for its sessions, and to see in `connect` that its key is known. */
+const ownPrograms: ReadonlySet<string> = new Set(['session', 'nitro signed'])
 
 export interface SignedRequestsOptions extends RequestsOptions {
   readonly sender: FrameSender
@@ -93,7 +95,7 @@ export abstract class FramedRequests<R extends SignedRequest> extends MachineReq
     const { onReceipt } = this.options
     const { kind, program, method, args, signal, tag } = request
     const isFinal = isStored || result[0] === okStatus || !mayPass(errorOfResult(result))
-    if (onReceipt !== undefined && isFinal && program !== 'session')
+    if (onReceipt !== undefined && isFinal && !ownPrograms.has(program))
       notifyAll([onReceipt], receipt(), { kind, program, method, args, result: new Uint8Array(result), signal })
     request.isStored = isStored
     this.completed(tag, result)

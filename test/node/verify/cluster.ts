@@ -38,7 +38,7 @@ export interface Fault {
 }
 
 export class VerifiedCluster {
-  readonly world = new World()
+  readonly world: World
   nodes: Node[] = []
   signer!: Signer
   /** By address. */
@@ -47,6 +47,10 @@ export class VerifiedCluster {
   readonly dialed = new Set<string>()
   private readonly links: { readonly address: string; readonly link: Link }[] = []
   private unreachable: readonly string[] = []
+
+  constructor(world = new World()) {
+    this.world = world
+  }
 
   async form(options: NodeOptions = {}): Promise<void> {
     this.world.usual = { consensus: 'bft', operator, ...options }
@@ -87,9 +91,9 @@ export class VerifiedCluster {
     this.world.stop()
   }
 
-  private tampered(): Transport {
-    const transport = this.world.network.transport('client')
+  private tampered(transport: Transport = this.world.network.transport('client')): Transport {
     return {
+      encrypted: (encryption) => this.tampered(transport.encrypted?.(encryption)),
       listen: (address, accept) => transport.listen(address, accept),
       dial: async (address, options) => {
         this.dialed.add(address)

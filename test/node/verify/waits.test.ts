@@ -1,7 +1,7 @@
 /** The waits of a verifying client whose watches are at a member that withholds or forges events. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { ByteWriter, latin1 } from '../../../base/index.ts'
-import { syncCellKey, syncKey } from '../../../execution/codec.ts'
+import { decodeRangeResult, encodeRangeArgs, syncCellKey, syncKey } from '../../../execution/codec.ts'
 import type { EventView } from '../../../execution/format/event.ts'
 import { writeEvent } from '../../../execution/format/event-codec.ts'
 import { encodeSyncEntry } from '../../../execution/format/sync-entry.ts'
@@ -138,10 +138,11 @@ describe('if the member forges an event', () => {
     // The waiter's lease is granted first, so that its entry gets the next revision.
     await (await client.sync.lock(`${name} before`)).unlock()
     const { revision } = await other.store.put('now', '')
-    forgeEvent(syncKey(resourceFor('lock', name, undefined), revision + 1), value, next)
+    const key = syncKey(resourceFor('lock', name, undefined), revision + 1)
+    forgeEvent(key, value, next)
     const waiting = outcome(client.sync.lock(name))
     await world.pass(3_000)
-    expect((await other.sync.inspect(name)).waiters).toMatchObject([{ sequence: revision + 1 }])
+    expect(decodeRangeResult(await other.engine.query('kv', 'range', encodeRangeArgs({ start: key }))).count).toBe(1)
     expect(waiting).toEqual({})
     await held.unlock()
     await world.until(() => waiting.value !== undefined)
