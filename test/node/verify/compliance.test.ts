@@ -46,7 +46,15 @@ describe('the store and the leases of a verifying client', () => {
 describe('the locks of two verifying clients', () => {
   syncSuite(() => {
     const { sync, store, session, leases } = client
-    return { sync, other: other.sync, store, session, revoke: (lease) => leases.revoke(lease), pass, graceMs: leaseGraceMs }
+    return {
+      sync,
+      other: other.sync,
+      store,
+      session,
+      revoke: (lease) => leases.revoke(lease),
+      pass,
+      graceMs: leaseGraceMs,
+    }
   })
 })
 
@@ -73,7 +81,8 @@ describe('a verifying client', () => {
     ])
     expect(seen.map(([, request]) => request.signal)).toEqual([signal, undefined, undefined])
     const clusterId = hex(cluster.signer.clusterId as Uint8Array)
-    for (const [receipt] of seen) expect(await verifyReceipt(receipt, { clusterId })).toMatchObject({ user: 'ada' })
+    for (const [receipt, { kind }] of seen)
+      expect(verifyReceipt(receipt, { clusterId, allowRefusal: true })).toMatchObject({ user: 'ada', kind })
   })
 
   test('reads more than the answers of one frame and one session may hold', async () => {

@@ -161,7 +161,10 @@ describe('a verifying client', () => {
     const [error] = await Promise.all([failure(client.store.put('poison', 'v')), client.store.put(key, 'v')])
     expect(error).toMatchObject({ code: 'Unavailable', executed: 'maybe', cause: { code: 'ProtocolMismatch' } })
     await using knowing = await cluster.connect({}, { endpoints: addresses })
-    expect(await failure(knowing.store.put('poison', 'v'))).toMatchObject({ code: 'ProtocolMismatch', executed: 'maybe' })
+    expect(await failure(knowing.store.put('poison', 'v'))).toMatchObject({
+      code: 'ProtocolMismatch',
+      executed: 'maybe',
+    })
   })
 
   test('lets no member choose the code of an error, not even the only one that it knows', async () => {
@@ -181,7 +184,10 @@ describe('a verifying client', () => {
     sent.length = 0
     const renewed = client.leases.keepAlive(id)
     await Promise.all([renewed, client.store.put(key, 'v')])
-    expect(sent.map(({ commands }) => commands.map((one) => decodeCommand(one).method))).toEqual([['keepAlive'], ['put']])
+    expect(sent.map(({ commands }) => commands.map((one) => decodeCommand(one).method))).toEqual([
+      ['keepAlive'],
+      ['put'],
+    ])
   })
 
   test('reports a refusal that the session has stored as not executed', async () => {

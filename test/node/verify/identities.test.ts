@@ -36,7 +36,12 @@ test('the permission on a name is enough to wait for its lock, its barriers and 
   await one.sync.barrier('app/barrier').raise()
   const views = two.sync.observe('app/leader')
   await views.next()
-  const waits = [two.sync.lock('app/lock'), two.sync.barrier('app/barrier').pass(), two.sync.enter('app/both', { count: 2 }), views.next()]
+  const waits = [
+    two.sync.lock('app/lock'),
+    two.sync.barrier('app/barrier').pass(),
+    two.sync.enter('app/both', { count: 2 }),
+    views.next(),
+  ]
   await world.pass(300)
   await held.unlock()
   await one.sync.barrier('app/barrier').lift()
