@@ -87,7 +87,8 @@ export class FrameSender {
   /** The frames at the member in use, oldest first. */
   private readonly frames = new Set<Frame>()
   private link: MemberLink | undefined
-  private lastLeft: MemberLink | undefined
+  /** The members that were left since the last receipt, in that order. */
+  private readonly tried = new Set<MemberLink>()
   /** The refusals of frames that this command may have caused. */
   private readonly refusals = new WeakMap<Submission, Map<MemberLink, NitroError>>()
   /** Frames leave in their order, however long each takes to sign. */
@@ -148,14 +149,14 @@ export class FrameSender {
     this.pruneAt = 2 * this.queue.length
   }
 
-  /** The member in use, or else the least doubted one. The member that was left last is taken only if there is no other. */
+  /** The member in use, or else the least doubted one. No member gets a second try before all others have had one. */
   private route(epochs: Epochs): { readonly link: MemberLink; readonly connection: Connection } | undefined {
-    const { link: used, lastLeft } = this
+    const { link: used, tried } = this
     const current = used?.connectionOfMember(epochs)
     if (used !== undefined && current !== undefined) return { link: used, connection: current }
     this.requeue()
     const { all } = this.options.links
-    for (const link of [...all.filter((one) => one !== lastLeft), ...all.filter((one) => one === lastLeft)]) {
+    for (const link of [...all.filter((one) => !tried.has(one)), ...tried]) {
       const connection = link.connectionOfMember(epochs)
       if (connection === undefined) continue
       // Otherwise the frames that a member withholds would pile up.
@@ -259,6 +260,7 @@ export class FrameSender {
     if (setback !== undefined) return this.leave(setback, doubts.failure)
     this.patience.answeredAfter(this.options.settings.ports.clock.monotonicMs() - frame.sentMs)
     this.backoff.reset()
+    this.tried.clear()
     this.lastFailure = undefined
   }
 
@@ -310,7 +312,8 @@ export class FrameSender {
     const level = weight === doubts.lie ? 'warn' : 'debug'
     settings.logger[level]({ address, code: cause.code, reason: cause.message }, 'left a member that gave no receipt')
     this.lastFailure = new NitroError(cause.code, `${address}: ${cause.message}`, { executed: 'maybe', cause })
-    this.lastLeft = link
+    this.tried.delete(link)
+    this.tried.add(link)
     this.requeue()
     links.doubt(address, weight)
     if (cause.code !== 'Overloaded') left(address)

@@ -98,6 +98,16 @@ describe('a verifying client', () => {
     await client.store.put(key, 'v')
   })
 
+  test('tries a member that has once lied before it tries the silent ones again', async () => {
+    await using client = await cluster.connect()
+    faults.set('d:1', { frame: answering(Uint8Array.of(okStatus, 1)) })
+    await client.store.put('warm', 'up')
+    cluster.reset()
+    for (const address of ['a:1', 'b:1', 'c:1']) faults.set(address, { frame: () => false })
+    await client.store.put(key, 'v')
+    expect(sent).toHaveLength(4)
+  })
+
   test('takes no changed value', async () => {
     await cluster.node.store.put(key, 'truth')
     await using client = await cluster.connect()

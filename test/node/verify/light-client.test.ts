@@ -91,7 +91,9 @@ describe('in a cluster of four', () => {
     await replace('a', 'e')
     await cluster.world.until(() => cluster.dialed.has('e:1'))
     cluster.faults.set('d:1', { frame: (frame) => Boolean(frame.answer(held?.result as Uint8Array)) })
-    await cluster.world.pass(20_000)
+    cluster.sent.length = 0
+    await cluster.world.until(() => cluster.sent.some(({ address }) => address === 'd:1'))
+    await cluster.world.pass(100)
     expect(receipts).toEqual([])
     cluster.faults.clear()
     await put
