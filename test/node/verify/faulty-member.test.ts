@@ -66,7 +66,9 @@ describe('a put happens once under one number, and the member is left, if that m
     },
     'says ok without a receipt': { frame: answering(Uint8Array.of(okStatus, 1)) },
     'sends an empty result': { frame: answering(new Uint8Array()) },
-    'changes the last byte of the receipt': { result: (bytes) => bytes.with(-1, (bytes.at(-1) as number) ^ 1) },
+    'changes the last byte of the receipt': {
+      result: (bytes) => bytes.with(bytes.length - 1, (bytes.at(-1) as number) ^ 1),
+    },
     'orders it, but says that the session is evicted': { frame: answering(refusal('SessionEvicted'), true) },
     'orders it, but says that permission is denied': { frame: answering(refusal('PermissionDenied'), true) },
     'orders it, but says that the session is full': {
@@ -96,6 +98,7 @@ describe('a verifying client', () => {
     faults.set('d:1', { frame: () => false })
     await using client = await cluster.connect()
     await client.store.put(key, 'v')
+    expect(sent.filter(({ address }) => address === 'd:1')).toHaveLength(1)
   })
 
   test('tries a member that has once lied before it tries the silent ones again', async () => {
@@ -150,6 +153,7 @@ describe('a verifying client', () => {
       },
     })
     await client.store.put(key, 'v', { timeoutMs: 2_500 })
+    expect(sent.at(-1)?.address).not.toBe('d:1')
   })
 
   test('reports a command that got no receipt as maybe executed, and says why', async () => {
