@@ -12,8 +12,11 @@ import type { ScryptCost } from '../../base/index.ts'
 
 /** The first byte of a credential. */
 export const credentialFormats = { scrypt: 1, bcrypt: 2 } as const
+/** Bytes of the random salt. */
 export const passwordSaltBytes = 16
+/** Bytes of the derived hash. */
 export const passwordHashBytes = 32
+/** The cost of new credentials. */
 export const passwordCost: ScryptCost = { logN: 14, r: 8, p: 5 }
 /** Longest password, in characters. A longer password would only cost time. */
 const passwordLengthMax = 1_024

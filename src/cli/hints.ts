@@ -106,7 +106,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   CertificateInvalid: anotherIdentity,
   CertificateRevoked: anotherIdentity,
   SignatureRequired: 'sign it: use an identity with a key, as "nitrostate login INVITE" makes it, and give --verify',
-  ReceiptInvalid: 'Do not trust this answer. Check that the cluster id is the right one, and ask another member.',
+  ReceiptInvalid:
+    'do not trust this answer; compare the cluster id with "nitrostate status -o json", and ask another member',
   EncryptionRequired:
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
 

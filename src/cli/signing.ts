@@ -4,7 +4,6 @@ import type { Command } from 'commander'
 import { Fields, NitroError, messageOf } from '../../base/index.ts'
 import type { RequestOptions } from '../api/index.ts'
 import type { Client, Identity, VerifyOptions } from '../client/index.ts'
-import type { RemoteClient } from '../client/client.ts'
 import { checkWritable, writePrivateFile } from '../identity/index.ts'
 import { homePath } from '../server/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
@@ -107,7 +106,10 @@ export function callOf(
   params: CallParams,
   options: RequestOptions,
 ): Promise<CallValue> {
-  return (client as RemoteClient<[]>).call(method, params, options)
+  const remote = client as Client & {
+    call(method: string, params: CallParams, options: RequestOptions): Promise<CallValue>
+  }
+  return remote.call(method, params, options)
 }
 
 /** What one member says about its cluster. */

@@ -71,7 +71,7 @@ export function checkVerify(options: Given): VerifySettings | undefined {
   if (signer !== undefined && typeof signer.sign !== 'function')
     throw invalid('verify.signer must be like { user, publicKey, sign }; is an await missing?')
   if (clusterId !== undefined && !/^[\da-f]{64}$/i.test(clusterId))
-    throw invalid('verify.clusterId must have 64 hexadecimal digits, as "nitrostate status --json" shows them')
+    throw invalid('verify.clusterId must have 64 hexadecimal digits, as "nitrostate status -o json" shows them')
   if (minEpoch !== undefined && !(Number.isSafeInteger(minEpoch) && minEpoch >= 0))
     throw invalid(`verify.minEpoch is ${minEpoch}; it must be a whole number from 0 on`)
   const id = clusterId === undefined ? undefined : fromHex(clusterId.toLowerCase())

@@ -44,7 +44,7 @@ async function withoutClusterId(settings: ClientSettings): Promise<NitroError> {
   }
   const message =
     'verify must know the cluster, and the key was stored without its id: give verify: { clusterId }, ' +
-    'which an operator reads in "nitrostate status --json", or use a new invite'
+    'which an operator reads in "nitrostate status -o json", or use a new invite'
   return new NitroError('InvalidArgument', message)
 }
 
