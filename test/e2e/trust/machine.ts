@@ -8,7 +8,7 @@ import { expect, mainPath, nitrostate } from '../harness/index.ts'
 import type { CliRun } from '../harness/index.ts'
 
 /** Matches an invite in a printed command line. */
-const inviteForm = /nsi1\.[\w-]+/
+const inviteForm = /nsi1\.[\w.-]+/
 
 /** A machine on which somebody types commands. */
 export class Machine {
