@@ -16,6 +16,7 @@ const heapFlags = ['--max-semi-space-size=64', '--initial-old-space-size=128']
 
 const benchmarks = new Map<string, readonly string[]>([
   ['cluster', heapFlags],
+  ['receipts', heapFlags],
   ['locks', []],
   ['etcd', heapFlags],
   ['builds', []],

@@ -48,6 +48,8 @@ export const bft = {
   memory: atMost(100, 'MB', 'memory of a member after the loads, more', 'Raft'),
 }
 
+export const signedPuts = atLeast(0.1, 'x', 'rate of signed puts on BFT, ten in a frame', 'Raft')
+
 export const apps = {
   firstCall: below(50, 'ms', 'a first call among 1,000 services'),
   stoppedReader: below(20, 'MB', 'what a reader that has stopped adds to the sender'),

@@ -32,10 +32,12 @@ export interface NitrostateOptions {
   readonly isEncrypted?: boolean
   /** Enables authentication on a plain-text cluster. An encrypted cluster always has it enabled. */
   readonly hasPermissions?: boolean
+  /** With `bft` and encryption: the clients of a load sign their commands, and verify receipts. */
+  readonly isVerified?: boolean
 }
 
 /** The clients' credentials: none, or those of a user with the role `root`. */
-type Login = Pick<ConnectOptions, 'identity' | 'token'>
+type Login = Pick<ConnectOptions, 'identity' | 'token' | 'verify'>
 
 /** A running cluster, with access to its processes and their output. */
 export interface NitrostateTarget extends EtcdTarget {
@@ -46,7 +48,7 @@ export interface NitrostateTarget extends EtcdTarget {
 /** Starts a cluster and waits until it has a leader. */
 export async function startNitrostate(options: NitrostateOptions): Promise<NitrostateTarget> {
   const { directory, mainPath, nodeArgs = [], isEncrypted = false, hasPermissions = false } = options
-  const { consensus = 'raft' } = options
+  const { consensus = 'raft', isVerified = false } = options
   const names = consensus === 'bft' ? allNames : allNames.slice(0, 3)
   const ports = await freePorts(names.length)
   const addresses = ports.map((port) => `127.0.0.1:${port}`)
@@ -85,7 +87,7 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
     await stop()
     throw error
   }
-  const open = (count: number): Promise<Connections> => connections(addresses, count, login)
+  const open = (count: number): Promise<Connections> => connections(addresses, count, isVerified ? { ...login, verify: true } : login)
   const variant = consensus === 'bft' ? ', BFT' : ''
   const name = isEncrypted ? 'NitroState, encrypted' : `NitroState${variant}`
   return { name, members: processes, processes, addresses, login, leader, connect: open, restart, addLearner, stop }

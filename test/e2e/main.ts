@@ -41,6 +41,8 @@ const scripts: Readonly<Record<string, string>> = {
   trust: 'encrypted links, invites, certificates, and those who have to stay out; needs etcdctl',
   deploy: 'the files for systemd, Docker, Kubernetes and Prometheus; needs the tools of all but Docker',
   liar: 'one of four members of a BFT cluster lies, while the others are killed',
+  receipts: 'clients that trust no member, against one that forges, replays and withholds; needs chromium',
+  ledger: 'the example ledger of four companies, and its receipts in a browser; needs chromium',
   draws: 'draws through crashes, new members and a backup, with a dealer that cheats; needs chromium',
   modules: 'deployed programs through crashes, a backup and an upgrade, and a hostile one; needs clang and lld',
   endless: 'methods that never end are interrupted and skipped, under Raft and BFT',

@@ -101,7 +101,7 @@ export async function redeem({ hostile, owner, name }: Scene, invite: string): P
 export const asMember: Readonly<Record<string, Attempt>> = {
   'changes a key as the owner of a member': onKey(({ hostile }, put) => hostile.liar.propose({ ...put, caller: 'owner' })),
   "changes a key in a user's name": onKey(async ({ hostile, owner }, put) => {
-    const { revision: authRevision } = await owner.auth.status()
+    const { authRevision } = await owner.auth.status()
     return hostile.liar.propose({ ...put, caller: { user: 'ada', authRevision } })
   }),
   'changes a key with a signing key that it has given to a user': onKey((scene, put) => withPlantedKey(scene, 'ada', put)),

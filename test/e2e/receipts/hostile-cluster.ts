@@ -43,7 +43,7 @@ export class HostileCluster {
       const client = await until('the liar serves', () => cluster.only(liar))
       const started = new HostileCluster(directory, cluster, clusterId, await Liar.at(client, fromHex(clusterId)))
       await owner.auth.roleAdd('app')
-      await owner.auth.roleGrantPermission('app', { access: 'readwrite', prefix: 'app/' })
+      await owner.auth.roleGrantPermission('app', { access: 'readwrite', key: 'app/', rangeEnd: 'app0' })
       await started.admin.ok(['login', (await owner.trust.invite({ user: 'admin', role: 'root' })).invite])
       return started
     } catch (error) {
