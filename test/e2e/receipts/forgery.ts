@@ -3,7 +3,8 @@
  * that the checks can fail.
  */
 import * as codec from '../../../execution/codec.ts'
-import { keyFor } from '../../support/signers.ts'
+import { readIdentityFile, signingKeyOf } from '../../../src/identity/index.ts'
+import type { Signer } from '../../../src/index.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { againstBelievers, asMember, redeem, slowAgainstBelievers } from './attempts.ts'
@@ -13,8 +14,7 @@ import { HostileCluster, honest } from './hostile-cluster.ts'
 export async function forgery(report: Report, directory: string, isShort: boolean): Promise<void> {
   await using hostile = await HostileCluster.start({ directory })
   const owner = await hostile.cluster.only('n1')
-  const identity = await hostile.identity('ada')
-  const accomplice = await keyFor(owner, 'mallory', { role: 'app' })
+  const [identity, accomplice] = await Promise.all([hostile.identity('ada'), signerOf(hostile, 'mallory')])
   let scenes = 0
   const sceneWith = (verify: boolean): Scene => ({
     ...{ hostile, owner, accomplice, name: `attempt-${++scenes}` },
@@ -47,6 +47,13 @@ export async function forgery(report: Report, directory: string, isShort: boolea
   await run({ ...asMember, ...deceptions }, true, false)
   await run({ 'redeems an invite from before the rule': (scene) => redeem(scene, earlier) }, true, false)
   await report.check('the honest members have equal states', () => hostile.cluster.hashesAgree(honest))
+}
+
+async function signerOf(hostile: HostileCluster, user: string): Promise<Signer> {
+  const { signing } = (await readIdentityFile(await hostile.identity(user))) ?? {}
+  expect(signing !== undefined, `the identity of ${user} has no signing key`)
+  const key = signingKeyOf(signing.secret)
+  return { user, publicKey: key.publicKey, sign: async (message) => key.sign(message) }
 }
 
 function judged({ hasSucceeded, remark }: Outcome, mustSucceed: boolean): string {
