@@ -50,7 +50,10 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
     long(bench('etcd --rounds 3 --seconds 1 --warmup 20', ...Object.values(memoryGoals.whole))),
   ],
   encryption: [bench(`cluster --tls ${twoLoads} --idle 500`, ...Object.values(limits.encryption))],
-  bft: [bench(`cluster --consensus bft ${twoLoads}`, ...Object.values(limits.bft)), bench('receipts --rounds 3 --seconds 2', limits.signedPuts)],
+  bft: [
+    bench(`cluster --consensus bft ${twoLoads}`, ...Object.values(limits.bft)),
+    bench('receipts --rounds 3 --seconds 2', limits.signedPuts),
+  ],
   calls: [bench('peers --rounds 3 --seconds 0.3', ...callGoals.map(({ budget }) => budget))],
   services: [
     e2e('service bounds', ...Object.values(limits.apps)),

@@ -87,7 +87,8 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
     await stop()
     throw error
   }
-  const open = (count: number): Promise<Connections> => connections(addresses, count, isVerified ? { ...login, verify: true } : login)
+  const open = (count: number): Promise<Connections> =>
+    connections(addresses, count, isVerified ? { ...login, verify: true } : login)
   const variant = consensus === 'bft' ? ', BFT' : ''
   const name = isEncrypted ? 'NitroState, encrypted' : `NitroState${variant}`
   return { name, members: processes, processes, addresses, login, leader, connect: open, restart, addLearner, stop }

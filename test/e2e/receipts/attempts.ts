@@ -77,7 +77,11 @@ const onLock =
     const [first, second] = await Promise.all([scene.victim(honest), scene.victim(honest)])
     const { token } = await first.sync.lock(name, { ttlMs: 60_000 })
     const resource = { kind: codec.syncKinds.lock, namespace: emptyBytes, name: utf8(name) }
-    const remark = await free(scene, { program: 'sync', method: 'release', args: codec.encodeReleaseArgs(resource, token) })
+    const remark = await free(scene, {
+      program: 'sync',
+      method: 'release',
+      args: codec.encodeReleaseArgs(resource, token),
+    })
     return { hasSucceeded: (await second.sync.tryLock(name)) !== undefined, remark }
   }
 
@@ -99,12 +103,16 @@ export async function redeem({ hostile, owner, name }: Scene, invite: string): P
 
 /** These succeed against every client until signatures are required. */
 export const asMember: Readonly<Record<string, Attempt>> = {
-  'changes a key as the owner of a member': onKey(({ hostile }, put) => hostile.liar.propose({ ...put, caller: 'owner' })),
+  'changes a key as the owner of a member': onKey(({ hostile }, put) =>
+    hostile.liar.propose({ ...put, caller: 'owner' }),
+  ),
   "changes a key in a user's name": onKey(async ({ hostile, owner }, put) => {
     const { authRevision } = await owner.auth.status()
     return hostile.liar.propose({ ...put, caller: { user: 'ada', authRevision } })
   }),
-  'changes a key with a signing key that it has given to a user': onKey((scene, put) => withPlantedKey(scene, 'ada', put)),
+  'changes a key with a signing key that it has given to a user': onKey((scene, put) =>
+    withPlantedKey(scene, 'ada', put),
+  ),
   'changes a key as an administrator of its own making': onKey(async (scene, put) => {
     const { hostile, name } = scene
     await hostile.liar.propose(asOwner('auth', 'userAdd', codec.encodeAuthArgs([name, emptyBytes])))
