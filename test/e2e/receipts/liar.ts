@@ -60,7 +60,7 @@ export class Liar {
   static async at(client: Client, clusterId: Uint8Array): Promise<Liar> {
     const liar = new Liar(client, clusterId)
     await liar.ask('clusterId', clusterId)
-    await liar.ask('propose', encoded({ program: 'session', method: 'open', args: liar.session }))
+    await liar.ask('propose', encoded({ caller: 'owner', program: 'session', method: 'open', args: liar.session }))
     return liar
   }
 

@@ -42,7 +42,6 @@ export async function requests(report: Report, directory: string, isShort: boole
   const [identity, invite] = await Promise.all([hostile.identity('node'), hostile.invite('page')])
   const tab = await browser.open(site.origin)
   await until('the page has loaded', () => tab.see(`'visit' in globalThis`))
-  site.close()
 
   const prefixes: string[] = []
   const inNode: RunClient = async (prefix) => {
@@ -66,6 +65,7 @@ export async function requests(report: Report, directory: string, isShort: boole
       }),
     ),
   )
+  site.close()
   await report.check('the liar has meanwhile put frames into the log again', async () => {
     const { replayed } = await hostile.liar.deeds()
     expect(replayed >= prefixes.length, `only ${replayed} replays were applied`)
