@@ -14,6 +14,7 @@ import {
   messageOf,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
+import { signedCommandsFlag } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import { linkMessage, protocolVersions, refusalMessage, verifyPeer } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
@@ -159,6 +160,7 @@ export class Handshakes {
         ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
         ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
         ...(this.options.announcesAddress?.() === true ? [capabilities.announcesAddress] : []),
+        ...(settings.flags?.includes(signedCommandsFlag) === true ? [capabilities.signedFrames] : []),
       ],
     }
   }
