@@ -10,12 +10,13 @@ import { chosenParts, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { forgery } from './receipts/forgery.ts'
 import { offline } from './receipts/offline.ts'
+import { operators } from './receipts/operators.ts'
 import { releases } from './receipts/releases.ts'
 import { requests } from './receipts/requests.ts'
 
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
-const parts: Readonly<Record<string, Part>> = { requests, forgery, offline, releases }
+const parts: Readonly<Record<string, Part>> = { requests, forgery, operators, offline, releases }
 
 const { chosen, isShort } = chosenParts('receipts', parts)
 await main('receipts', async ({ report, directory }) => {

@@ -81,6 +81,7 @@ export async function requests(report: Report, directory: string, isShort: boole
       prefixes.push(prefix)
       return (await hostile.liar.deeds()).lies['node'] !== undefined
     })
+    for (const name of honest) await hostile.cluster.server(name).wrote(/"peer":"liar".*bad message from a peer/)
   })
   await report.check('each honest member has executed each put once', async () => {
     for (const name of honest) await expectEachOnce(hostile, name, prefixes, rounds)
