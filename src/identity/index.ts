@@ -8,15 +8,17 @@ export type { OidcLogin, OidcProvider } from './oidc.ts'
 export { deviceKeysIn } from './device-key.ts'
 export {
   checkIdentityPath,
+  checkWritable,
   identityPath,
   readIdentityFile,
   writeIdentityFile,
   writePrivateFile,
 } from './identity-file.ts'
 export type { IdentityFile } from './identity-file.ts'
+export { signingKeyOf } from './signing-key.ts'
 export { readTokenFile, removeTokenFile, tokenEndMs, writeTokenFile } from './token-file.ts'
-export { decodeInvite, encodeInvite } from './invite.ts'
-export type { Invitation } from './invite.ts'
+export { decodeInvite, encodeInvite } from '../../base/index.ts'
+export type { Invitation } from '../../base/index.ts'
 export { isCutOff, readOperatorAuthorities, readOperatorPair, ticketKeysFor } from './operator-files.ts'
 export type { OperatorPair } from './operator-files.ts'
 export { makeOperatorKey, readOperatorKey } from './operator-key.ts'

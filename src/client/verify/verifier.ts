@@ -4,11 +4,14 @@
  * from the members that it doubts.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
-import type { Engine, ReadOptions, RequestOptions } from '../../api/index.ts'
+import type { Auth, Engine, ReadOptions, RequestOptions, Trust } from '../../api/index.ts'
 import type { ProofPorts } from '../../proofs/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
 import { atMost, inTime } from '../../waiting/index.ts'
 import type { Connector } from '../connector.ts'
+import { signedAuth } from '../login/signed-auth.ts'
+import { signedTrust } from '../login/signed-trust.ts'
+import type { SignedTrustPorts } from '../login/signed-trust.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import { FrameSender } from './frame-sender.ts'
@@ -91,7 +94,7 @@ export class Verifier {
     this.sender.wake()
     this.changed()
     const refusal = links.refusal(light.faulty)
-    if (refusal?.error.code === 'WrongCluster' && refusal.count > light.faulty) this.client?.replaced(refusal.error)
+    if (refusal?.code === 'WrongCluster') this.client?.replaced(refusal)
   }
 
   /**
@@ -109,9 +112,9 @@ export class Verifier {
       await this.requests.query('nitro signed', 'rule', emptyBytes, { signal, timeoutMs })
     } catch (error) {
       if (signal?.aborted === true || !isNitroError(error)) throw error
-      if (error.code === 'UnknownProgram') throw flagIsOff(error)
-      if (error.code === 'Timeout') throw this.unavailable()
-      throw error.code === 'AuthFailed' && error.details['reason'] === 'key' ? unknownKey(signer, error) : error
+      if (error.code === 'AuthFailed' && error.details['reason'] === 'key') throw unknownKey(signer, error)
+      if (this.sender.lastFailure?.code === 'UnknownProgram') throw flagIsOff(error)
+      throw error.code === 'Timeout' ? this.unavailable() : error
     }
   }
 
@@ -121,7 +124,7 @@ export class Verifier {
       this.changed = () => {
         const refusal = links.refusal(light.faulty)
         if (light.trusted !== undefined) resolve()
-        else if (refusal !== undefined) reject(refusal.error)
+        else if (refusal !== undefined) reject(refusal)
         else if (settings.failFast && links.all.every((link) => link.hasFailed && link.connection === undefined))
           reject(this.unavailable())
       }
@@ -171,7 +174,7 @@ export class Verifier {
       watch: (request, listener) => single.watch(request, listener),
       commandAs: (...request) => session.command(...request).catch(explained),
       command: async (program, method, args, options) => {
-        if (program === 'nitro trust' && method === 'redeem')
+        if (program === 'session' || (program === 'nitro trust' && method === 'redeem'))
           return requests.command(program, method, args, options).catch(explained)
         const isDeploy = program === 'nitro modules' && method === 'deploy'
         const prepared = isDeploy ? await this.prepare(method, args, engine, options) : args
@@ -188,6 +191,27 @@ export class Verifier {
       },
     }
     return engine
+  }
+
+  /** Returns `auth` and `trust` as signed commands. `engine` comes from {@link over}. */
+  management(
+    engine: Engine,
+    byCalls: { readonly auth: Auth; readonly trust: Trust },
+    authority: SignedTrustPorts['authority'],
+  ): typeof byCalls {
+    const { random } = this.settings.ports
+    const cluster: SignedTrustPorts['cluster'] = () => {
+      const { trusted } = this.light
+      const members = trusted?.tableOf(trusted.newest)?.members.map(({ address }) => address) ?? []
+      const given = this.links.all.filter(({ isGiven }) => isGiven).map(({ address }) => address)
+      const isAtMember = given.some((address) => members.includes(address))
+      const endpoints = isAtMember ? members : given
+      return { clusterId: this.options.clusterId, epoch: trusted?.newest ?? 0, endpoints }
+    }
+    return {
+      auth: signedAuth(engine, byCalls.auth, random),
+      trust: signedTrust({ engine, byCalls: byCalls.trust, random, authority, cluster }),
+    }
   }
 
   private async prepare(
