@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { chosenParts, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { forgery } from './receipts/forgery.ts'
+import { keys } from './receipts/keys.ts'
 import { offline } from './receipts/offline.ts'
 import { operators } from './receipts/operators.ts'
 import { releases } from './receipts/releases.ts'
@@ -16,7 +17,7 @@ import { requests } from './receipts/requests.ts'
 
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
-const parts: Readonly<Record<string, Part>> = { requests, forgery, operators, offline, releases }
+const parts: Readonly<Record<string, Part>> = { requests, forgery, operators, keys, offline, releases }
 
 const { chosen, isShort } = chosenParts('receipts', parts)
 await main('receipts', async ({ report, directory }) => {
