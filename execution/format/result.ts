@@ -27,10 +27,12 @@ export type Result =
 
 const executedByStatus: readonly Executed[] = ['no', 'maybe', 'yes']
 
-/** Older clients make the message "USER has no role that may ACCESS this" of these details, and show no others. */
+/**
+ * Older clients make the message "there is no user USER" of these details, and show no others. With an `access`, their
+ * command line would advise granting a role to this sentence.
+ */
 const unsigned = {
-  user: 'the cluster requires signatures, which need a client of release 0.3.0: an unsigned command',
-  access: 'write',
+  user: 'who has signed this, and the cluster requires signatures: use a client of release 0.3.0 or later, with verify',
   reason: 'SignatureRequired',
 } as const
 

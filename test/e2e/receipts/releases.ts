@@ -44,7 +44,7 @@ export async function releases(report: Report, directory: string): Promise<void>
   })
   await report.check('so does its command line', async () => {
     const said = await laptop.refused('PermissionDenied', 'put app/line 2')
-    expect(/sign/.test(said), `it does not name the cause: ${said}`)
+    expect(/requires signatures/.test(said) && !said.includes('grant-role'), `it misleads: ${said}`)
     return said.trim().replaceAll('\n', ' ')
   })
   await report.check('they still read, and have changed nothing', async () => {
@@ -61,7 +61,7 @@ async function expectClearError(request: Promise<unknown>): Promise<string> {
   )
   expect(error !== undefined, 'it was not refused')
   const said = `${error.code}: ${error.message}`
-  expect(error.code === 'PermissionDenied' && /sign/.test(error.message), `it does not name the cause: ${said}`)
+  expect(error.code === 'PermissionDenied' && /requires signatures/.test(error.message), `it does not name the cause: ${said}`)
   expect(!error.retryable, `it invites a retry: ${said}`)
   return said
 }
