@@ -66,7 +66,9 @@ describe('a put happens once under one number, and the member is left, if that m
     },
     'says ok without a receipt': { frame: answering(Uint8Array.of(okStatus, 1)) },
     'sends an empty result': { frame: answering(new Uint8Array()) },
-    'changes the last byte of the receipt': { result: (bytes) => bytes.with(-1, (bytes.at(-1) as number) ^ 1) },
+    'changes the last byte of the receipt': {
+      result: (bytes) => bytes.with(bytes.length - 1, (bytes.at(-1) as number) ^ 1),
+    },
     'orders it, but says that the session is evicted': { frame: answering(refusal('SessionEvicted'), true) },
     'orders it, but says that permission is denied': { frame: answering(refusal('PermissionDenied'), true) },
     'orders it, but says that the session is full': {
@@ -96,6 +98,17 @@ describe('a verifying client', () => {
     faults.set('d:1', { frame: () => false })
     await using client = await cluster.connect()
     await client.store.put(key, 'v')
+    expect(sent.filter(({ address }) => address === 'd:1')).toHaveLength(1)
+  })
+
+  test('tries a member that has once lied before it tries the silent ones again', async () => {
+    await using client = await cluster.connect()
+    faults.set('d:1', { frame: answering(Uint8Array.of(okStatus, 1)) })
+    await client.store.put('warm', 'up')
+    cluster.reset()
+    for (const address of ['a:1', 'b:1', 'c:1']) faults.set(address, { frame: () => false })
+    await client.store.put(key, 'v')
+    expect(sent).toHaveLength(4)
   })
 
   test('takes no changed value', async () => {
@@ -140,6 +153,7 @@ describe('a verifying client', () => {
       },
     })
     await client.store.put(key, 'v', { timeoutMs: 2_500 })
+    expect(sent.at(-1)?.address).not.toBe('d:1')
   })
 
   test('reports a command that got no receipt as maybe executed, and says why', async () => {
@@ -161,7 +175,10 @@ describe('a verifying client', () => {
     const [error] = await Promise.all([failure(client.store.put('poison', 'v')), client.store.put(key, 'v')])
     expect(error).toMatchObject({ code: 'Unavailable', executed: 'maybe', cause: { code: 'ProtocolMismatch' } })
     await using knowing = await cluster.connect({}, { endpoints: addresses })
-    expect(await failure(knowing.store.put('poison', 'v'))).toMatchObject({ code: 'ProtocolMismatch', executed: 'maybe' })
+    expect(await failure(knowing.store.put('poison', 'v'))).toMatchObject({
+      code: 'ProtocolMismatch',
+      executed: 'maybe',
+    })
   })
 
   test('lets no member choose the code of an error, not even the only one that it knows', async () => {
@@ -181,7 +198,10 @@ describe('a verifying client', () => {
     sent.length = 0
     const renewed = client.leases.keepAlive(id)
     await Promise.all([renewed, client.store.put(key, 'v')])
-    expect(sent.map(({ commands }) => commands.map((one) => decodeCommand(one).method))).toEqual([['keepAlive'], ['put']])
+    expect(sent.map(({ commands }) => commands.map((one) => decodeCommand(one).method))).toEqual([
+      ['keepAlive'],
+      ['put'],
+    ])
   })
 
   test('reports a refusal that the session has stored as not executed', async () => {
