@@ -126,7 +126,7 @@ describe('an invite with a key', () => {
     const standing = { kind: 'service', name: 'shop/cart', uses: 0, ttlMs: 0 }
     const number = harness.invite(standing)
     expect([harness.has('shop/cart', inviteKey), harness.has('root', inviteKey)]).toEqual([true, false])
-    expect(() => harness.invite(standing)).toThrow()
+    expect(() => harness.invite(standing)).toThrow(expect.objectContaining({ code: 'Conflict' }))
     harness.by('root', 'revoke', { invite: number })
     expect(harness.has('shop/cart', inviteKey)).toBe(false)
   })
@@ -197,7 +197,7 @@ describe('once signatures are required', () => {
     )
     expect(harness.redeem(number, first)).toBe('InviteInvalid: unsigned')
     expect(harness.has('shop/cart', inviteKey)).toBe(false)
-    expect(() => harness.invite({ hash })).toThrow()
+    expect(() => harness.invite({ hash })).toThrow(expect.objectContaining({ code: 'SignatureRequired' }))
     const listed = decodeInvites(payloadOf(harness.machine.query('nitro trust', 'invites', emptyBytes)))
     expect(listed.map(({ state }) => state)).toEqual(['revoked', 'revoked'])
   })

@@ -27,10 +27,14 @@ test('an encrypted cluster has one authority, whose users a new member knows and
   await expect(client.store.get('shop/k')).rejects.toMatchObject({ code: 'CertificateRevoked' })
 })
 
-test('an invite is redeemed although the first member that is asked never answers', async () => {
+test.each([
+  ['its secret', 'enter', { signingKey: undefined }],
+  ['its key', 'issueTo', {}],
+])('an invite is redeemed by %s although the first member that is asked never answers', async (_, method, without) => {
   await using world = new BftWorld()
+  world.certificates = { ...world.certificates, ...without }
   const [a] = await world.found(encrypted)
-  using entered = vi.spyOn(TrustService.prototype, 'enter').mockReturnValueOnce(new Promise(() => undefined))
+  using entered = vi.spyOn(TrustService.prototype, method).mockReturnValueOnce(new Promise(() => undefined))
   const identity = await world.identity(a, { user: 'ada', role: 'root' })
   await (await world.client(['a'], { identity })).store.put('k', 'v')
   expect(new Set(entered.mock.contexts).size).toBe(2)
