@@ -32,7 +32,7 @@ const allowed: Readonly<Record<string, string>> = {
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
     'node:crypto execution ' +
     // With `verify`: the keys of invites, and the hashes of passwords.
-    '@noble/curves @noble/hashes',
+    '@noble/curves/nist.js @noble/hashes',
   'src/storage':
     'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
@@ -350,7 +350,7 @@ describe('the platform of services', () => {
 
 describe('the client', () => {
   const entry = 'src/client/index.ts'
-  const keys = 'reserved|sync-key|document-key|principal|bounds|cut-reads|error-messages'
+  const keys = 'reserved|sync-key|document-key|principal|permission|bounds|cut-reads|error-messages'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
     String.raw`^(?:consensus/(?!.*codec\.ts$|simplex/types\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
