@@ -4,11 +4,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeProposal, signedBytes } from '../../../src/cli/proposals/proposal.ts'
 import { unarmor } from '../../../src/cli/proposals/armor.ts'
-import { connect } from '../../../src/client/index.ts'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, ExpectedState, Load, expect, expectRefusal, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { identityBy } from '../trust/identity.ts'
 import { Machine } from '../trust/machine.ts'
 
 const founders = ['n1', 'n2', 'n3', 'n4']
@@ -39,7 +37,8 @@ export async function operators(report: Report, directory: string, isShort: bool
     )
   try {
     for (const name of founders) cluster.start(name)
-    await allServe()
+    // No client may meet the first n4: its successor has no certificate while it waits, which would end that client.
+    for (const name of founders) await cluster.server(name).wrote(/"msg":"ready"/)
     const { admin, trust } = await cluster.only('n1')
     await until('flag 15 is on', async () => (await admin.status()).active.includes('flag 15') || undefined)
     await laptop.ok(`login ${(await trust.invite({ user: 'ada', role: 'root' })).invite}`)
@@ -80,10 +79,7 @@ export async function operators(report: Report, directory: string, isShort: bool
       await expectRefusal(laptop.run(`trust proposal submit ${file}`), 'PermissionDenied', lacking)
       const [bytes = new Uint8Array()] = unarmor(readFileSync(file, 'utf8'))
       for (const name of ['n1', 'n2', 'n3']) {
-        await using client = await connect({
-          endpoints: cluster.endpoints([name]),
-          identity: await identityBy((await trust.invite({ user: 'ada' })).invite),
-        })
+        const client = await cluster.only(name)
         await expectRefusal(client.admin.changeMembers(signedBytes(decodeProposal(bytes))), 'PermissionDenied', lacking)
       }
       expect((await admin.card()).epoch === 1, 'the members have changed')
