@@ -9,6 +9,7 @@ const engine = { lines: 95, branches: 90 }
 const long = [
   'test/sim/{cluster,activation,byzantine,gray}.test.ts',
   'test/sim/mesh/*.test.ts',
+  'test/sim/receipts/runs.test.ts',
   'test/sim/replicas/runs.test.ts',
   'test/consensus/simplex/simplex.test.ts',
   'test/replica/watch/guarantees.test.ts',

@@ -8,6 +8,8 @@ import type { Scheduler } from '../../../base/index.ts'
 import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
+import type { Life } from '../runtime/process.ts'
+import type { LinkTap, TappedLink } from '../runtime/socket.ts'
 import type { ByzantineMember } from './byzantine-member.ts'
 import { dialAsImpostor } from './impostor.ts'
 import type { ImpostorPlan } from './impostor.ts'
@@ -20,6 +22,8 @@ export class Adversary {
   readonly timeoutMs: number
   /** The Byzantine members by name. They know each other's keys. */
   readonly members: Map<string, ByzantineMember> = new Map()
+  /** If set, stands between each Byzantine member and each of its links, also those to clients. */
+  tap: ((link: TappedLink, life: Life) => LinkTap) | undefined
   private readonly cluster: Cluster
   private scheduler: Scheduler | undefined
   /** The member that is not upgraded yet. */

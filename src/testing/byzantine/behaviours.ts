@@ -257,4 +257,5 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     activator,
     'false hashes': falseHashes,
     impostor,
+    deceiver: () => ({}),
   }

@@ -5,7 +5,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { connect } from '../../client/index.ts'
-import type { Client, ClientPorts, Identity, IdentityContent } from '../../client/index.ts'
+import type { Client, ClientPorts, ConnectOptions, Identity, IdentityContent } from '../../client/index.ts'
 import type { ClusterClient, Login } from './cluster-options.ts'
 import type { DeviceDisk } from '../disk/device-disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
@@ -38,6 +38,8 @@ export interface ClientTraits {
   readonly holderMs?: ((ms: number) => number) | undefined
   /** Makes the client a device, which stores its documents on this disk. */
   readonly disk?: DeviceDisk | undefined
+  /** Returns options of `connect` in place of the usual ones. In an encrypted cluster they must have the identity. */
+  readonly options?: ((client: ClientProcess) => Partial<ConnectOptions>) | undefined
 }
 
 export class ClientProcess implements ClusterClient {
@@ -81,7 +83,7 @@ export class ClientProcess implements ClusterClient {
 
   /** Connects as {@link connect} of the product does; in an encrypted cluster with an identity, for which it first uses an invite. */
   connect(login?: Login): Promise<Client> {
-    return this.world.tls === undefined
+    return this.world.tls === undefined || this.traits.options !== undefined
       ? this.connectAs(login)
       : this.identity().then((one) => this.connectAs(login, one))
   }
@@ -90,6 +92,7 @@ export class ClientProcess implements ClusterClient {
     const { name, ports, life } = this
     const { endpoints, followLeader, holderMs, disk } = this.traits
     const device = disk && { openStorage: () => Promise.resolve(disk.open(life)) }
+    const options = this.traits.options?.(this)
     return connect({
       ...login,
       endpoints,
@@ -97,7 +100,8 @@ export class ClientProcess implements ClusterClient {
       followLeader,
       identity,
       ...(disk === undefined ? {} : { storage: 'documents' }),
-      ports: { ...ports, ...device, ...(holderMs === undefined ? {} : { holderMs }) },
+      ...options,
+      ports: { ...ports, ...options?.ports, ...device, ...(holderMs === undefined ? {} : { holderMs }) },
     })
   }
 

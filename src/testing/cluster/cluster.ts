@@ -16,6 +16,9 @@ import type { Files } from '../../../base/index.ts'
 import { MemoryNetwork } from '../../../net/index.ts'
 import type { PartitionMode } from '../../../net/index.ts'
 import type { Node } from '../../node/index.ts'
+import { signChange } from '../../replica/index.ts'
+import type { SetChange } from '../../proofs/signed-change.ts'
+import { operatorKey } from '../ports/keys.ts'
 import { addBftDocumentCheckers } from '../checkers/documents/standard.ts'
 import { usualBytes } from '../ports/folding.ts'
 import { addBftCheckers } from '../checkers/bft/standard.ts'
@@ -100,6 +103,8 @@ export class Cluster {
   readonly history: History = new History(this.checkers)
   /** Gets the lines of the timeline. */
   onNote: ((line: string) => void) | undefined
+  /** Signs a change of a BFT cluster's members, at first as the operator who has founded it. */
+  signChange = (change: SetChange): Uint8Array => signChange(change, operatorKey.sign)
   /** Names of nodes whose log or identity is permanently lost. They stay down until they are replaced. */
   readonly ruined: Set<string> = new Set()
   /** How long a frame takes in the network without faults. */

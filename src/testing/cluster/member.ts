@@ -23,7 +23,7 @@ import type { DiskTiming } from '../disk/disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
-import { operatorKey, simulatedSignatures } from '../ports/keys.ts'
+import { operatorKey, simulatedSignatures, simulatedUserSignatures } from '../ports/keys.ts'
 import type { ByzantineMember } from '../byzantine/byzantine-member.ts'
 import { preloadedCode } from '../ports/preloaded-code.ts'
 import { engineError, simulatedWasm } from '../ports/wasm-engine.ts'
@@ -211,12 +211,14 @@ export class Member {
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
         keys: consensus === 'bft' ? (byzantine?.keys ?? { ...keys, ...simulatedSignatures }) : keys,
+        ...(consensus === 'bft' && open === openNode ? { signatures: simulatedUserSignatures } : {}),
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(world.nameServer.resolving(network.transport(name), life), life, log, {
           mischief: () => this.mischief,
           onSent: this.frameListener(life),
           interceptor: byzantine ?? (consensus === 'bft' ? world.honestObserver(name) : interceptor),
+          tap: byzantine && ((link) => byzantine.adversary.tap?.(link, life)),
         }),
         logger: world.logger(name),
         metrics: silentMetrics,

@@ -31,6 +31,8 @@ export class SimulatedProcesses {
   /** Processes that change documents, with and without a disk. */
   readonly devices: ClientProcess[] = []
   readonly machines: RunnerMachine[] = []
+  /** The options of `connect` for all clients that are made from now on. */
+  options: ClientTraits['options']
   private readonly world: ProcessContext
   private readonly logs: Pick<MemberContext, 'logger'>
   private readonly machine = new Loopback()
@@ -45,7 +47,12 @@ export class SimulatedProcesses {
     assert(!world.hosts().includes(name), () => `${name} is taken`)
     this.names.push(name)
     const endpoints = [...new Set([...world.names, ...extra])].map(addressOf)
-    return new ClientProcess(name, world, world.random.split(name), { ...traits, endpoints, followLeader })
+    return new ClientProcess(name, world, world.random.split(name), {
+      options: this.options,
+      ...traits,
+      endpoints,
+      followLeader,
+    })
   }
 
   mortalClient(name: string, traits: ProcessTraits): ClientProcess {

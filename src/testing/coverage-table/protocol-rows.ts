@@ -1,6 +1,7 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { moduleRows } from './module-rows.ts'
+import { receiptRows } from './receipt-rows.ts'
 import { coverageRows, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -31,10 +32,12 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
 
 /**
  * The rows that runs of a protocol can reach. Only Raft runs have service calls and runners,
- * which work alike on both protocols.
+ * which work alike on both protocols. Runs with verifying clients have rows of their own.
  */
-export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
+export function rowsOf(consensus: 'raft' | 'bft' | 'receipts'): readonly CoverageRow[] {
+  if (consensus === 'receipts') return receiptRows
+  const rows = coverageRows.filter((row) => !receiptRows.some((one) => one === row))
   if (consensus === 'raft')
-    return coverageRows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|runner): /.test(row))
+    return rows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
+  return rows.filter((row) => !ofRaft.has(row) && !/^(service|runner): /.test(row))
 }

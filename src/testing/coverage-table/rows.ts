@@ -8,6 +8,7 @@
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { moduleRows } from './module-rows.ts'
+import { receiptRows } from './receipt-rows.ts'
 
 /** The named durability points of nodes. A run may cut a node's power there. */
 export const durabilityPoints = [
@@ -149,7 +150,8 @@ export const behaviourNames = [
   'impostor',
 ] as const
 
-export type BehaviourName = (typeof behaviourNames)[number]
+/** A `deceiver` follows the consensus protocol, and lies only to clients and in its commands. */
+export type BehaviourName = (typeof behaviourNames)[number] | 'deceiver'
 
 /** The rows about documents. */
 const documentRows = [
@@ -332,6 +334,7 @@ export const coverageRows = [
   ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...behaviourNames.map((name) => `liar: ${name}` as const),
+  ...receiptRows,
 ] as const
 
 /** The name of a row. */

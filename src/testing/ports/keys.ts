@@ -1,12 +1,13 @@
 /**
- * Member keys for simulated BFT clusters. A hash replaces real signatures, which would take much of a run's time. That
- * is sound because no simulated member forges a signature.
+ * The keys of members and users in simulated BFT clusters. A hash replaces real signatures, which would take much of a run's time. That
+ * is sound because no simulated process signs with a key that it does not have.
  */
 import { concatBytes, equalBytes, hex } from '../../../base/index.ts'
-import type { Keys } from '../../../base/index.ts'
-import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
+import type { Keys, Signatures } from '../../../base/index.ts'
+import { nodeCrypto, nodeKeys, nodeSignatures } from '../../storage/index.ts'
 
-function signatureOf(publicKeys: Uint8Array, message: Uint8Array): Uint8Array {
+/** The signature of whoever has the private half of these 64 bytes. */
+export function signatureOf(publicKeys: Uint8Array, message: Uint8Array): Uint8Array {
   const half = nodeCrypto.sha256(concatBytes([publicKeys, message]))
   return concatBytes([half, half])
 }
@@ -21,6 +22,13 @@ export const simulatedSignatures: Pick<Keys, 'pair' | 'verify'> = {
 }
 
 export const simulatedKeys: Keys = { ...nodeKeys, ...simulatedSignatures }
+
+/** Verifies users' frames. Real signatures count too, so that a test may use any signer. */
+export const simulatedUserSignatures: Signatures = {
+  ...nodeSignatures,
+  verify: (publicKey, message, signature) =>
+    simulatedSignatures.verify(publicKey, message, signature) || nodeSignatures.verify(publicKey, message, signature),
+}
 
 /** Nothing is sealed for an operator, so there is no second key. */
 const ofOperator = new Uint8Array(64).fill(7, 0, 32)

@@ -44,11 +44,27 @@ export interface FrameInterceptor {
   onClose?(link: Link, error: NitroError): void
 }
 
+/** The two directions of a link, as a {@link LinkTap} uses them. */
+export interface TappedLink {
+  readonly remote: string
+  /** Passes a frame to the process, as if it had been received. */
+  deliver(frame: Uint8Array): void
+  /** Sends a frame, as if the process had. */
+  send(frame: Uint8Array): void
+}
+
+/** Stands between a process and one of its links. A frame for which it returns true is not passed on. */
+export interface LinkTap {
+  takesReceived(frame: Uint8Array): boolean
+  takesSent(frame: Uint8Array): boolean
+}
+
 /** The optional hooks between a process and its links. */
 export interface SocketHooks {
   readonly mischief?: () => MessageFaults | undefined
   readonly onSent?: SentFrameListener | undefined
   readonly interceptor?: FrameInterceptor | undefined
+  readonly tap?: ((link: TappedLink) => LinkTap | undefined) | undefined
 }
 
 /** A transport whose callbacks and promises belong to one life of a process. */
@@ -79,6 +95,7 @@ class Socket implements Link {
   private readonly life: Life
   private readonly log: SocketLog
   private readonly traits: SocketHooks
+  private tap: LinkTap | undefined
   private queue: Delivery[] = []
   private planned = false
   private paused = false
@@ -107,6 +124,16 @@ class Socket implements Link {
       this.deliverLater(handlers)
     }
     this.resumed = () => this.deliverLater(handlers)
+    const isOpen = (): boolean => !this.closed && this.tap !== undefined
+    this.tap = this.traits.tap?.({
+      remote: this.remote,
+      deliver: (frame) => {
+        if (isOpen()) handlers.frame(frame)
+      },
+      send: (frame) => {
+        if (isOpen()) this.link.send(frame)
+      },
+    })
     this.link.start({
       frame: take,
       drain: () => take('drain'),
@@ -131,13 +158,18 @@ class Socket implements Link {
     while (queue.length > 0 && (!this.paused || ending)) {
       const next = queue.shift() as Delivery
       if (next === 'drain') handlers.drain?.()
-      else if (!isBytes(next)) handlers.close(next.error)
+      else if (!isBytes(next)) this.ended(handlers, next.error)
       else if (!this.closed) {
         log.trace.add(log.nowMs(), log.name, 'frame', next)
         this.traits.interceptor?.onReceive(next)
-        handlers.frame(next)
+        if (this.tap?.takesReceived(next) !== true) handlers.frame(next)
       }
     }
+  }
+
+  private ended(handlers: LinkHandlers, error: NitroError | undefined): void {
+    this.tap = undefined
+    handlers.close(error)
   }
 
   private reportSent([header]: readonly Uint8Array[]): void {
@@ -151,6 +183,7 @@ class Socket implements Link {
 
   sendParts(parts: readonly Uint8Array[]): boolean {
     this.reportSent(parts)
+    if (this.tap?.takesSent(concatBytes(parts)) === true) return true
     const instead = this.traits.interceptor?.onSend(this.link, parts)
     if (instead !== undefined) {
       for (const frame of instead) this.link.send(frame)
@@ -172,7 +205,7 @@ class Socket implements Link {
 
   sendCopy(parts: readonly Uint8Array[]): boolean {
     this.reportSent(parts)
-    return this.link.sendCopy(parts)
+    return this.tap?.takesSent(concatBytes(parts).slice()) === true || this.link.sendCopy(parts)
   }
 
   flush(): void {

@@ -14,8 +14,8 @@ import type { SeededRandom } from '../runtime/random.ts'
 import { changeMembers, leavesEnoughHolders } from './signed-membership.ts'
 import { inviteFrom } from '../cluster/client-identities.ts'
 
-/** The least and the greatest number of members between changes. */
-const sizes = { raft: [3, 4], bft: [4, 5] } as const
+/** The least and the greatest number of Raft's members between changes. BFT has its founders' number, or one more. */
+const raftSizes = [3, 4] as const
 
 const restStepMs = 500
 const callMs = 2_000
@@ -127,8 +127,8 @@ export class Operator {
   private async changeMembers(): Promise<void> {
     if (!this.damageBudget.founded || this.damageBudget.broken().length > 0) return
     this.damageBudget.changing = true
-    const { consensus, liars, names } = this.cluster
-    const [sizeMin, sizeMax] = sizes[consensus]
+    const { liars, names } = this.cluster
+    const [sizeMin, sizeMax] = this.signs ? [this.knobs.nodes, this.knobs.nodes + 1] : raftSizes
     const size = names.length + liars.length
     if (size < sizeMax && (size <= sizeMin || this.random.chance(0.5))) await this.add(`n${this.next++}`)
     else if (this.random.chance(0.7) || this.damageBudget.spare === 0) await this.remove()

@@ -1,8 +1,6 @@
 /** Changes the members of a virtual BFT cluster, with the operator's signature that BFT requires. */
 import type { Admin } from '../../api/index.ts'
-import { signChange } from '../../replica/index.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { operatorKey } from '../ports/keys.ts'
 import { addressOf } from '../cluster/member.ts'
 
 /** Signs a membership change and submits it through `admin`. Rejects if a joining node is not running. */
@@ -20,10 +18,7 @@ export async function changeMembers(
   )
   const { clusterId, epoch } = await admin.card()
   const change = { clusterId, epoch, leaving, joining: cards }
-  await admin.changeMembers(
-    signChange(change, (text) => operatorKey.sign(text)),
-    { timeoutMs: 2_000 },
-  )
+  await admin.changeMembers(cluster.signChange(change), { timeoutMs: 2_000 })
 }
 
 /** Whether 2f + 1 holders of the key of draws stay without this member, as the command line demands. */

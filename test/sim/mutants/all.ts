@@ -19,6 +19,7 @@ import { modules } from './modules.ts'
 import type { Mutant } from './mutant.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
+import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
@@ -26,6 +27,7 @@ import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
 import { services } from './services.ts'
+import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
 import { streams } from './streams.ts'
 import { trust } from './trust.ts'
@@ -59,6 +61,8 @@ export const mutants: readonly Mutant[] = [
   ...mesh,
   ...fuel,
   ...bft,
+  ...receipts,
+  ...signedCommands,
   ...stateTransfer,
   ...divergence,
   ...gray,

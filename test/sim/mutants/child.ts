@@ -8,6 +8,8 @@ import { simulate } from '../../../src/testing/simulator/simulation.ts'
 import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
 import { differingPrograms } from '../divergence/scenario.ts'
 import { simulateMesh } from '../mesh/runs.ts'
+import { receiptsClimate } from '../receipts/knobs.ts'
+import { simulateReceipts } from '../receipts/run.ts'
 import { replaysWithChangedCode } from '../replay/scenario.ts'
 import { episodeNames, simulateReplicas } from '../replicas/run.ts'
 import { climates } from './climates.ts'
@@ -27,6 +29,8 @@ async function run(climate: Climate, seed: number): Promise<readonly string[]> {
   if (climate === 'replay') return (await replaysWithChangedCode(seed, 'raft')).violations
   if (climate === 'replay-bft') return (await replaysWithChangedCode(seed, 'bft')).violations
   if (climate === 'users') return usersUnderFaults(seed)
+  const knobs = receiptsClimate(climate)
+  if (knobs !== undefined) return (await simulateReceipts(seed, { knobs })).violations
   const episode = episodeNames.find((name) => climate === `replicas: ${name}`)
   if (episode !== undefined) return (await simulateReplicas(seed, { episode })).violations
   const options = climate === 'upgrade' ? { older: earlier } : {}

@@ -3,6 +3,7 @@
  * the climate in which its bug does harm, and the unpatched product has to pass the same seeds in the same climate.
  */
 import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { ReceiptsClimate } from '../receipts/knobs.ts'
 import type { EpisodeName } from '../replicas/run.ts'
 import { drawClimates } from './draw-climates.ts'
 import { grayClimates } from './gray-climates.ts'
@@ -412,6 +413,7 @@ export type Climate =
   | 'mesh'
   | 'differing programs'
   | 'differing programs on BFT'
+  | ReceiptsClimate
   | ReplicasClimate
 
 /** Replicas that go through one episode. */

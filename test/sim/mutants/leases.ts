@@ -49,8 +49,8 @@ export const leases: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/leases/leases.ts',
-        find: '    const lease = this.find(id)\n    if (lease === undefined) return 0\n',
-        replace: '    const lease = this.byId.get(id)\n    if (lease === undefined) return 0\n',
+        find: '    const lease = this.find(id)\n    if (lease === undefined ||',
+        replace: '    const lease = this.byId.get(id)\n    if (lease === undefined ||',
       },
     ],
     breaks: ['ended leases stay ended'],

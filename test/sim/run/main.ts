@@ -9,6 +9,7 @@
  * prints what they reached, and ends with `N passed, N failed`; with `--out` it can be interrupted and resumed.
  * A climate is a preset of knobs for one kind of fault (`../mutants/climates.ts`). With `--draws` every seed draws,
  * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
+ * With `--receipts` every seed runs verifying clients on BFT, against members that lie to them (`../receipts`).
  *
  * With `--older`, members change between a packed release and this build. The seeds run once for each release in NITROSTATE_RELEASES
  * that has the chosen consensus, and `--runs` and `--minutes` count for each. `--release VERSION` chooses one release.
@@ -19,6 +20,7 @@ import type { Knobs } from '../../../src/testing/index.ts'
 import { packedReleases } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { climates } from '../mutants/climates.ts'
+import { receiptsClimate } from '../receipts/knobs.ts'
 import { foundBugs } from '../regressions/seeds.ts'
 import { many } from './many.ts'
 import { olderRelease } from './older.ts'
@@ -48,6 +50,7 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     draws: { type: 'boolean', default: false },
     modules: { type: 'boolean', default: false },
     mesh: { type: 'boolean', default: false },
+    receipts: { type: 'boolean', default: false },
     worker: { type: 'boolean', default: false },
   },
 })
@@ -61,7 +64,7 @@ const number = (text: string | undefined): number | undefined => {
 
 function climateOf(name: string | undefined): Partial<Knobs> {
   const known: Readonly<Record<string, Partial<Knobs>>> = climates
-  const climate = name === undefined ? {} : known[name]
+  const climate = name === undefined ? {} : values.receipts ? receiptsClimate(name) : known[name]
   if (climate === undefined) throw new Error(`there is no climate ${name}; there are ${Object.keys(known).join(', ')}`)
   return climate
 }
@@ -78,7 +81,8 @@ const knobs: Partial<Knobs> = {
 /** Does what the command line asks for, and resolves with the exit code. */
 async function run(cluster: SeedOptions, out: string | undefined): Promise<number> {
   const isPlain = cluster.older === undefined && Object.keys(knobs).length === 0
-  const options: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
+  const usual: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
+  const options = values.receipts ? { ...cluster, receipts: true } : usual
   const seed = number(values.seed)
   if (values.worker) {
     work(options)

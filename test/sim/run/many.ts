@@ -26,7 +26,8 @@ const progressEveryMs = process.stdout.isTTY ? 2_000 : 30_000
 /** Runs the seeds, and resolves with the exit code. */
 export async function many(options: ManyOptions): Promise<number> {
   const { runs = Infinity, minutes = Infinity, jobs, out } = options
-  const results = new Results(out, options.from ?? Date.now(), options.options.knobs?.consensus)
+  const { knobs, receipts } = options.options
+  const results = new Results(out, options.from ?? Date.now(), receipts === true ? 'receipts' : knobs?.consensus)
   const startedMs = Date.now()
   const before = { runs: results.done.size, virtualMs: results.virtualMs }
   const endsMs = startedMs + minutes * 60_000
@@ -62,7 +63,7 @@ function* seedsOf(options: ManyOptions, results: Results, endsMs: number): Gener
 async function feed(
   seeds: Generator<number>,
   take: (result: SeedResult) => void,
-  { older, knobs = {}, meshes }: SeedOptions,
+  { older, knobs = {}, meshes, receipts }: SeedOptions,
 ): Promise<void> {
   const args = [
     '--worker',
@@ -71,6 +72,7 @@ async function feed(
     ...(older === undefined ? [] : ['--release', older.version]),
   ]
   if (meshes === 'only') args.push('--mesh')
+  if (receipts === true) args.push('--receipts')
   let child: ChildProcess | undefined
   for (let next = seeds.next(); next.done !== true; next = seeds.next()) {
     child ??= fork(process.argv[1] as string, args)

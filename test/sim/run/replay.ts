@@ -1,20 +1,24 @@
 /** Replays one simulation seed, optionally after minimizing it, and prints its knobs, timeline and violations. */
 import { describeKnobs, knobsOf, minimize, simulate } from '../../../src/testing/index.ts'
 import type { Simulation, SimulationOptions } from '../../../src/testing/index.ts'
+import { receiptKnobsOf } from '../receipts/knobs.ts'
+import { simulateReceipts } from '../receipts/run.ts'
 
 interface ReplayOptions {
   readonly trace: boolean
   readonly log: boolean
   readonly minimize: boolean
+  readonly receipts: boolean
 }
 
 const keptEvents = 5_000_000
 
 /** Replays a seed, and resolves with the exit code. */
 export async function replay(seed: number, given: SimulationOptions, options: ReplayOptions): Promise<number> {
+  const [play, knobs] = options.receipts ? [simulateReceipts, receiptKnobsOf] : [simulate, knobsOf]
   let simulation = given
   if (options.minimize) {
-    const least = await minimize(seed, given, print)
+    const least = await minimize(seed, given, print, play)
     if (least === undefined) {
       print(`seed ${seed} does not fail`)
       return 0
@@ -22,9 +26,9 @@ export async function replay(seed: number, given: SimulationOptions, options: Re
     simulation = { ...given, ...least }
     print(`after ${least.runs} runs: --only ${[...least.only].join(',')} --knobs '${JSON.stringify(least.knobs)}'`)
   }
-  for (const line of describeKnobs(knobsOf(seed, simulation.knobs))) print(line)
+  for (const line of describeKnobs(knobs(seed, simulation.knobs))) print(line)
   print('')
-  const run = await simulate(seed, {
+  const run = await play(seed, {
     ...simulation,
     note: print,
     ...(options.log ? { log: print } : {}),

@@ -36,11 +36,11 @@ export class Results {
   private readonly hashes = new Map<number, string>()
   private readonly file: string | undefined
   private readonly rows: readonly string[]
-  private readonly consensus: 'raft' | 'bft'
+  private readonly kind: Parameters<typeof rowsOf>[0]
 
   /** Resumes from `file` if it exists; otherwise creates it with `from` as the first seed. */
-  constructor(file: string | undefined, from: number, consensus: 'raft' | 'bft' = 'raft') {
-    this.consensus = consensus
+  constructor(file: string | undefined, from: number, kind: Parameters<typeof rowsOf>[0] = 'raft') {
+    this.kind = kind
     this.file = file
     const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
     const header: Header = lines[0] === undefined ? { from, rows: coverageRows } : (JSON.parse(lines[0]) as Header)
@@ -86,13 +86,13 @@ export class Results {
 
   /** How often each situation was reached. */
   table(): string[] {
-    return this.coverage.table(rowsOf(this.consensus))
+    return this.coverage.table(rowsOf(this.kind))
   }
 
   /** Describes the failures of the runs as a whole: coverage rows never reached, or too few answered operations. */
   shortcomings(): string[] {
-    if (this.done.size < (this.consensus === 'bft' ? bftCoverageRunsMin : coverageRunsMin)) return []
-    const rows = this.coverage.missing(rowsOf(this.consensus))
+    if (this.done.size < (this.kind === 'bft' ? bftCoverageRunsMin : coverageRunsMin)) return []
+    const rows = this.coverage.missing(rowsOf(this.kind))
     const rate = this.answers / this.operations
     return [
       ...rows.map((row) => `no run reached: ${row}`),

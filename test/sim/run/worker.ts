@@ -3,6 +3,7 @@ import { simulate } from '../../../src/testing/index.ts'
 import type { CoverageList, SimulationOptions } from '../../../src/testing/index.ts'
 import { hasMesh, simulateMesh } from '../mesh/runs.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
+import { simulateReceipts } from '../receipts/run.ts'
 import type { Older } from './older.ts'
 
 /** What a seed runs. */
@@ -12,6 +13,8 @@ export interface SeedOptions extends SimulationOptions {
    * `some`: some seeds also simulate a mesh. `only`: every seed simulates a mesh and no cluster. Default: no meshes.
    */
   readonly meshes?: 'some' | 'only'
+  /** Whether every seed runs verifying clients against liars, in place of the usual workloads. */
+  readonly receipts?: boolean
 }
 
 /** The stored summary of a run. */
@@ -49,11 +52,12 @@ async function runMesh(seed: number): Promise<Required<SeedResult>> {
   return { ...run, seed, operations: 0, answers: 0, cpuMs: (user + system) / 1000, coverage: {} }
 }
 
-async function runCluster(seed: number, options: SimulationOptions): Promise<SeedResult> {
+async function runCluster(seed: number, { receipts, ...options }: SeedOptions): Promise<SeedResult> {
   const before = process.cpuUsage()
-  const run = await simulate(seed, options)
+  const play = receipts === true ? simulateReceipts : simulate
+  const run = await play(seed, options)
   const violations = run.violations.slice(0, violationsKept)
-  if (seed % twiceEvery === 0 && (await simulate(seed, options)).trace.hash !== run.trace.hash) {
+  if (seed % twiceEvery === 0 && (await play(seed, options)).trace.hash !== run.trace.hash) {
     violations.push('run: the same seed gave another run')
   }
   const { user, system } = process.cpuUsage(before)

@@ -47,6 +47,8 @@ export interface StoreWorld {
   nowMs(): number
   /** Whether the state machine keeps so few sessions that a client may lose its own. */
   readonly fewSessions: boolean
+  /** Further errors with which a request may end. */
+  readonly refusals: readonly ErrorCode[]
 }
 
 /** The context in which a worker runs one operation. */
@@ -117,14 +119,14 @@ export class OperationContext {
   }
 
   private classifyError(what: string, error: NitroError): void {
-    const { coverage, violations, fewSessions } = this.world
+    const { coverage, violations, fewSessions, refusals } = this.world
     if (error.code === 'Timeout') coverage.hit('client: timed out')
     else if (error.code === 'Cancelled') coverage.hit('client: cancelled')
     else if (error.code === 'SessionEvicted' && fewSessions) coverage.hit('client: session evicted')
     else if (error.code === 'NoSpace' && error.executed === 'no')
       coverage.hit(`space: refused for a ${error.details['resource'] === 'disk' ? 'disk' : 'quota'}`)
     // Another worker of the same client has opened a new session meanwhile.
-    else if (error.code === 'Closed') coverage.hit('client: refused')
+    else if (error.code === 'Closed' || refusals.includes(error.code)) coverage.hit('client: refused')
     else violations.add('progress', `${what} failed: ${error.code} (${error.executed}): ${error.message}`)
   }
 }

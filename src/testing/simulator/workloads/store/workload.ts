@@ -3,6 +3,7 @@
  * random from `standard.ts`. Most requests wait for their response; some give up early, by a deadline or by cancelling.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
+import type { ErrorCode } from '../../../../../base/index.ts'
 import type { RequestOptions } from '../../../../api/index.ts'
 import type { Client } from '../../../../client/index.ts'
 import type { Final } from '../../../checkers/checker.ts'
@@ -26,6 +27,8 @@ export interface WorkloadOptions {
   readonly hurryRate: number
   readonly cancelRate: number
   readonly fewSessions: boolean
+  /** Further errors with which a request may end. */
+  readonly refusals?: readonly ErrorCode[]
 }
 
 interface ClientState {
@@ -58,6 +61,7 @@ export class StoreWorkload {
       coverage: cluster.coverage,
       violations: cluster.violations,
       fewSessions: options.fewSessions,
+      refusals: options.refusals ?? [],
       note: ({ client, kind, key, outcome, result, revision }) =>
         cluster.trace.add(
           cluster.time.nowMs,
