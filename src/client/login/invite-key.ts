@@ -1,5 +1,4 @@
 /** Opens the key of an invite in plain JavaScript: Web Crypto cannot compute a public key from a private one everywhere. */
-// oxlint-disable-next-line no-restricted-imports -- only a client that verifies, or enrols by a key, loads this file
 import { p256 } from '@noble/curves/nist.js'
 import type { DeviceKey } from '../../../base/index.ts'
 
