@@ -59,7 +59,7 @@ test('the table has every public function that takes options', () => {
 })
 
 /** Options that the table itself passes. Beside the right name, a similar name is an extra field. */
-const supplied = /^(connect (endpoints|ports)|Doc\S* replica|Stream\S* from)$/
+const supplied = /^(connect (endpoints|ports)|Doc\S* replica|verifyReceipt clusterId|Stream\S* from)$/
 
 test.each(rows)('%s (%s) refuses wrong options', async (name, part) => {
   const call = tables[part][name]
