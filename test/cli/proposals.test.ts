@@ -188,7 +188,7 @@ test('copies that were signed side by side count together, and another change ma
 
 test('a member that only claims to have applied a proposal is not believed', async () => {
   await ok('trust proposal create @p --empty --operator-key @founder.key')
-  vi.spyOn(VoterSet.prototype as never, 'change').mockResolvedValue(undefined as never)
+  vi.spyOn(VoterSet.prototype as unknown as { change(): Promise<void> }, 'change').mockResolvedValue()
   expect((await run('trust proposal submit @p')).err).toContain('shows no proof')
 })
 

@@ -44,8 +44,8 @@ export function requestOptions(): readonly Option[] {
 }
 
 function repeatable<T>(flags: string, help: string, parse: (typed: string) => T): Option {
-  return new Option(flags, `${help}; repeatable`).argParser((typed, earlier: readonly T[] = []) => [
-    ...earlier,
+  return new Option(flags, `${help}; repeatable`).argParser((typed, earlier: readonly T[] | undefined) => [
+    ...(earlier ?? []),
     parse(typed),
   ])
 }
