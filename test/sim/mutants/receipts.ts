@@ -114,7 +114,7 @@ export const receipts: readonly Mutant[] = [
     name: 'unstored-refusal-is-final',
     why: 'the client says that a refused command was not executed, although a member can submit it again',
     climate: 'receipts: replayed frames',
-    patches: [{ file: requests, find: 'const executed = this.executed(request)', replace: "const executed = 'no'" }],
+    patches: [{ file: requests, find: 'if (request.isStored) return', replace: 'if (!mayPass(error)) return' }],
     breaks: ['not executed is true'],
   },
   {

@@ -153,7 +153,10 @@ export const signedCommands: readonly Mutant[] = [
     name: 'lock-under-any-lease',
     why: "a user or a member can take a lock that lasts as long as another user's lease",
     climate: 'receipts: foreign lease',
-    patches: [{ file: sync, find: '  leases.checkUse(request.lease)\n', replace: '' }],
+    patches: [
+      { file: sync, find: '  leases.checkUse(request.lease)\n', replace: '' },
+      { file: sync, find: '  leases.checkAttach(request.lease, 1)\n', replace: '' },
+    ],
     breaks: ['only users write as users'],
   },
   {

@@ -19,6 +19,8 @@ export interface ReceiptKnobs extends Knobs {
   /** The share of connections that are given only the addresses of Byzantine members. */
   readonly atLiarRate: number
   readonly operators: 1 | 4
+  /** Whether an honest founder is replaced before the clients come. */
+  readonly replacesFounder: boolean
   /** When the operators require signatures, from the beginning of the faults. Only encrypted clusters have authentication. */
   readonly requiresAfterMs: number
   /** Whether unsigned commands then keep a role, which covers the locks and the keys of leases. */
@@ -55,6 +57,7 @@ export function receiptKnobsOf(seed: number, given: Partial<ReceiptKnobs> = {}):
     operators: random.pick([1, 4, 4]),
     requiresAfterMs: random.pick([0, random.between(0, 5_000)]),
     hasException: random.chance(0.5),
+    replacesFounder: random.chance(0.25),
     ...given,
   }
 }
@@ -74,8 +77,8 @@ export function receiptsClimate(name: string): Partial<ReceiptKnobs> | undefined
     faultsMs: 4_000,
     weights: only({}),
     syncPauseMs: [1e6, 1e6],
-    reconfigure: lie === 'former members',
-    operatorPauseMs: lie === 'former members' ? [50, 200] : [1e6, 1e6],
+    replacesFounder: lie === 'former members',
+    operatorPauseMs: [1e6, 1e6],
     everyMs: 200,
     syncClients: hasLocks ? 2 : 0,
     syncEveryMs: 200,

@@ -2,7 +2,7 @@
  * Runs one simulation of verifying clients on a BFT cluster with as many Byzantine members as it tolerates. Clients work
  * under the usual faults, and then without them. The liars never stop, so requests must end in time in spite of them.
  */
-import { messageOf, stackOf } from '../../../base/index.ts'
+import { messageOf, present, stackOf } from '../../../base/index.ts'
 import type { FinishedRun } from '../../../src/testing/checkers/checker.ts'
 import { BoundedRequests } from '../../../src/testing/checkers/store/bounded-requests.ts'
 import { cluster } from '../../../src/testing/cluster/cluster.ts'
@@ -17,6 +17,7 @@ import { FaultInjector, planFaults } from '../../../src/testing/simulator/faults
 import type { PlannedFault } from '../../../src/testing/simulator/faults/schedule.ts'
 import { SettingsClient } from '../../../src/testing/simulator/faults/settings-client.ts'
 import { Operator } from '../../../src/testing/simulator/operator.ts'
+import { changeMembers } from '../../../src/testing/simulator/signed-membership.ts'
 import type { Simulation, SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
 import { leaseOperation } from '../../../src/testing/simulator/workloads/store/leases.ts'
 import { readOperation } from '../../../src/testing/simulator/workloads/store/ranges.ts'
@@ -45,6 +46,7 @@ const progressMs = 30_000
 const calmMs = 1_000
 /** The longest that a client waits for one member's receipt. */
 const patienceMs = 4_000
+const successor = 'm1'
 /** A client avoids a liar once it has caught it, so clients start anew often. */
 const restartOperation = { ...reconnectOperation, weight: 0.12 }
 
@@ -103,6 +105,7 @@ class Run {
     const unwatch = watchRejections((reason) => violations.add('run', `nobody handled the rejection ${textOf(reason)}`))
     try {
       await this.found()
+      if (knobs.replacesFounder) await this.replaceFounder()
       await this.heal(await this.faultPhase())
       const finals = violations.all.length === 0 ? await this.calmPhase() : undefined
       world.checkers.finished({ history, finals })
@@ -131,9 +134,22 @@ class Run {
     new AuthorityChecks(world, log, operators).begin()
     if (knobs.operators === 1) return
     const change = { clusterId: users.clusterId, epoch: 0, joining: [], leaving: [], operators: fourOperators }
-    const admin = world.node(world.names[0] ?? '')?.admin
-    await world.answer(admin?.changeMembers(operators.sign(change)) ?? Promise.resolve())
+    const { admin } = present(world.node(world.names[0] ?? ''), 'a founder')
+    await world.answer(admin.changeMembers(operators.sign(change)))
     operators.list = fourOperators
+  }
+
+  private async replaceFounder(): Promise<void> {
+    const { world } = this
+    const [leaving = '', staying = ''] = world.names
+    world.add(successor)
+    world.start(successor)
+    await world.until(() => world.node(successor) !== undefined, progressMs)
+    world.release(leaving)
+    const { admin } = present(world.node(staying), staying)
+    await world.answer(changeMembers(world, admin, { joining: [successor], leaving: [leaving] }))
+    await world.until(() => world.converged(), progressMs)
+    world.crash(leaving)
   }
 
   private workload(
