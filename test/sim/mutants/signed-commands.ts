@@ -155,7 +155,7 @@ export const signedCommands: readonly Mutant[] = [
     climate: 'receipts: foreign lease',
     patches: [
       { file: sync, find: '  leases.checkUse(request.lease)\n', replace: '' },
-      { file: sync, find: '  leases.checkAttach(request.lease, 1)\n', replace: '' },
+      { file: sync, find: '  leases.checkAttach(request.lease, 1)\n  const { capacity', replace: '  const { capacity' },
     ],
     breaks: ['only users write as users'],
   },
