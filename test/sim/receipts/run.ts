@@ -142,9 +142,10 @@ class Run {
   private async replaceFounder(): Promise<void> {
     const { world } = this
     const [leaving = '', staying = ''] = world.names
+    const hasApplied = (): boolean => (world.node(staying)?.status().appliedIndex ?? 0) >= this.log.index
     world.add(successor)
     world.start(successor)
-    await world.until(() => world.node(successor) !== undefined, progressMs)
+    await world.until(() => world.node(successor) !== undefined && hasApplied(), progressMs)
     world.release(leaving)
     const { admin } = present(world.node(staying), staying)
     await world.answer(changeMembers(world, admin, { joining: [successor], leaving: [leaving] }))
