@@ -113,6 +113,7 @@ const furtherEntries = new Set([
   'net/sockets/system-names.ts',
   'net/sockets/ws-proxy.ts',
   'net/sockets/ws-requests.ts',
+  'src/client/login/certify.ts',
   'src/client/members.ts',
   'src/client/rotation.ts',
   'src/client/shared/shared-client.ts',

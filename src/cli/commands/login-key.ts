@@ -2,8 +2,9 @@
 import { NitroError, equalBytes, fromHex, hex, isNitroError, newSigningSecret } from '../../../base/index.ts'
 import type { IdentityKey } from '../../../base/index.ts'
 import { fingerprintOf } from '../../../execution/codec.ts'
-import { Identity, certify, encryptionByName } from '../../client/index.ts'
+import { Identity, encryptionByName } from '../../client/index.ts'
 import type { IdentityContent } from '../../client/index.ts'
+import { certify } from '../../client/login/certify.ts'
 import {
   checkIdentityPath,
   nodeCertificates,
