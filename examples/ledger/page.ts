@@ -1,7 +1,7 @@
 /// <reference lib="dom" />
 /** The page on which a fifth party checks receipts. All it needs is the id of the cluster. */
 import { verifyReceipt } from 'nitrostate/receipts'
-import { programOf } from './terms.ts'
+import { companies, programOf } from './terms.ts'
 import type { Payment } from './terms.ts'
 
 interface Verdict {
@@ -10,19 +10,25 @@ interface Verdict {
   readonly facts: Readonly<Record<string, string>>
 }
 
+/** `found.sh` makes two signed changes. Before the second one, any member could act for a company. */
+const minEpoch = 2
+
 /** `seen` has the numbers of the payments that earlier files have proven. */
 function judge(bytes: Uint8Array, clusterId: string, seen: Set<number>): Verdict {
-  const { user, program, method, result, error, wallTime, epoch, signers } = verifyReceipt(bytes, {
+  const { user, program, method, result, error, isFinal, wallTime, epoch, signers } = verifyReceipt(bytes, {
     clusterId,
+    minEpoch,
     allowRefusal: true,
   })
+  // A read has no lasting outcome, and neither has an attempt that the cluster turned away: it may have run later.
+  if (!isFinal) return { state: 'refused', title: 'This receipt proves no payment, and no refusal', facts: {} }
   const proof = {
     'Signed by': user,
     Time: new Date(wallTime).toUTCString(),
     'Confirmed by': `the members ${signers.join(' and ')}, in epoch ${epoch}`,
   }
-  // The receipt is genuine, but every command has one: a read, a call of another program, and a payment that was refused.
-  if (program !== programOf(user) || method !== 'pay')
+  // The receipt is genuine, but every command has one, also a call of another program or a payment that was refused.
+  if (!companies.includes(user) || program !== programOf(user) || method !== 'pay')
     return { state: 'refused', title: 'No payment: this receipt is for something else', facts: proof }
   if (error !== undefined) return { state: 'refused', title: 'No payment: the ledger has refused it', facts: proof }
 

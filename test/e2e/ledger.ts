@@ -92,9 +92,13 @@ await main('ledger', async ({ report, directory }) => {
     async () => {
       const steal = 'nitrostate program call ledger-acme pay to=birch amount=1 note=theft'
       await type(`${steal} --identity birch.json`, 1, 'PermissionDenied')
-      await type(`${steal} --identity members/identity.json`, 1, '')
+      await type(`${steal} --identity members/identity.json`, 1, 'revoked')
       await type(`${steal} --data-dir members/n2`, 1, 'SignatureRequired')
-      await type('nitrostate put ledger/balance/birch 0 --identity birch.json', 1, 'PermissionDenied')
+      await type(
+        'nitrostate put ledger/balance/birch 0 --identity birch.json --receipt put.receipt',
+        1,
+        'PermissionDenied',
+      )
       await type('nitrostate get ledger/balance/acme --identity cobalt.json --receipt read.receipt', 0, '-120')
     },
   )
@@ -133,7 +137,7 @@ await main('ledger', async ({ report, directory }) => {
     copyFileSync(at('payment-1.receipt'), at('copy.receipt'))
     const changed = readFileSync(at('payment-1.receipt'), 'latin1').replaceAll('Invoice 17', 'Invoice 18')
     writeFileSync(at('changed.receipt'), changed, 'latin1')
-    const names = ['payment-1', 'copy', 'refusal', 'read', 'changed']
+    const names = ['payment-1', 'copy', 'refusal', 'read', 'put', 'changed']
     expectStarts(
       await choose(
         tab,
@@ -143,6 +147,7 @@ await main('ledger', async ({ report, directory }) => {
         'paid: acme has paid',
         'repeated: This is payment 1 once more',
         'refused: No payment: the ledger has refused it',
+        'refused: This receipt proves no payment',
         'refused: No payment: this receipt is for something else',
         'refused: This is no receipt of this ledger',
       ],
@@ -150,10 +155,10 @@ await main('ledger', async ({ report, directory }) => {
     await picture('refused', 360)
   })
   await report.check('under the id of another ledger it proves nothing', async () => {
-    await enterId([...clusterId].toReversed().join(''))
+    await enterId('0'.repeat(64))
     expectStarts(
-      await verdictsOf(tab, 5),
-      Array.from({ length: 5 }, () => 'refused: This is no receipt of this ledger'),
+      await verdictsOf(tab, 6),
+      Array.from({ length: 6 }, () => 'refused: This is no receipt of this ledger'),
     )
   })
 })

@@ -146,7 +146,7 @@ const isPut = (command: Uint8Array): boolean => codec.decodeCommand(command).met
 
 const hasPuts = (frame: Uint8Array): boolean => codec.decodeFrameCommand(frame).commands.some(isPut)
 
-const withLastBit = (bytes: Uint8Array): Uint8Array => bytes.with(-1, (bytes.at(-1) ?? 0) ^ 1)
+const withLastBit = (bytes: Uint8Array): Uint8Array => bytes.with(bytes.length - 1, (bytes.at(-1) ?? 0) ^ 1)
 
 /** The last byte of a put belongs to its value. */
 function altered(frame: Uint8Array): codec.SignedFrame {

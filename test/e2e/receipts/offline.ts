@@ -44,7 +44,7 @@ export async function offline(report: Report, directory: string, isShort: boolea
     return `${changes} bytes`
   })
   await report.check('it is refused for another cluster, and below the least epoch', () => {
-    expect(isRefused(newest, { clusterId: [...clusterId].toReversed().join('') }), 'it holds for another cluster')
+    expect(isRefused(newest, { clusterId: '0'.repeat(64) }), 'it holds for another cluster')
     const refused = receipts.map((receipt) => isRefused(receipt, { minEpoch: 2 })).join()
     expect(refused === 'true,true,false', `with minEpoch 2, refused are ${refused}`)
   })
@@ -56,7 +56,7 @@ export async function offline(report: Report, directory: string, isShort: boolea
     }
     const { code, out, err } = await verify(newest)
     expect(code === 0 && out.includes('app/epoch-2'), `it ends with ${code}:\n${out}${err}`)
-    await expectRefusal(verify(newest.with(-1, (newest.at(-1) ?? 0) ^ 1)), 'ReceiptInvalid', /./)
+    await expectRefusal(verify(newest.with(newest.length - 1, (newest.at(-1) ?? 0) ^ 1)), 'ReceiptInvalid', /./)
   })
 }
 

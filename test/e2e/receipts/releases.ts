@@ -61,7 +61,10 @@ async function expectClearError(request: Promise<unknown>): Promise<string> {
   )
   expect(error !== undefined, 'it was not refused')
   const said = `${error.code}: ${error.message}`
-  expect(error.code === 'PermissionDenied' && /requires signatures/.test(error.message), `it does not name the cause: ${said}`)
+  expect(
+    error.code === 'PermissionDenied' && /requires signatures/.test(error.message),
+    `it does not name the cause: ${said}`,
+  )
   expect(!error.retryable, `it invites a retry: ${said}`)
   return said
 }
