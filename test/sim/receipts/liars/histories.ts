@@ -36,15 +36,12 @@ export class Histories {
     this.known = known
   }
 
-  /** Returns the proof to send in place of a true one. */
-  instead(proof: Uint8Array): Uint8Array {
+  /** Returns the proof to send in place of a true one. `rate` is the probability of a lie. */
+  instead(proof: Uint8Array, rate: number): Uint8Array {
     const epochs = this.epochs?.extendedBy(proof) ?? Epochs.read(proof, proofs)
     this.epochs = epochs
     const { known } = this
-    const lie = known.choose(
-      ['former members', 'false history', 'other cluster'],
-      Math.min(0.5, known.parts.knobs.lieRate),
-    )
+    const lie = known.choose(['former members', 'false history', 'other cluster'], rate)
     if (lie === 'former members') return withEnds(epochs, () => ({ count: 0, bytes: emptyBytes }))
     if (lie === 'false history') return this.withPuppets(epochs)
     return lie === 'other cluster' ? this.otherCluster().proof : proof

@@ -97,7 +97,7 @@ export class DeceivingLink implements LinkTap {
     const after = (delayMs: number, run: () => void): void => void life.scheduler.after(delayMs, run)
     const request = { known, histories, frame, knownEpoch: this.knownEpoch, submit, answer, after }
     if (known.choose(['reused number'], 0.1) !== undefined) reuseNumber(request)
-    const lie = histories.epochs && known.choose(answerLies)
+    const lie = histories.epochs && known.choose(answerLies, this.isInformed ? 1 : undefined)
     if (lie === undefined) execute(request, answer)
     else answerBehaviours[lie](request)
   }
@@ -106,17 +106,22 @@ export class DeceivingLink implements LinkTap {
     return this.link.remote.slice(0, this.link.remote.indexOf(':'))
   }
 
+  private get isInformed(): boolean {
+    return this.known.parts.users.informed.has(this.client)
+  }
+
   /** A client that can reach all members when it connects must learn the newest epoch from them. */
   private get knownEpoch(): number {
     const { log, users } = this.known.parts
-    const { client } = this
-    return users.informed.has(client) ? log.epoch : (users.epochs.get(client) ?? 0)
+    return this.isInformed ? log.epoch : (users.epochs.get(this.client) ?? 0)
   }
 
   private takesReply(payload: Uint8Array): boolean {
     const reply = decodeReply(payload)
     if (!this.questions.delete(reply.id) || !reply.ok) return false
-    const proof = this.histories.instead(new Uint8Array(new Fields(reply.value, 'a history').bytes('proof')))
+    // A client that has only the addresses of liars needs a true history at some time.
+    const rate = this.isInformed ? 1 : Math.min(0.5, this.known.parts.knobs.lieRate)
+    const proof = this.histories.instead(new Uint8Array(new Fields(reply.value, 'a history').bytes('proof')), rate)
     if (proof.length < (this.histories.epochs?.proof.length ?? 0)) this.cutOffClient()
     this.link.send(this.frameOf(frameKinds.reply, encodeReply({ ...reply, value: { proof } })))
     return true
