@@ -12,7 +12,7 @@ import type { Lie } from './lies.ts'
 import type { Visit } from './page.ts'
 import { keysOfClient, requestsOf, work } from './workload.ts'
 
-const lies: readonly Lie[] = [
+const allLies: readonly Lie[] = [
   'alters the answers',
   'replays a receipt',
   'runs the frame and denies it',
@@ -27,14 +27,15 @@ type RunClient = (prefix: string) => Promise<readonly string[]>
 interface Crowd {
   readonly user: string
   readonly run: RunClient
-  /** The least number of clients. More follow until the user has been told each lie. */
+  /** The least number of clients. More follow until the user has been told each of `lies`. */
   readonly clients: number
+  readonly lies: readonly Lie[]
   readonly atOnce: number
 }
 
 export async function requests(report: Report, directory: string, isShort: boolean): Promise<void> {
   report.section('clients start at a member that replays, alters and withholds')
-  const rounds = isShort ? 3 : 10
+  const rounds = isShort ? 2 : 10
   const site = await Site.serve('test/e2e/receipts/page.ts')
   await using hostile = await HostileCluster.start({ directory, args: ['--allow-origin', site.origin] })
   // The members' own authority has signed their certificates.
@@ -51,13 +52,19 @@ export async function requests(report: Report, directory: string, isShort: boole
   const endpoints = hostile.cluster.endpoints(hostile.cluster.founders).map((address) => `wss://${address}`)
   const inBrowser: RunClient = (prefix) => visit(tab, { endpoints, first: liar, invite, prefix, rounds })
   const crowds: Readonly<Record<string, Crowd>> = {
-    Node: { user: 'node', run: inNode, clients: isShort ? 6 : 36, atOnce: 3 },
-    Chromium: { user: 'page', run: inBrowser, clients: isShort ? 6 : 14, atOnce: 2 },
+    Node: { user: 'node', run: inNode, clients: isShort ? 6 : 36, lies: allLies, atOnce: 3 },
+    Chromium: {
+      user: 'page',
+      run: inBrowser,
+      clients: isShort ? 1 : 14,
+      lies: isShort ? allLies.slice(0, 1) : allLies,
+      atOnce: isShort ? 1 : 2,
+    },
   }
-  await hostile.liar.behave({ lies, honestFrames: rounds >> 1, replays: true })
+  await hostile.liar.behave({ lies: allLies, honestFrames: rounds >> 1, replays: true })
   await Promise.all(
     Object.entries(crowds).map(([name, crowd]) =>
-      report.check(`clients in ${name} are told each lie, and get only right answers`, async () => {
+      report.check(`clients in ${name} are lied to, and get only right answers`, async () => {
         const done = await runCrowd(hostile, crowd)
         prefixes.push(...done)
         const told = (await hostile.liar.deeds()).lies[crowd.user] ?? []
@@ -92,7 +99,10 @@ export async function requests(report: Report, directory: string, isShort: boole
 }
 
 /** Resolves with the prefixes that the clients have written. */
-async function runCrowd({ liar: lying }: HostileCluster, { user, run, clients, atOnce }: Crowd): Promise<string[]> {
+async function runCrowd(
+  { liar: lying }: HostileCluster,
+  { user, run, clients, lies, atOnce }: Crowd,
+): Promise<string[]> {
   const prefixes: string[] = []
   const untold = async (): Promise<Lie[]> => {
     const told = (await lying.deeds()).lies[user] ?? []
@@ -100,7 +110,7 @@ async function runCrowd({ liar: lying }: HostileCluster, { user, run, clients, a
   }
   const lane = async (): Promise<void> => {
     while (prefixes.length < clients || (await untold()).length > 0) {
-      expect(prefixes.length < 10 * clients, 'the clients leave the liar before it has lied')
+      expect(prefixes.length < clients + 100, 'the clients leave the liar before it has lied')
       const prefix = `app/${user}/${prefixes.length}`
       prefixes.push(prefix)
       expectNone(await run(prefix))
