@@ -74,6 +74,8 @@ test('each promise about nodes and clients has a checker', () => {
     ...['one value for a name', 'draws are true', 'the key stays', 'draws come'],
     ...['the version in force answers', 'modules count each call once', 'modules begin afresh'],
     ...['modules compute alike', 'modules keep to their folder', 'queries of modules change nothing', 'modules answer'],
+    ...['receipts are true', 'honest members prove their answers', 'signed commands run once', 'not executed is true'],
+    ...['only users write as users', 'keys stay with their users', 'operators decide'],
   ]
   expect([...new Set([...names, ...byTheRun])].toSorted()).toEqual([...properties].toSorted())
 })
