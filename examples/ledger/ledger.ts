@@ -33,7 +33,7 @@ function pay(tx: Transaction, from: string, { to, amount, note }: Order): Paymen
   return payment
 }
 
-// oxlint-disable-next-line import/no-default-export -- `--programs` loads the default export
+/** `--programs` loads the default export. */
 export default companies.map((company) =>
   defineProgram({
     name: programOf(company),

@@ -29,7 +29,15 @@ export { decodeError, encodeError, type ErrorRecord } from './errors.ts'
 export { decodeLeaderHint, encodeLeaderHint, frameKinds, type LeaderHint } from './frames.ts'
 export { type OwnerChallenge, type OwnerProof, ownerMessage } from './owner-proof.ts'
 export { QueryRetrier, type QueryRetrierOptions } from './query-retrier.ts'
-export { MachineRequests, type PayloadReader, Request, Requests, errorOfResult, isRetryable, type RequestsOptions } from './requests.ts'
+export {
+  MachineRequests,
+  type PayloadReader,
+  Request,
+  Requests,
+  errorOfResult,
+  isRetryable,
+  type RequestsOptions,
+} from './requests.ts'
 export { TagTable } from './tags.ts'
 export { WatchChunk, type WatchChannel, type WatchPort, type WatchSink } from './watch-channel.ts'
 export {

@@ -38,7 +38,8 @@ export async function logins(address: string, dataDir: string, directory: string
   }
   const asOwner = (line: string, input?: string): Promise<string> =>
     run([...line.split(' '), '--data-dir', dataDir, '--endpoints', address], input)
-  const invite = async (line: string): Promise<string> => /nsi1\.[\w.-]+/.exec(await asOwner(`invite${line}`))?.[0] ?? ''
+  const invite = async (line: string): Promise<string> =>
+    /nsi1\.[\w.-]+/.exec(await asOwner(`invite${line}`))?.[0] ?? ''
 
   await asOwner('role add logins')
   await asOwner('role grant-permission logins readwrite logins/ --prefix')
