@@ -117,13 +117,16 @@ describe('an encrypted cluster', () => {
   test('lets nobody who guesses an invite write to the log, or learn whom it is for', async () => {
     const node = await world.node()
     const { invite, number } = await node.trust.invite({ user: 'ada' })
-    const guess = { ...decodeInvite(invite), secret: new Uint8Array(16) }
     // The invite itself causes an audit event.
     await node.streams.read('nitro/audit', { from: 1, waitMs: 10_000 })
     const { commitIndex } = await node.admin.status()
-    const refusal = await enter(guess, nodeCertificates).catch((error: unknown) => error)
-    expect(refusal).toMatchObject({ code: 'InviteInvalid', details: { reason: 'unknown' } })
-    expect(String(refusal)).not.toContain('ada')
+    // A secret of zeros stands in the invites that only their key can redeem.
+    for (const [byte, reason] of ['needs its key', 'unknown'].entries()) {
+      const guess = { ...decodeInvite(invite), secret: new Uint8Array(16).fill(byte) }
+      const refusal = await enter(guess, nodeCertificates).catch((error: unknown) => error)
+      expect(refusal).toMatchObject({ code: 'InviteInvalid', details: { reason } })
+      expect(String(refusal)).not.toContain('ada')
+    }
     expect((await node.admin.status()).commitIndex).toBe(commitIndex)
     expect((await node.trust.invites()).find((one) => one.number === number)?.state).toBe('open')
   })
