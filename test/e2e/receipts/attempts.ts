@@ -32,11 +32,16 @@ export interface Outcome {
 export type Attempt = (scene: Scene) => Promise<Outcome>
 
 const asOwner = (program: string, method: string, args: Uint8Array): Forged => ({
-  ...{ caller: 'owner', program, method, args },
+  caller: 'owner',
+  program,
+  method,
+  args,
 })
 
 const putOf = (key: string): Forged => ({
-  ...{ program: 'kv', method: 'put', args: codec.encodePutArgs(utf8(key), utf8('forged')) },
+  program: 'kv',
+  method: 'put',
+  args: codec.encodePutArgs(utf8(key), utf8('forged')),
 })
 
 /** Ada writes a key, and `forge` tries to change it. */

@@ -17,7 +17,10 @@ export async function forgery(report: Report, directory: string, isShort: boolea
   const [identity, accomplice] = await Promise.all([hostile.identity('ada'), signerOf(hostile, 'mallory')])
   let scenes = 0
   const sceneWith = (verify: boolean): Scene => ({
-    ...{ hostile, owner, accomplice, name: `attempt-${++scenes}` },
+    hostile,
+    owner,
+    accomplice,
+    name: `attempt-${++scenes}`,
     victim: (names) => hostile.connect(names, { identity, verify }),
   })
   const run = async (attempts: Readonly<Record<string, Attempt>>, verify: boolean, mustSucceed: boolean) => {

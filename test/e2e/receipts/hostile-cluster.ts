@@ -31,7 +31,11 @@ export class HostileCluster {
   static async start({ directory, others = [], args = [] }: HostileClusterOptions): Promise<HostileCluster> {
     mkdirSync(directory, { recursive: true })
     const cluster: Cluster = await Cluster.make({
-      ...{ directory, founders: honest, others, hasLiar: true, lies: await lyingPatches(directory) },
+      directory,
+      founders: honest,
+      others,
+      hasLiar: true,
+      lies: await lyingPatches(directory),
       args: ['--tls', 'on', ...args],
       entering: async () => ({ owner: await ownerOf(cluster.at('n1').dataDir) }),
     })

@@ -168,12 +168,27 @@ export function grants(id: number, { range, fromRevision }: WireWatchRequest, up
   const key = behaviour.grantsLocks === true ? codec.decodeSyncKey(range.start) : undefined
   if (key === undefined) return false
   const value = encodeSyncEntry({
-    ...{ acquireId: new Uint8Array(codec.acquireIdBytes), mode: 'exclusive', capacity: 1, token: fromRevision },
-    ...{ sinceMs: 0, maxHoldMs: 0, deadline: 0, label: emptyBytes, value: emptyBytes },
+    acquireId: new Uint8Array(codec.acquireIdBytes),
+    mode: 'exclusive',
+    capacity: 1,
+    token: fromRevision,
+    sinceMs: 0,
+    maxHoldMs: 0,
+    deadline: 0,
+    label: emptyBytes,
+    value: emptyBytes,
   })
   const event = {
-    ...{ revision: fromRevision, position: 0, kind: 'put', key: latin1(range.start), lastOfRevision: true },
-    ...{ createRevision: key.sequence, version: 2, lease: 0, value: () => value, previous: () => undefined },
+    revision: fromRevision,
+    position: 0,
+    kind: 'put',
+    key: latin1(range.start),
+    lastOfRevision: true,
+    createRevision: key.sequence,
+    version: 2,
+    lease: 0,
+    value: () => value,
+    previous: () => undefined,
   } as const
   const writer = new ByteWriter()
   codec.writeEvent(writer, event, true, false)
