@@ -11,6 +11,8 @@ import {
   checkIdentityPath,
   decodeInvite,
   nodeCertificates,
+  pendingKey,
+  removePendingKey,
   removeTokenFile,
   tokenEndMs,
   writeIdentityFile,
@@ -124,8 +126,10 @@ async function useInvite(context: CliContext, invite: string, flags: LoginFlags)
   const { endpoints = decoded.endpoints, trust = decoded.trust } = flags
   const invitation = { ...decoded, endpoints, trust, key: decoded.key && inCluster(decoded.key, flags.cluster) }
   await checkIdentityPath(path)
-  const content = await enter(invitation, nodeCertificates)
+  const signingSecret = invitation.key?.isStanding === false ? await pendingKey(path, context.random) : undefined
+  const content = await enter({ ...invitation, signingSecret }, nodeCertificates)
   await writeIdentityFile(path, content)
+  await removePendingKey(path)
   await removeTokenFile(path)
   const { user } = new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs() })
   await note(context, `Logged in as ${user}; the identity is in ${path}`)

@@ -21,6 +21,8 @@ export interface InviteParts {
   readonly secret: Uint8Array
   /** On BFT, the part that is never sent to a member. */
   readonly key?: InviteKey | undefined
+  /** The signing key to register, instead of a new one. With the key of an interrupted attempt, the invite works again. */
+  readonly signingSecret?: Uint8Array | undefined
 }
 
 const attempts = 3
@@ -80,7 +82,9 @@ async function enterByKey(
 ): Promise<IdentityContent> {
   const { key, number, trust } = parts
   const { user, clusterId, epoch, isStanding } = key
-  const secret = isStanding ? key.secret : newSigningSecret(options.ports?.random ?? systemRandom)
+  const secret = isStanding
+    ? key.secret
+    : (parts.signingSecret ?? newSigningSecret(options.ports?.random ?? systemRandom))
   const signingKey = certificates.signingKey(secret)
   if (!isStanding) {
     const invited = certificates.signingKey(key.secret)
