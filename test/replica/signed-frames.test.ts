@@ -115,7 +115,10 @@ describe('the collector of signatures, among seven members', () => {
         const { signatures } = decodeReceiptedAnswer(result.subarray(1)).head
         state.heard.push(`${tag} by ${signatures.map(({ signer }) => signer).join()}`)
       },
-      failed: (tag, { executed }) => state.heard.push(`${tag} ${executed}`),
+      failed(tag, { executed, message }) {
+        state.heard.push(`${tag} ${executed}`)
+        state.message = message
+      },
     }
     const apply = (index) => {
       state.applied = index
@@ -152,6 +155,24 @@ describe('the collector of signatures, among seven members', () => {
     for (const peer of [2, 5]) collector.receive(peer, 52, right)
     apply(52)
     expect(state.heard.at(-1)).toBe('52 by 2,4,5')
+  })
+
+  test('gives up at once when too many members have answered differently, and names the likely cause', () => {
+    const { apply, collector, state } = setUp()
+    apply(1)
+    for (const peer of [1, 2, 3, 5]) collector.receive(peer, 1, wrong)
+    expect(state.heard).toEqual([])
+    collector.receive(6, 1, wrong)
+    expect(state).toMatchObject({ heard: ['1 maybe'], message: expect.stringContaining('not deterministic') })
+  })
+
+  test('does not blame a program for what two liars sign', () => {
+    const { apply, clock, collector, state } = setUp()
+    apply(1)
+    for (const peer of [1, 2]) collector.receive(peer, 1, wrong)
+    clock.nowMs = 100
+    collector.tick()
+    expect(state.message).toContain('too few members')
   })
 
   test('gives up as "maybe" when too much waits, or for too long', () => {

@@ -83,9 +83,29 @@ export class ReceiptCollector {
     const signers = this.options.signers()
     // The peer is not cut off, because an honest member whose state differs signs another root.
     if (!signers.isSignedBy(peer, head.epoch, headText(signers.clusterId, head), signature))
-      return this.options.metrics.add('nitrostate_bft_receipt_mismatches_total')
+      return this.mismatch(collection)
     collection.signatures.push({ signer: peer, signature: signature.slice() })
     this.answerIfSigned(collection)
+  }
+
+  /** Gives up as soon as too few members are left, so that the frames' clients try another entry at once. */
+  private mismatch(collection: Collection): void {
+    const { metrics, signers } = this.options
+    const { head, heard, signatures } = collection
+    const voters = signers().votersOf(head.epoch).length
+    metrics.add('nitrostate_bft_receipt_mismatches_total')
+    if (signatures.length + voters - heard.size < signaturesNeeded(voters)) this.failUnsigned(collection)
+  }
+
+  /** Says whether an honest member has signed other answers, which more than f mismatches prove. */
+  private failUnsigned(collection: Collection): void {
+    const { head, heard, signatures } = collection
+    const needed = signaturesNeeded(this.options.signers().votersOf(head.epoch).length)
+    const reason =
+      heard.size - signatures.length < needed
+        ? 'too few members have signed the receipt in time'
+        : 'the members have answered differently: is a query of a program not deterministic?'
+    this.fail(collection, noReceipt(reason))
   }
 
   private keep(peer: number, index: number, signature: Uint8Array): void {
@@ -115,7 +135,7 @@ export class ReceiptCollector {
     const { appliedIndex, clock, timeoutMs } = this.options
     for (const collection of this.open.values()) {
       if (clock.monotonicMs() - collection.sinceMs < timeoutMs) break
-      this.fail(collection, noReceipt('too few members have signed the receipt in time'))
+      this.failUnsigned(collection)
     }
     for (const [peer, signatures] of this.early) {
       for (const index of signatures.keys()) if (index <= appliedIndex()) signatures.delete(index)
