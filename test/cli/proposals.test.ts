@@ -4,15 +4,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { ByteWriter } from '../../base/index.ts'
-import { encodeCommand, signFuelOrder } from '../../execution/index.ts'
+import { encodeCommand, encodeSignatureRule, signFuelOrder } from '../../execution/index.ts'
 import { runCli } from '../../src/cli/index.ts'
+import { createProposalFile } from '../../src/cli/proposals/proposal-file.ts'
 import { historyIn, propose, signedBytes, signedWith } from '../../src/cli/proposals/proposal.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import { makeOperatorKey, type OperatorKey } from '../../src/identity/index.ts'
 import type { Epochs } from '../../src/proofs/epochs.ts'
 import { signChange } from '../../src/replica/index.ts'
+import { PendingChange } from '../../src/replica/simplex/pending-change.ts'
 import { VoterSet } from '../../src/replica/simplex/voter-set.ts'
 import { simulatedSharing } from '../../src/testing/ports/secret-sharing.ts'
+import { call } from '../execution/harness.ts'
 import { DrawingCluster } from '../node/draws/cluster.ts'
 import { cliHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
@@ -190,6 +193,19 @@ test('a member that only claims to have applied a proposal is not believed', asy
   await ok('trust proposal create @p --empty --operator-key @founder.key')
   vi.spyOn(VoterSet.prototype as unknown as { change(): Promise<void> }, 'change').mockResolvedValue()
   expect((await run('trust proposal submit @p')).err).toContain('shows no proof')
+})
+
+test('a refused order to require signatures is reported, also if the member hides that, and to whoever submits again', async () => {
+  const history = historyIn(await cluster.node('a').admin.card()) as Epochs
+  // The machine refuses it, because permissions are off.
+  const orders = [call('auth', 'requireSignatures', encodeSignatureRule({ isRequired: true }))]
+  await createProposalFile(join(directory, 'p'), signedWith(propose(history, { orders }), keys.founder))
+  const { applied } = PendingChange.prototype
+  vi.spyOn(PendingChange.prototype, 'applied').mockImplementation(function (change) {
+    applied.call(this, { ...change, refusal: undefined })
+  })
+  expect((await run('trust proposal submit @p')).err).toContain('signatures are not required')
+  expect((await run('trust proposal submit @p')).err).toContain('signatures are not required')
 })
 
 test('sign asks on a terminal, and keeps the mail around the proposal', async () => {

@@ -6,6 +6,7 @@ import { note, type CliContext } from '../context.ts'
 import { requireHolders } from '../draw-holders.ts'
 import { askYes } from '../namespace.ts'
 import { printDone, type OutputFormat } from '../output.ts'
+import { confirmOrders } from '../proposals/confirm.ts'
 import { noteNextStep, offer, withKey } from '../proposals/orders.ts'
 import { readProposal, updateProposalFile } from '../proposals/proposal-file.ts'
 import { describe, idOf, printProposal, progressOf } from '../proposals/proposal-words.ts'
@@ -98,16 +99,19 @@ function submitCommand(context: CliContext): Command {
     .action(async (files: readonly string[], { force }: { readonly force?: true }, command: Command) => {
       const proposal = await readProposal(files)
       const { epoch, joining, leaving } = proposal.change
-      await withClient(context, command, async ({ admin }, shared) => {
+      await withClient(context, command, async (client, shared) => {
+        const { admin } = client
         const { output = 'table', timeoutMs } = shared
-        const row = { submitted: idOf(proposal), epoch: epoch + 1 }
-        if (await isApplied(admin, proposal, { timeoutMs }))
-          return printDone(context, output, row, 'The cluster has applied this proposal before.')
-        requireComplete(proposal)
-        if (force !== true && joining.length + leaving.length > 0)
-          await requireHolders(context, admin, shared, leaving, joining.length)
-        await submit(admin, proposal, { timeoutMs })
-        return printDone(context, output, row, 'The change is in force.')
+        const wasApplied = await isApplied(admin, proposal, { timeoutMs })
+        if (!wasApplied) {
+          requireComplete(proposal)
+          if (force !== true && joining.length + leaving.length > 0)
+            await requireHolders(context, admin, shared, leaving, joining.length)
+          await submit(admin, proposal, { timeoutMs })
+        }
+        await confirmOrders(context, client, command, proposal)
+        const sentence = wasApplied ? 'The cluster has applied this proposal before.' : 'The change is in force.'
+        return printDone(context, output, { submitted: idOf(proposal), epoch: epoch + 1 }, sentence)
       })
     })
 }

@@ -10,6 +10,7 @@ import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { sharedOptions } from '../shared-options.ts'
 import { operatorKeyOption } from '../signed-membership.ts'
+import { confirmOrders } from './confirm.ts'
 import { createProposalFile } from './proposal-file.ts'
 import { changesOf, printProposal } from './proposal-words.ts'
 import { propose, signedWith } from './proposal.ts'
@@ -28,12 +29,13 @@ export function addOrderOptions(command: Command): Command {
  */
 export async function giveOrders(
   context: CliContext,
-  { admin }: Client,
+  client: Client,
   command: Command,
   orders: readonly Uint8Array[],
 ): Promise<'applied' | 'proposed'> {
   const { operatorKey, proposal: file } = command.opts<{ readonly operatorKey?: string; readonly proposal?: string }>()
   const { timeoutMs } = sharedOptions(context, command)
+  const { admin } = client
   const history = await historyOf(admin, { timeoutMs })
   const unsigned = propose(history, { orders })
   if (operatorKey === undefined && file === undefined) {
@@ -50,6 +52,7 @@ export async function giveOrders(
   if (!approvalOf(history.operators, proposal.change).isComplete)
     throw withHint(severalOperators(history.operators.length), proposalHint)
   await submit(admin, proposal, { timeoutMs })
+  await confirmOrders(context, client, command, proposal)
   return 'applied'
 }
 
