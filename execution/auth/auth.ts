@@ -71,6 +71,14 @@ export class Auth {
     this.signingKey = signingKey.slice()
   }
 
+  /** As {@link enable}, but first replaces or adds the user root, without a password and also beyond the limit of users. */
+  enableWithRoot(signingKey: Uint8Array): void {
+    if (this.enabled) return
+    this.putUser({ name: root, credential: emptyBytes, credentialRevision: this.revision + 1, roles: [root] })
+    this.changed()
+    this.enable(signingKey)
+  }
+
   /** Disables authentication. Users and permissions are kept. Throws `InvalidAuthManagement`. */
   disable(): void {
     if (!this.enabled) return

@@ -23,6 +23,7 @@ import {
   revokeRole,
   status,
 } from '../programs/auth.ts'
+import { resetKeys } from '../programs/user-keys.ts'
 import { rootOnly } from './permissions.ts'
 import { noFlag } from './row.ts'
 import type { PermissionCheck, Table } from './row.ts'
@@ -58,6 +59,14 @@ export const authTable: Table<typeof authMethods> = {
       permission: rootOnly,
       operatorsOnly: true,
       handler: requireSignatures,
+    },
+    resetKeys: {
+      number: 13,
+      flag: signedCommandsFlag,
+      bft: true,
+      permission: rootOnly,
+      operatorsOnly: true,
+      handler: resetKeys,
     },
   },
   queries: {

@@ -72,6 +72,7 @@ export const authMethods = {
   roleGrantPermission: 10,
   roleRevokePermission: 11,
   requireSignatures: 12,
+  resetKeys: 13,
 } as const
 
 /** Methods of the trust program by code. */

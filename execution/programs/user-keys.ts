@@ -47,6 +47,24 @@ export function removeKey(context: KeysContext, args: ByteReader): Uint8Array {
   return answer({})
 }
 
+/**
+ * Requires signatures, and leaves one key that can sign, for root: the 64 bytes of the arguments. No review precedes it, so
+ * nothing that a member does to users and keys beforehand can make it fail.
+ * Throws `NotFound` if the cluster has no authority.
+ */
+export function resetKeys(context: KeysContext, args: ByteReader): Uint8Array {
+  const { auth, trust } = context
+  const key = args.raw(userKeyBytes)
+  args.finish()
+  if (trust.authority === undefined) throw new NitroError('NotFound', 'the cluster has no authority yet')
+  // An order is public, so it cannot bring a key for tokens. The authority's sealed key is as secret as the state.
+  auth.enableWithRoot(portableSha256(encodeValue(['tokens', auth.revision, trust.authority.key])))
+  auth.requireSignatures('')
+  trust.revokeAllKeys()
+  trust.addKey(root, key, 0, timesOf(context))
+  return answer({})
+}
+
 export function redeem(context: KeysContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
   const { signer } = context.sender

@@ -66,6 +66,7 @@ export class Trust {
   readonly keys: UserKeys = new UserKeys()
   /** The standing invites (see {@link isStanding}), by {@link standingId}. */
   private readonly standingInvites = new Map<string, Invite>()
+  private readonly invitesByKey = new Map<string, Invite>()
   private readonly records = new HashedRecords('records of trust')
   private readonly auth: Pick<Auth, 'unsignedRole'>
 
@@ -270,6 +271,12 @@ export class Trust {
     return invite !== undefined && !invite.isRevoked && !this.isVoid(invite)
   }
 
+  /** Whether this is the key of an invite that can be redeemed. No command depends on it. */
+  isKeyOfOpenInvite(key: Uint8Array, logTime: number): boolean {
+    const invite = this.invitesByKey.get(latin1(key))
+    return invite !== undefined && stateOf(invite, logTime) === 'open'
+  }
+
   /** Gives a user a key, unless the user has it. Throws `LimitExceeded`. */
   addKey(user: string, key: Uint8Array, invite: number, { wallTime }: Times): void {
     if (this.keys.find(user, key) !== undefined) return
@@ -294,6 +301,13 @@ export class Trust {
 
   removeKeysOf(user: string): void {
     for (const userKey of this.keys.of(user)) this.remove({ kind: 'userKey', userKey })
+  }
+
+  /** Removes the keys of all users, and revokes the invites that could give one. */
+  revokeAllKeys(): void {
+    for (const user of this.keys.users) this.removeKeysOf(user)
+    for (const invite of this.invites.values())
+      if (invite.key !== undefined && !invite.isRevoked) this.put({ kind: 'invite', invite: revoked(invite) })
   }
 
   /** The invites that only their keys can redeem, and that are neither revoked nor used up. */
@@ -431,11 +445,13 @@ export class Trust {
 
   private keepInvite(invite: Invite): void {
     this.invites.set(invite.number, invite)
+    if (invite.key !== undefined) this.invitesByKey.set(latin1(invite.key), invite)
     if (isStanding(invite)) this.standingInvites.set(standingId(latin1(utf8(invite.name)), invite.key), invite)
   }
 
   private dropInvite(invite: Invite): void {
     this.invites.delete(invite.number)
+    if (invite.key !== undefined) this.invitesByKey.delete(latin1(invite.key))
     if (isStanding(invite)) this.standingInvites.delete(standingId(latin1(utf8(invite.name)), invite.key))
   }
 

@@ -11,6 +11,10 @@ export class UserKeys {
     return this.byUser.get(user)?.get(latin1(key))
   }
 
+  get users(): readonly string[] {
+    return [...this.byUser.keys()]
+  }
+
   countOf(user: string): number {
     return this.byUser.get(user)?.size ?? 0
   }

@@ -19,7 +19,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
   program: ['deploy', 'call', 'rollback', 'remove', 'skip'],
   doc: ['delete', 'forget'],
   trust: ['revoke', 'require', 'allow-plain', 'proposal submit'],
-  auth: ['enable', 'disable', 'add-key', 'remove-key', 'require-signatures', 'allow-unsigned'],
+  auth: ['enable', 'disable', 'add-key', 'remove-key', 'require-signatures', 'reset-keys', 'allow-unsigned'],
   user: ['add', 'delete', 'passwd', 'grant-role', 'revoke-role'],
   role: ['add', 'delete', 'grant-permission', 'revoke-permission'],
   member: ['add', 'promote', 'update', 'remove', 'replace', 'choose-state'],

@@ -12,7 +12,7 @@ import { commonOptions, wordsOf } from './help.ts'
 
 /** These commands sign only with `--verify`. They need no signature, and must work while no receipt can be made. */
 const operatorCommands =
-  /^(status|health|hash|transfer|member|snapshot save|trust (status|renew|proposal)|auth (require-signatures|allow-unsigned|add-key))\b/
+  /^(status|health|hash|transfer|member|snapshot save|trust (status|renew|proposal)|auth (require-signatures|reset-keys|allow-unsigned|add-key))\b/
 
 export function verifyOptions(): readonly Option[] {
   return [

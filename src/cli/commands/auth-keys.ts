@@ -1,6 +1,6 @@
 /**
- * `nitrostate auth keys|remove-key|add-key|require-signatures|allow-unsigned`: shows and changes the keys with which the users
- * of a BFT cluster sign, and whether they must.
+ * `nitrostate auth keys|remove-key|add-key|require-signatures|reset-keys|allow-unsigned`: shows and changes the keys with
+ * which the users of a BFT cluster sign, and whether they must.
  */
 import { Command } from 'commander'
 import {
@@ -35,7 +35,7 @@ import { printDone, printRecord, writeText } from '../output.ts'
 import { addOrderOptions, giveOrders } from '../proposals/orders.ts'
 import { historyOf } from '../proposals/submit.ts'
 import { printReview } from '../review.ts'
-import { addSharedOptions, withClient } from '../shared-options.ts'
+import { addSharedOptions, sharedOptions, withClient } from '../shared-options.ts'
 
 interface RequireFlags {
   readonly except?: string
@@ -46,7 +46,9 @@ interface RequireFlags {
 }
 
 export function keyCommands(context: CliContext): readonly Command[] {
-  return [keysCommand, removeKeyCommand, addKeyCommand, requireCommand, allowCommand].map((make) => make(context))
+  return [keysCommand, removeKeyCommand, addKeyCommand, requireCommand, resetCommand, allowCommand].map((make) =>
+    make(context),
+  )
 }
 
 function keysCommand(context: CliContext): Command {
@@ -86,28 +88,53 @@ function addKeyCommand(context: CliContext): Command {
     .description('on BFT, as the operators: give a user a new signing key, and print the line that logs in with it')
     .argument('<user>', 'name of the user, such as root when no administrator is left')
     .action((user: string, _options: unknown, command: Command) =>
-      withClient(context, command, async (client, { output = 'table', timeoutMs }) => {
-        const history = await historyOf(client.admin, { timeoutMs })
-        const { trust } = await client.trust.status({ timeoutMs })
-        if (trust === '') throw permissionsAreOff()
-        const endpoints = (await client.admin.members({ timeoutMs })).map(({ address }) => address)
-        const secret = newSigningSecret(context.random)
-        const { publicKey } = signingKeyOf(secret)
-        const outcome = await giveOrders(context, client, command, [
-          order('nitro trust', 'addKey', encodeKeyArgs({ user, key: publicKey })),
-        ])
-        const key = { user, clusterId: history.clusterId, epoch: history.newest, secret, isStanding: true }
-        const invite = encodeInvite({ endpoints, trust, number: 0, secret: new Uint8Array(inviteSecretBytes), key })
-        const fingerprint = fingerprintOf(publicKey)
-        if (output !== 'table') return printRecord(context, output, { invite, fingerprint }, 'invite')
-        await writeText(context, `${context.invocation} ${shellLine(['login', invite])}\n`)
-        const when = outcome === 'applied' ? 'now' : 'once the proposal is submitted'
-        await note(
-          context,
-          `This line works ${when}. It holds the key ${fingerprint} itself, so keep it as secret as an identity.`,
-        )
+      withClient(context, command, (client) =>
+        orderKey(context, client, command, user, (key) => order('nitro trust', 'addKey', encodeKeyArgs({ user, key }))),
+      ),
+    )
+}
+
+function resetCommand(context: CliContext): Command {
+  return addOrderOptions(addSharedOptions(new Command('reset-keys')))
+    .description(
+      'on BFT, as the operators: revoke all signing keys and invites, require signatures, and print the line that logs in as root',
+    )
+    .option('--yes', 'on a terminal: do not ask')
+    .action(({ operatorKey, proposal, yes }: RequireFlags, command: Command) =>
+      withClient(context, command, async (client) => {
+        if (operatorKey !== undefined && (proposal ?? yes) === undefined && context.stdin.isTerminal)
+          await askYes(context, 'Revoke all keys, so that every user and service needs a new invite?')
+        await orderKey(context, client, command, 'root', (key) => order('auth', 'resetKeys', key))
       }),
     )
+}
+
+/** Makes a key for a user, orders the command that registers it, and prints the line that logs in with it. */
+async function orderKey(
+  context: CliContext,
+  client: Client,
+  command: Command,
+  user: string,
+  orderFor: (key: Uint8Array) => Uint8Array,
+): Promise<void> {
+  const { output = 'table', timeoutMs } = sharedOptions(context, command)
+  const history = await historyOf(client.admin, { timeoutMs })
+  const { trust } = await client.trust.status({ timeoutMs })
+  if (trust === '') throw permissionsAreOff()
+  const endpoints = (await client.admin.members({ timeoutMs })).map(({ address }) => address)
+  const secret = newSigningSecret(context.random)
+  const { publicKey } = signingKeyOf(secret)
+  const outcome = await giveOrders(context, client, command, [orderFor(publicKey)])
+  const key = { user, clusterId: history.clusterId, epoch: history.newest, secret, isStanding: true }
+  const invite = encodeInvite({ endpoints, trust, number: 0, secret: new Uint8Array(inviteSecretBytes), key })
+  const fingerprint = fingerprintOf(publicKey)
+  if (output !== 'table') return printRecord(context, output, { invite, fingerprint }, 'invite')
+  await writeText(context, `${context.invocation} ${shellLine(['login', invite])}\n`)
+  const when = outcome === 'applied' ? 'now' : 'once the proposal is submitted'
+  await note(
+    context,
+    `This line works ${when}. It holds the key ${fingerprint} itself, so keep it as secret as an identity.`,
+  )
 }
 
 function requireCommand(context: CliContext): Command {
@@ -200,7 +227,7 @@ function changedSinceReview(): Error {
       'users, roles or keys have changed since the review, or the member has shown false ones',
       { retryable: false },
     ),
-    'review them again; if this goes on, ask another member with --endpoints, and remove the member that changes them',
+    'review them again; if this goes on, ask another member with --endpoints, or use "nitrostate auth reset-keys"',
   )
 }
 

@@ -14,6 +14,8 @@ const sentences: Readonly<Record<string, (args: Uint8Array) => string>> = {
         : `It trusts the users, roles and keys that "auth keys" shows with the digest ${hex(reviewed)}.`
     return `Require users to sign their commands. Unsigned commands get ${rest}. ${review}`
   },
+  'auth.resetKeys': (key) =>
+    `Require users to sign their commands, and revoke all their keys and invites. Only the key ${fingerprintOf(key)} can sign then, for root.`,
   'nitro trust.addKey': (args) => {
     const fields = trustFields(args)
     return `Let the key ${fingerprintOf(fields.bytes('key'))} sign for the user ${JSON.stringify(fields.text('user'))}.`

@@ -1,4 +1,5 @@
 /** An administrator and a user get keys on the command line, signatures are required, and both go on after a loss and a restore. */
+import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ownerOf } from '../../../src/index.ts'
@@ -82,6 +83,26 @@ export async function keys(report: Report, directory: string): Promise<void> {
       await heir.ok('trust revoke admin')
     })
 
+    await report.check('a login that was interrupted after the invite was redeemed can be repeated', async () => {
+      const invite = await heir.invite('invite --user ada')
+      const pending = `${admin.identityFile}.pending`
+      const key = randomBytes(32)
+      // The first login stands for one that was killed before it wrote the identity.
+      for (const _ of ['interrupted', 'repeated']) {
+        writeFileSync(pending, key)
+        await admin.ok(['login', invite])
+      }
+      await admin.refused('InviteInvalid', ['login', invite])
+      const next = await heir.invite('invite --user ada')
+      const kept = readFileSync(pending)
+      await admin.ok(['login', next])
+      expect(
+        JSON.parse(readFileSync(admin.identityFile, 'utf8')).signing.key === kept.toString('base64'),
+        'another key',
+      )
+      expect(!existsSync(pending), 'the key is left behind')
+    })
+
     await report.check('after a restore without the cluster secret, users go on with their keys', async () => {
       const backup = join(directory, 'backup.snap')
       await server.ok(`snapshot save ${backup} ${owner()}`)
@@ -104,6 +125,15 @@ export async function keys(report: Report, directory: string): Promise<void> {
     await report.check('the operator allows unsigned commands again', async () => {
       await server.ok(`auth allow-unsigned ${operator} ${owner()}`)
       await server.ok(`put a owner ${owner()}`)
+    })
+
+    await report.check('the operator resets all keys, although permissions were switched off', async () => {
+      await server.ok(`auth disable ${owner()}`)
+      await heir.ok(['login', await server.invite(`auth reset-keys ${operator} ${owner()}`)])
+      await server.refused('SignatureRequired', `put a owner ${owner()}`)
+      await ada.refused('AuthFailed', 'put app/a 4')
+      await ada.ok(['login', await heir.invite('invite --user ada')])
+      await ada.ok('put app/a 4')
     })
   } finally {
     await cluster.close()

@@ -200,6 +200,7 @@ function auth({ gen, value }) {
       roleRevokePermission: of(role, key, end),
       requireSignatures: () =>
         codec.encodeSignatureRule({ isRequired: gen.flag(), except: gen.text('', '', 'staff', 'guests') }),
+      resetKeys: () => gen.filled(64),
     },
     queries: { status: none, userList: none, roleList: none, userGet: of(user), roleGet: of(role) },
   }

@@ -9,7 +9,13 @@ export const rowsOf = (all, kind) =>
   Object.entries(all).flatMap(([program, table]) => Object.keys(table[kind]).map((method) => `${program}.${method}`))
 
 /** The commands that succeed only in a frame, as a frame, or as an order. */
-export const neverUnsigned = ['auth.requireSignatures', 'trust.redeem', 'signed.frame', 'signed.query']
+export const neverUnsigned = [
+  'auth.requireSignatures',
+  'auth.resetKeys',
+  'trust.redeem',
+  'signed.frame',
+  'signed.query',
+]
 
 /** `NITROSTATE_HOSTILE_SEEDS=100-199` runs other seeds than the first `count`. */
 export function seeds(count: number): number[] {

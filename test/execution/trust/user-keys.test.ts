@@ -268,3 +268,44 @@ describe('the order to require signatures', () => {
     expect(harness.has('shop/cart', inviteKey)).toBe(true)
   })
 })
+
+describe('the order to reset all keys', () => {
+  const byOwner = (harness, method, ...args) => harness.unsigned('owner', 'auth', method, encodeAuthArgs(args))
+
+  test('leaves one key that can sign, whatever a member has planted', () => {
+    const harness = new KeysHarness()
+    harness.byMember('addKey', { user: 'root', key: second })
+    const open = harness.invite()
+    harness.invite({ kind: 'service', name: 'shop/cart', uses: 0, ttlMs: 0 })
+    expect(harness.attemptOrder('auth', 'resetKeys', first)).toBe('ok')
+    const keys = harness.review.users.flatMap(({ name, keys }) => keys.map(({ key }) => [name, key]))
+    expect([keys, harness.review.invites]).toEqual([[['root', first]], []])
+    expect([harness.redeem(open, second), harness.has('shop/cart', inviteKey)]).toEqual([
+      'InviteInvalid: revoked',
+      false,
+    ])
+    expect(harness.byMember('addKey', { user: 'root', key: second })).toBe('SignatureRequired')
+  })
+
+  test('works after a member has disabled authentication and deleted root', () => {
+    const harness = new KeysHarness()
+    byOwner(harness, 'disable')
+    byOwner(harness, 'userDelete', 'root')
+    expect(harness.review).toMatchObject({ isEnabled: false, users: [{ name: 'ada' }, { name: 'bob' }] })
+    expect(harness.attemptOrder('auth', 'resetKeys', first)).toBe('ok')
+    const before = harness.machine.stateHash()
+    harness.flush()
+    harness.restart()
+    const { auth } = harness.machine
+    expect([auth.enabled, auth.unsignedRole, auth.signingKey.length]).toEqual([true, '', 32])
+    expect([auth.user('root').roles, harness.has('root', first)]).toEqual([['root'], true])
+    expect(harness.machine.stateHash()).toEqual(before)
+  })
+
+  test('is for the operators only', () => {
+    const harness = new KeysHarness()
+    expect(outcomeOf(harness.as('root', 'auth', 'resetKeys', first))).toMatch(/^PermissionDenied/)
+    expect(outcomeOf(harness.unsigned('owner', 'auth', 'resetKeys', first))).toMatch(/^PermissionDenied/)
+    expect(harness.has('ada', keyOf('ada'))).toBe(true)
+  })
+})
