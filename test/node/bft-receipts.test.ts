@@ -97,6 +97,17 @@ describe('a member', () => {
     await client.admin.deployProgram('counter', counterModule())
   })
 
+  test('lets only a trickle of frames with unknown keys into the log, and users notice nothing', async () => {
+    await cluster.world.pass(2_000)
+    const flood = Array.from({ length: 200 }, () => send([signedGet('k')], 'eve'))
+    expect(codesOf(await send([signedGet('k')]))).toEqual(['ok'])
+    const outcomes = (await Promise.all(flood)).map((one) => one.code ?? codesOf(one)[0])
+    expect(new Set(outcomes)).toEqual(new Set(['AuthFailed', 'Overloaded']))
+    expect(outcomes.filter((code) => code === 'AuthFailed').length).toBeLessThan(70)
+    await cluster.world.pass(2_000)
+    expect(codesOf(await send([signedGet('k')], 'eve'))).toEqual(['AuthFailed'])
+  })
+
   test('says "maybe" if the others do not sign', async () => {
     vi.spyOn(Receipts.prototype, 'message').mockReturnValue()
     expect(await send([signedGet('k')])).toMatchObject({ code: 'Unavailable', executed: 'maybe' })

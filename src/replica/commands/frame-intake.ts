@@ -7,15 +7,24 @@ import { builtinCommand, checkCommand, decodeFrameCommand } from '../../../execu
 import type { Builtin, SignedFrame } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { ByteQuota } from './byte-quota.ts'
 import { FrameQueue } from './frame-queue.ts'
 import type { BuiltinHooks } from './hooks.ts'
 
+/**
+ * A frame of an unknown key enters the log, so that its refusal gets a receipt, or because this member lags. Anybody can
+ * make such frames, so all of them together get few bytes.
+ */
+const unknownKeys = { bytesPerSecond: 256 << 10, bytesPerFrame: 4 << 10, sender: 0 } as const
+
 export interface FrameIntakeOptions {
-  readonly ports: Pick<ReplicaPorts, 'metrics' | 'scheduler'>
+  readonly ports: Pick<ReplicaPorts, 'clock' | 'metrics' | 'scheduler'>
   readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
   /** Throws if a frame or one of its commands may not enter the log now. */
   readonly check: (command: Uint8Array) => void
   readonly isSigned: (frame: SignedFrame) => boolean
+  /** Whether this member's state has the key of a frame, as its user's or as that of an invite. */
+  readonly isKnown: (frame: SignedFrame) => boolean
   readonly propose: (command: Uint8Array, owner: CommandOwner, tag: number) => void
   readonly failed: (error: unknown) => void
 }
@@ -23,9 +32,11 @@ export interface FrameIntakeOptions {
 export class FrameIntake {
   private readonly options: FrameIntakeOptions
   private readonly queue: FrameQueue
+  private readonly quota: ByteQuota
 
   constructor(options: FrameIntakeOptions) {
     this.options = options
+    this.quota = new ByteQuota(options.ports.clock, unknownKeys.bytesPerSecond)
     this.queue = new FrameQueue(options.ports.scheduler, (command, owner, tag) => this.take(command, owner, tag))
   }
 
@@ -55,9 +66,17 @@ export class FrameIntake {
   private verified(command: Uint8Array): SignedFrame {
     this.options.check(command)
     const frame = decodeFrameCommand(command)
+    if (!this.options.isKnown(frame)) this.chargeUnknown(command)
     if (this.options.isSigned(frame)) return frame
     const message = 'the signature of the frame is wrong, or was made for another cluster'
     throw new NitroError('AuthFailed', message, { details: { reason: 'signature' } })
+  }
+
+  private chargeUnknown({ length }: Uint8Array): void {
+    const { bytesPerFrame, sender } = unknownKeys
+    if (!this.quota.allows(sender))
+      throw new NitroError('Overloaded', 'this member does not know the key, and has had too many such frames')
+    this.quota.charge(sender, bytesPerFrame + length)
   }
 
   /** Starts the checks that take time. */

@@ -2,7 +2,7 @@
  * The entry point for commands and queries on a member. Commands are validated and queued for the next turn of the
  * event loop. Linearizable queries wait for their read barrier.
  */
-import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, isNitroError, latin1, utf8 } from '../../../base/index.ts'
 import {
   authFlag,
   bftOnlyFlags,
@@ -107,6 +107,7 @@ export class Intake {
     this.frames = new FrameIntake({
       ...options,
       check: (frame) => this.checkFrame(frame),
+      isKnown: (frame) => this.knowsKeyOf(frame),
       propose: (frame, owner, tag) => this.proposeFrame(frame, owner, tag),
     })
   }
@@ -128,6 +129,13 @@ export class Intake {
       const header = checkCommand(command)
       if (header.program === 0) this.requireActive(latin1(command, header.nameAt, header.nameEnd))
     })
+  }
+
+  private knowsKeyOf({ publicKey, user }: SignedFrame): boolean {
+    const { machine } = this.options.memberStatus
+    if (machine === undefined) return false
+    const { logTime, trust } = machine
+    return trust.isKeyOf(latin1(utf8(user)), publicKey) || trust.isKeyOfOpenInvite(publicKey, logTime)
   }
 
   private proposeFrame(frame: Uint8Array, owner: CommandOwner, tag: number): void {

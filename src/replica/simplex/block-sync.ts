@@ -2,8 +2,8 @@
 import { latin1 } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import type { Block, FinalBlock, Simplex } from '../../../consensus/simplex/index.ts'
+import { ByteQuota } from '../commands/byte-quota.ts'
 import type { OwnBatches } from './own-batches.ts'
-import { ResponseQuota } from './response-quota.ts'
 import { viewsAllowed } from './batches.ts'
 import type { Batches } from './batches.ts'
 import type { VoterSet } from './voter-set.ts'
@@ -41,7 +41,7 @@ export interface BlockSyncOptions {
 export class BlockSync {
   readonly backfill: Backfill
   private readonly options: BlockSyncOptions
-  private readonly quota: ResponseQuota
+  private readonly quota: ByteQuota
   /** The blocks of the latest answer to each peer. */
   private readonly served = new Map<number, { readonly first: number; readonly last: number; readonly atMs: number }>()
   private asked = 0
@@ -51,7 +51,7 @@ export class BlockSync {
   constructor(options: BlockSyncOptions) {
     this.options = options
     this.backfill = new Backfill(options)
-    this.quota = new ResponseQuota(options.clock, options.answerBytesPerSecond)
+    this.quota = new ByteQuota(options.clock, options.answerBytesPerSecond)
   }
 
   /**

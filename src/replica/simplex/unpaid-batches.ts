@@ -4,10 +4,10 @@
  * sends a dropped one again.
  */
 import type { Clock } from '../../../base/index.ts'
+import { ByteQuota } from '../commands/byte-quota.ts'
 import { framesIn } from '../commands/frames.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Batch } from './batches.ts'
-import { ResponseQuota } from './response-quota.ts'
 
 const bytesPerSecond = 1 << 20
 /** The bytes that are charged for verifying a signature. */
@@ -16,13 +16,13 @@ const priceOfSignature = 8 << 10
 export class UnpaidBatches {
   private readonly memberStatus: Pick<MemberStatus, 'machine'>
   private readonly now: () => number
-  private readonly quota: ResponseQuota
+  private readonly quota: ByteQuota
 
   /** `now` gives log time by this member's clock. */
   constructor(memberStatus: Pick<MemberStatus, 'machine'>, clock: Clock, now: () => number) {
     this.memberStatus = memberStatus
     this.now = now
-    this.quota = new ResponseQuota(clock, bytesPerSecond)
+    this.quota = new ByteQuota(clock, bytesPerSecond)
   }
 
   /** Whether to take a batch that no block has named. */
