@@ -157,31 +157,43 @@ export interface ClientSettings {
   readonly ports: ClientPorts
 }
 
-const connectRules = new OptionRules<ConnectOptions>({
-  endpoints: 'any',
-  programs: 'any',
-  user: 'string',
-  password: 'string',
-  token: 'string',
-  owner: 'object',
-  device: 'any',
-  invite: 'string',
-  identity: 'any',
-  as: 'any',
-  encryption: 'object',
-  storage: 'any',
-  mesh: 'object',
-  name: 'string',
-  timeoutMs: 'numeric',
-  connectTimeoutMs: 'numeric',
-  failFast: 'boolean',
-  followLeader: 'truthy',
-  agree: 'boolean',
-  verify: 'any',
-  logger: 'object',
-  signal: 'signal',
-  ports: 'object',
-})
+const connectRules = new OptionRules<ConnectOptions>(
+  {
+    endpoints: 'any',
+    programs: 'any',
+    user: 'string',
+    password: 'string',
+    token: 'string',
+    owner: 'object',
+    device: 'any',
+    invite: 'string',
+    identity: 'any',
+    as: 'any',
+    encryption: 'object',
+    storage: 'any',
+    mesh: 'object',
+    name: 'string',
+    timeoutMs: 'numeric',
+    connectTimeoutMs: 'numeric',
+    failFast: 'boolean',
+    followLeader: 'truthy',
+    agree: 'boolean',
+    verify: 'any',
+    logger: 'object',
+    signal: 'signal',
+    ports: 'object',
+  },
+  {
+    unsupported: [
+      { names: ['onReceipt'], advice: 'write verify: { onReceipt }' },
+      {
+        names: ['clusterId', 'minEpoch', 'signer'],
+        advice: 'it belongs inside verify',
+        unless: (options) => options['verify'] === undefined,
+      },
+    ],
+  },
+)
 
 export const endpointsMax = 64
 /** A node that hangs on an open connection is given up after three of these intervals, well before a request's deadline. */

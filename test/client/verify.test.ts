@@ -13,6 +13,8 @@ test.each([
   ['together with agree', { verify: { signer }, agree: true }, 'leave out agree'],
   ['as a string', { verify: 'false' }, 'must be true, false'],
   ['with a misspelt field', { verify: { signer, onReciept: () => undefined } }, 'onReceipt'],
+  ['with onReceipt beside it', { verify: { signer }, onReceipt: () => undefined }, 'verify: { onReceipt }'],
+  ['with minEpoch beside it', { verify: { signer }, minEpoch: 1 }, 'belongs inside verify'],
   ['with a short cluster id', { verify: { signer, clusterId: 'abcd' } }, '64 hexadecimal digits'],
   ['with a negative epoch', { verify: { signer, minEpoch: -1 } }, 'minEpoch is -1'],
   ['with the promise of a signer', { verify: { signer: Promise.resolve(signer) } }, 'signer'],
