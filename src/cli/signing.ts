@@ -1,4 +1,5 @@
 /** Decides whether a command signs its requests, and saves its receipt: `--verify`, `--no-verify` and `--receipt`. */
+import { existsSync } from 'node:fs'
 import { Option } from 'commander'
 import type { Command } from 'commander'
 import { Fields, NitroError, messageOf } from '../../base/index.ts'
@@ -25,7 +26,7 @@ export function verifyOptions(): readonly Option[] {
 }
 
 export function receiptOption(): Option {
-  return new Option('--receipt <file>', 'as --verify, and save the receipt to this file, for "trust verify"')
+  return new Option('--receipt <file>', 'as --verify, and save the receipt to this new file, for "trust verify"')
 }
 
 /** How a command that connects signs. */
@@ -88,6 +89,10 @@ export async function savingReceipt<T>(command: Command, run: () => Promise<T>):
   const { receipt } = command.opts<{ readonly receipt?: string }>()
   if (receipt === undefined) return run()
   const path = homePath(receipt)
+  if (existsSync(path)) {
+    const message = `${path} exists, and may be the only receipt of an earlier request`
+    throw withHint(new NitroError('InvalidArgument', message), 'give --receipt a file that does not exist yet')
+  }
   await checkWritable(path).catch((cause: unknown) => {
     throw new NitroError('InvalidArgument', `cannot write the receipt to ${path}: ${messageOf(cause)}`, { cause })
   })

@@ -46,7 +46,8 @@ export function encodeReceipt(parts: ReceiptParts): Uint8Array {
 /** Reads a receipt, and verifies nothing. Throws `ReceiptInvalid` and `MalformedFrame`. */
 export function decodeReceipt(bytes: Uint8Array): ReceiptParts {
   const reader = new ByteReader(bytes)
-  if (bytes.length < 5 || reader.u32() !== magic) throw invalidReceipt('it does not begin as a receipt does')
+  if (bytes.length < 5 || reader.u32() !== magic)
+    throw invalidReceipt('it is another kind of file, or was turned into text')
   const found = reader.u8()
   if (found !== format) throw invalidReceipt(`it has format ${found}, and this release reads format ${format}`)
   const history = reader.blob()

@@ -1,5 +1,14 @@
 /** Entry point `nitrostate/receipts`: verifies a receipt of a BFT cluster offline, in Node and in browsers. */
-import { NitroError, OptionRules, equalBytes, fromHex, hex, isBytes, plainBytes } from '../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  equalBytes,
+  fromHex,
+  hex,
+  isBytes,
+  isNitroError,
+  plainBytes,
+} from '../../base/index.ts'
 import { Epochs } from './epochs.ts'
 import { MerkleTree } from './merkle-tree.ts'
 import { portablePorts } from './portable.ts'
@@ -7,6 +16,7 @@ import { provenRequest } from './proven-request.ts'
 import type { ProvenRequest } from './proven-request.ts'
 import { checkHead, decoding, invalidReceipt, leafHash } from './receipt-head.ts'
 import { decodeReceipt } from './receipt.ts'
+import type { ReceiptParts } from './receipt.ts'
 
 export type { ProvenRequest }
 
@@ -77,7 +87,7 @@ function checked(
 
 /** Throws `ReceiptInvalid`, and what the decoders throw. */
 function provenBy(receipt: Uint8Array, clusterId: Uint8Array): VerifiedReceipt {
-  const { author, command, head, history, outcome, path, position } = decodeReceipt(plainBytes(receipt))
+  const { author, command, head, history, outcome, path, position } = partsOf(receipt)
   const { sha256 } = portablePorts.crypto
   const tree = new MerkleTree(sha256, [leafHash(sha256, author, command, outcome)], position, head.leaves, path)
   if (!equalBytes(tree.root, head.root)) throw invalidReceipt('its request or its answer is not what was signed')
@@ -98,6 +108,15 @@ function provenBy(receipt: Uint8Array, clusterId: Uint8Array): VerifiedReceipt {
     publicKey: hex(author.publicKey),
     ...provenRequest(command, outcome.result),
     isFinal: outcome.isStored,
+  }
+}
+
+function partsOf(receipt: Uint8Array): ReceiptParts {
+  try {
+    return decodeReceipt(plainBytes(receipt))
+  } catch (error) {
+    if (!isNitroError(error, 'MalformedFrame')) throw error
+    throw invalidReceipt('it was cut or changed; a receipt is binary, and an editor or a mail text damages it', error)
   }
 }
 

@@ -295,6 +295,9 @@ describe('a receipt', () => {
         await run(kept.late),
       ])
         expect([failed.code === 0, failed.out]).toEqual([false, ''])
+      const asText = await run(Buffer.from(kept.late).toString(), '--cluster', clusterId)
+      expect(asText.err).toMatch(/a receipt is binary.*\nhint: .*as an attachment/)
+      expect((await run(kept.refused, '--cluster', clusterId)).err).toContain('add --allow-refusal')
     } finally {
       await rm(folder, { recursive: true })
     }

@@ -1,12 +1,13 @@
 /** `nitrostate trust verify`: checks a receipt without a connection, and prints what it proves. */
 import { readFile } from 'node:fs/promises'
 import { Command } from 'commander'
-import { NitroError, hex, isBytes, messageOf } from '../../../base/index.ts'
-import type { VerifiedReceipt } from '../../proofs/verify-receipt.ts'
+import { NitroError, hex, isBytes, isNitroError, messageOf } from '../../../base/index.ts'
+import type { VerifiedReceipt, VerifyReceiptOptions } from '../../proofs/verify-receipt.ts'
 import { homePath } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
 import { bytesMember, textOf } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
+import { withHint } from '../failure.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
 import { addSharedOptions } from '../shared-options.ts'
 import { clusterIdOf } from './login-key.ts'
@@ -30,10 +31,27 @@ export function verifyCommand(context: CliContext): Command {
       const bytes = await readFile(homePath(file)).catch((error: unknown) => {
         throw new NitroError('InvalidArgument', `the receipt ${file} cannot be read: ${messageOf(error)}`)
       })
-      const { verifyReceipt } = await import('../../proofs/verify-receipt.ts')
-      const receipt = verifyReceipt(bytes, { clusterId: hex(cluster), minEpoch, allowRefusal })
+      const receipt = await verified(bytes, { clusterId: hex(cluster), minEpoch, allowRefusal })
       await printRecord(context, output, rowOf(receipt, output === 'table'), 'index')
     })
+}
+
+/** By the reason for which a true receipt is not accepted. */
+const hints: Readonly<Record<string, string>> = {
+  cluster: 'check --cluster; never take the id from whoever has sent the receipt',
+  epoch: 'ask for a newer receipt, or lower --min-epoch if you trust the members of that epoch',
+  refused: 'to see the request and its refusal, add --allow-refusal',
+}
+
+async function verified(bytes: Uint8Array, options: VerifyReceiptOptions): Promise<VerifiedReceipt> {
+  const { verifyReceipt } = await import('../../proofs/verify-receipt.ts')
+  try {
+    return verifyReceipt(bytes, options)
+  } catch (error) {
+    if (!isNitroError(error, 'ReceiptInvalid')) throw error
+    const damaged = 'this file proves nothing; ask for the original receipt, as an attachment'
+    throw withHint(error, hints[String(error.details['reason'])] ?? damaged)
+  }
 }
 
 function rowOf(receipt: VerifiedReceipt, isTable: boolean): Row {

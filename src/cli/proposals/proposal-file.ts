@@ -40,7 +40,10 @@ async function copiesIn(file: string): Promise<readonly Proposal[]> {
 }
 
 async function textOf(file: string): Promise<string> {
-  return decodeInput(await readFile(homePath(file)), 'the file')
+  const bytes = await readFile(homePath(file))
+  // The usual advice for bytes that are no text, to save them as UTF-8, would destroy a receipt.
+  if (bytes.toString('latin1', 0, 4) === 'NSRC') throw new Error('it is a receipt, which "trust verify" checks')
+  return decodeInput(bytes, 'the file')
 }
 
 /** Writes a new file. An existing one may hold signatures, or be a key. Throws `InvalidArgument`. */

@@ -66,6 +66,7 @@ export async function keys(report: Report, directory: string): Promise<void> {
       await ada.refused('InvalidArgument', `put app/a 0 --receipt ${directory}`)
       await ada.refused('SignatureRequired', 'put app/a 0 --no-verify')
       await ada.ok(`put app/a 1 --receipt ${file}`)
+      await ada.refused('InvalidArgument', `put app/c 1 --receipt ${file}`)
       expect(existsSync(file) && readFileSync(file).includes('app/a'), 'the file is not the receipt of the put')
       expect(JSON.parse(readFileSync(admin.identityFile, 'utf8')).signing.isRequired, 'it would ask a member again')
     })
