@@ -3,6 +3,9 @@
 # company runs one member, keeps its two files to itself, and gets its invite and the proposals by mail.
 set -eu
 export NITROSTATE_IDENTITY=members/identity.json
+for file in acme.key birch.key cobalt.key delta.key operators.proposal signatures.proposal; do
+  [ ! -e $file ] || { echo "$file exists already: move it away first" >&2; exit 1; }
+done
 
 # Each company gets an identity, which may pay from its own account and read the books, and a key as an operator.
 set --

@@ -73,8 +73,9 @@ async function update(): Promise<void> {
     const verdict = await file
       .arrayBuffer()
       .then((content) => judge(new Uint8Array(content), clusterId, seen))
-      .catch(({ message }: Error): Verdict => {
-        return { state: 'refused', title: 'This is no receipt of this ledger', facts: { Reason: message } }
+      .catch(({ message, details }: Error & { details?: { reason?: string } }): Verdict => {
+        const title = details?.reason === 'epoch' ? 'This receipt is too old' : 'This is no receipt of this ledger'
+        return { state: 'refused', title, facts: { Reason: message } }
       })
     // The id or the files may have changed meanwhile.
     if (own !== updates) return
