@@ -120,9 +120,8 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   AuthFailed: ({ reason }) =>
     reason === 'key' ? 'the key that has signed the command is no key of its user: it needs a new invite' : undefined,
   SignatureRequired: ({ role }) =>
-    role === undefined
-      ? undefined
-      : `the cluster requires signatures, and the role ${formatDetail(role)} of unsigned commands does not allow this one`,
+    `the cluster requires signatures${role === undefined ? '' : `, and the role ${formatDetail(role)} of unsigned commands does not allow this one`}; ` +
+    'only the command line and programs that connect with verify can sign',
   NoSpace: lackOfSpace,
   InvalidArgument: (details) => faultsInFrame.get(details['reason']) ?? exceededLimit(details),
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),

@@ -5,7 +5,7 @@
 import { isError, isNitroError, messageOf, type NitroError } from '../../base/index.ts'
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
-import { defaultHints, listCommands, operatorKeyHint, proposalHint, seeHelp } from './hints.ts'
+import { defaultHints, listCommands, operatorKeyHint, proposalHint, seeHelp, unknownKeyHint } from './hints.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { drawHint, drawMessage, packageHint } from './draw-hints.ts'
@@ -126,6 +126,7 @@ function defaultHintOf({ code, details }: NitroError, words: readonly string[]):
     return 'see "nitrostate gateway yjs --help"'
   if (details['reason'] === 'operator') return operatorKeyHint
   if (details['reason'] === 'operators') return proposalHint
+  if (code === 'AuthFailed' && details['reason'] === 'key') return unknownKeyHint
   if (details['isCertificateRefused'] === true) return defaultHints.CertificateInvalid
   const found = words
     .map((_word, at) => listCommands[words.slice(0, at + 1).join(' ')])

@@ -17,6 +17,7 @@ export const localNodeDownHint =
 export const operatorKeyHint =
   'give --operator-key the file that "nitrostate trust operator-key" made for an operator of this cluster'
 export const proposalHint = 'let the operators sign a proposal; see "nitrostate trust proposal --help"'
+export const unknownKeyHint = 'an administrator runs "nitrostate invite --user NAME --verify", and you log in with that'
 export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

@@ -157,7 +157,8 @@ function requireCommand(context: CliContext): Command {
         checkCanRequire(review, flags)
         await note(
           context,
-          'Any member could have added any of these. Remove what you do not recognize before you go on.',
+          'Any member could have added any of these. Remove what you do not recognize before you go on. ' +
+            'Open invites that are not listed, because they were made without --verify, will stop working.',
         )
         if (operatorKey !== undefined && (proposal ?? reviewed ?? yes) === undefined && context.stdin.isTerminal)
           await askYes(context, 'Trust these users, roles and keys from now on?')

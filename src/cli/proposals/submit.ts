@@ -28,7 +28,7 @@ export function requireComplete({ change, history }: Proposal): void {
   if (approval.isComplete) return
   throw withHint(
     new NitroError('PermissionDenied', `this proposal still needs the signatures of ${lackingText(approval)}`),
-    'each of them runs "nitrostate trust proposal sign FILE --operator-key KEY"',
+    'an operator signs with "nitrostate trust proposal sign FILE --operator-key KEY"',
   )
 }
 

@@ -98,13 +98,16 @@ function mustBeReserved(replica: Replica, group: Group, request: Founder): void 
 }
 
 /** BFT: admits a node only if the operator has already added it with a signed change. */
-function admittedBySignature({ configuration }: Group, request: Founder, proof: Uint8Array): CallValue {
+function admittedBySignature({ configuration, ordering }: Group, request: Founder, proof: Uint8Array): CallValue {
   const { address, name } = request
   const member = admitted(configuration, request)
   if (member !== undefined) return { id: member.id, configuration: encodeConfiguration(configuration), proof }
   const verb = memberByName(configuration, name) === undefined ? 'add' : 'replace'
-  const message = `${name} is no member yet: run "nitrostate member ${verb} ${name} ${address} --operator-key FILE"`
-  throw new NitroError('Unavailable', message)
+  const command =
+    (ordering.operators?.length ?? 0) > 1
+      ? `trust proposal create FILE --${verb} ${name}=${address}`
+      : `member ${verb} ${name} ${address} --operator-key FILE`
+  throw new NitroError('Unavailable', `${name} is no member yet: run "nitrostate ${command}"`)
 }
 
 function admitted(configuration: Configuration, process: Founder): Member | undefined {
