@@ -4,7 +4,7 @@ import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../api/index.ts'
 import { addressOf, isAbsentLearner } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
-import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
+import { nodeCertificates, readIdentityFile, updateIdentityFile } from '../identity/index.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { identityFileFor } from './identity.ts'
@@ -89,7 +89,7 @@ async function saveEndpoints(
   // Meanwhile, another command may have renewed the identity, or logged in elsewhere.
   const kept = await readIdentityFile(file.path)
   if (kept === undefined || !equalBytes(kept.authority, identity.content.authority)) return false
-  await writeIdentityFile(file.path, { ...kept, endpoints })
+  await updateIdentityFile(file.path, { ...kept, endpoints })
   return true
 }
 

@@ -4,7 +4,7 @@
  * key, which release 0.2.0 ignores, does not expire.
  */
 import { X509Certificate, createPrivateKey, randomUUID } from 'node:crypto'
-import { chmod, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, chown, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Fields, NitroError, fromHex, hex, messageOf, signingSecretBytes } from '../../base/index.ts'
 import type { IdentityKey } from '../../base/index.ts'
@@ -97,6 +97,33 @@ function readSigning(fields: Fields): IdentityKey {
 
 /** Replaces an identity file, or makes it with its directories. */
 export async function writeIdentityFile(path: string, content: IdentityFile): Promise<void> {
+  await writePrivateFile(path, textOf(content))
+}
+
+/**
+ * Stores news in an identity file that others may use too, so it keeps its owner, group and mode, and a link stays a link.
+ * Where the system refuses that, the file is replaced as by {@link writeIdentityFile}.
+ */
+export async function updateIdentityFile(path: string, content: IdentityFile): Promise<void> {
+  const text = textOf(content)
+  await replaceContent(path, text).catch(() => writePrivateFile(path, text))
+}
+
+async function replaceContent(path: string, text: string): Promise<void> {
+  const target = await realpath(path)
+  const { uid, gid, mode } = await stat(target)
+  const temporary = `${target}.${randomUUID()}`
+  try {
+    await writeFile(temporary, text, { mode: ownerOnly })
+    await chown(temporary, uid, gid)
+    await chmod(temporary, mode)
+    await rename(temporary, target)
+  } finally {
+    await rm(temporary, { force: true })
+  }
+}
+
+function textOf(content: IdentityFile): string {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
   const { key, certificate, authority, endpoints, next, previous, signing } = content
   const json = {
@@ -115,7 +142,7 @@ export async function writeIdentityFile(path: string, content: IdentityFile): Pr
       isRequired: signing.isRequired,
     },
   }
-  await writePrivateFile(path, `${JSON.stringify(json, null, 2)}\n`)
+  return `${JSON.stringify(json, null, 2)}\n`
 }
 
 /** Throws `InvalidArgument` if `path` is not writable. Call it first, so that a single-use invite is not wasted. */

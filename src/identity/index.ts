@@ -11,6 +11,7 @@ export {
   checkWritable,
   identityPath,
   readIdentityFile,
+  updateIdentityFile,
   writeIdentityFile,
   writePrivateFile,
 } from './identity-file.ts'

@@ -1,7 +1,8 @@
-import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, chown, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openIdentity } from '../../src/client/environment/open-identity.ts'
 import { identityPath, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts'
 import { codeOf } from '../node/auth/users.ts'
 
@@ -22,6 +23,23 @@ test('an identity file is read as it was written, and only its owner may read it
   await writeIdentityFile(path, content)
   expect(await readIdentityFile(path)).toEqual(content)
   expect((await stat(path)).mode & 0o777).toBe(0o600)
+})
+
+test('a client that stores an epoch keeps the owner, group and mode of its file, and follows a link', async () => {
+  const [path, link] = [join(directory, 'shared.json'), join(directory, 'link.json')]
+  const signed = {
+    ...content,
+    signing: { secret: new Uint8Array(32).fill(1), clusterId: new Uint8Array(32), epoch: 0 },
+  }
+  await writeIdentityFile(path, signed)
+  await chmod(path, 0o640)
+  if (process.getuid?.() === 0) await chown(path, 1234, 1234)
+  await symlink(path, link)
+  const { uid, gid, mode } = await stat(path)
+  await openIdentity(signed, { path }).remember({ epoch: 1 })
+  expect(await stat(path)).toMatchObject({ uid, gid, mode })
+  await openIdentity(signed, { path: link }).remember({ epoch: 2 })
+  expect((await readIdentityFile(path))?.signing?.epoch).toBe(2)
 })
 
 test('an identity file that an editor has saved with a byte-order mark is read, and one with a damaged key is named', async () => {

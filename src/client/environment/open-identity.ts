@@ -1,7 +1,7 @@
 /** Connects an identity to the file and the invite from which it gets another certificate when its own has expired. */
 import { systemClock } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
-import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
+import { decodeInvite, nodeCertificates, readIdentityFile, updateIdentityFile } from '../../identity/index.ts'
 import type { IdentityFile } from '../../identity/index.ts'
 import { Identity, enter } from '../index.ts'
 
@@ -20,7 +20,7 @@ export function openIdentity(
   return new Identity(content, {
     certificates: nodeCertificates,
     wallMs: () => clock.wallMs(),
-    save: path === undefined ? undefined : async (next) => writeIdentityFile(path, await withStoredKey(path, next)),
+    save: path === undefined ? undefined : async (next) => updateIdentityFile(path, await withStoredKey(path, next)),
     load: path === undefined ? undefined : () => readIdentityFile(path),
     redeem:
       invite &&
