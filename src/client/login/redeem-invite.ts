@@ -26,6 +26,8 @@ export interface InviteParts {
 }
 
 const attempts = 3
+/** Each lasts until a deadline, so together they outlast a restart of the members. */
+const certifyAttempts = 8
 /** What a cluster answers that was restored since it made the invite, perhaps onto Raft or an earlier release. */
 const restoredCodes: ReadonlySet<string> = new Set([
   'WrongCluster',
@@ -92,8 +94,21 @@ async function enterByKey(
     const args = { number, key: signingKey.publicKey, isDevice: false }
     await redeemByKey(checkOptions(options, nodePlatform), nodePlatform, key, pair, args)
   }
-  const content = await certify({ user, signingKey, trust }, certificates, options)
+  const ask = (): Promise<IdentityContent> => certify({ user, signingKey, trust }, certificates, options)
+  const content = await (isStanding ? ask() : patiently(ask))
   return { ...content, signing: { secret, clusterId, epoch, ...(!hasSecret(parts) && { isRequired: true }) } }
+}
+
+/** The invite may be used up now, and the key that it has admitted is lost if this fails. */
+async function patiently(ask: () => Promise<IdentityContent>): Promise<IdentityContent> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await ask()
+    } catch (error) {
+      const mayPass = isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')
+      if (attempt === certifyAttempts || !mayPass) throw error
+    }
+  }
 }
 
 async function enterBySecret(

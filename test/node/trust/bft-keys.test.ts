@@ -123,6 +123,19 @@ describe('an identity', () => {
     expect((await world.redeem(invite)).user).toBe('ada')
   })
 
+  test('gets its certificate although the members are away for a while after they have used up its invite', async () => {
+    await using world = new KeysWorld()
+    const admin = await world.begin()
+    const { invite } = await admin.trust.invite({ user: 'ada' })
+    const backAtMs = world.time.wallMs() + 30_000
+    for (const { nodeTrust } of world.members) {
+      const call = nodeTrust.service.call.bind(nodeTrust.service)
+      nodeTrust.service.call = (...request) =>
+        world.time.wallMs() < backAtMs ? Promise.reject(new NitroError('Unavailable', 'away')) : call(...request)
+    }
+    expect((await world.redeem(invite)).user).toBe('ada')
+  })
+
   test('keeps its key through a renewal, and stores the newest epoch', async () => {
     await using world = new KeysWorld()
     await world.begin()
