@@ -38,6 +38,9 @@ const spreadMs = 5_000
 /** How long the client waits for silent endpoints while others lead to another cluster. A restored cluster may be smaller. */
 const replacedAfterMs = 10_000
 const replacedAdvice = 'if that cluster was restored or recovered, restart this program, or connect a new client'
+/** The id is stored with the key, so a restart would not help. */
+const keyAdvice =
+  'if that cluster was restored or recovered, an identity needs "nitrostate login --renew --cluster ID", a device verify: { clusterId }, and a service a new invite'
 
 export interface ConnectorEvents {
   /** A connection is up: requests can be sent. */
@@ -253,7 +256,9 @@ export class Connector {
     // Such a node may become a member of any cluster while the connection lasts.
     if (theirs.clusterId.length === 0)
       return new NitroError('NotBootstrapped', `${theirs.name} belongs to no cluster yet`)
-    const message = `${theirs.name} belongs to another cluster than this client was connected to; ${replacedAdvice}`
+    const message = this.isWary
+      ? `${theirs.name} belongs to another cluster than the key of this client; ${keyAdvice}`
+      : `${theirs.name} belongs to another cluster than this client was connected to; ${replacedAdvice}`
     return new NitroError('WrongCluster', message)
   }
 

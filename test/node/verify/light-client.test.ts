@@ -135,7 +135,10 @@ describe('in a cluster of four', () => {
     expect(unknown).toMatchObject({ code: 'InvalidArgument', message: expect.stringContaining('clusterId') })
     const another = 'ab'.repeat(32)
     expect(await failure(cluster.connect({ clusterId: another }))).toMatchObject({ code: 'WrongCluster' })
-    expect(await failure(cluster.connect({ signer, clusterId: another }))).toMatchObject({ code: 'WrongCluster' })
+    expect(await failure(cluster.connect({ signer, clusterId: another }))).toMatchObject({
+      code: 'WrongCluster',
+      message: expect.stringContaining('login --renew --cluster ID'),
+    })
   })
 
   test('a history of another cluster is refused, even behind a hello with the right id', async () => {
