@@ -24,7 +24,7 @@ import type { DialName } from './dialing.ts'
 import type { Identity } from './login/identity.ts'
 import type { Credentials } from './login/login.ts'
 import type { OpenStorage, Platform, Verification } from './platform.ts'
-import { checkVerify } from './verify-options.ts'
+import { checkVerify, misplacedVerifyOptions } from './verify-options.ts'
 import type { VerifyOptions, VerifySettings } from './verify-options.ts'
 
 /** The clock, scheduler, random source and transport that a client uses. */
@@ -183,16 +183,7 @@ const connectRules = new OptionRules<ConnectOptions>(
     signal: 'signal',
     ports: 'object',
   },
-  {
-    unsupported: [
-      { names: ['onReceipt'], advice: 'write verify: { onReceipt }' },
-      {
-        names: ['clusterId', 'minEpoch', 'signer'],
-        advice: 'it belongs inside verify',
-        unless: (options) => options['verify'] === undefined,
-      },
-    ],
-  },
+  { unsupported: misplacedVerifyOptions },
 )
 
 export const endpointsMax = 64

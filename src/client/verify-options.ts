@@ -1,5 +1,6 @@
 /** The option `verify` of `connect`, and its validation. The code that verifies is in `verify/`, and is loaded on demand. */
-import { NitroError, OptionRules, fromHex } from '../../base/index.ts'
+import { NitroError, OptionRules, fromHex, isBytes } from '../../base/index.ts'
+import type { UnsupportedOptions } from '../../base/index.ts'
 import type { Signer } from './login/signer.ts'
 
 /** What `verify` takes in place of `true`. */
@@ -45,6 +46,14 @@ const verifyRules = new OptionRules<VerifyOptions>({
   onReceipt: 'function',
 })
 
+/** Refuses fields of `verify` that are written beside it. */
+export const misplacedVerifyOptions: readonly UnsupportedOptions[] = Object.keys(verifyRules.types).map((name) => ({
+  names: [name],
+  // Without `verify`, programs of earlier releases may have such a field for a purpose of their own.
+  unless: ({ verify }: Given) => verify === undefined || verify === false || name in Object(verify),
+  advice: `write verify: { ${name} }`,
+}))
+
 const loginsWithoutKey = ['user', 'password', 'token', 'owner', 'as'] as const
 
 type Given = { readonly verify?: boolean | VerifyOptions | undefined } & {
@@ -70,6 +79,10 @@ export function checkVerify(options: Given): VerifySettings | undefined {
     throw invalid('verify needs a key to sign with: give an identity, as "nitrostate login" makes it, or a device')
   if (signer !== undefined && typeof signer.sign !== 'function')
     throw invalid('verify.signer must be like { user, publicKey, sign }; is an await missing?')
+  if (signer !== undefined && (typeof signer.user !== 'string' || signer.user === ''))
+    throw invalid('verify.signer.user must be the name of the user who has the key')
+  if (signer !== undefined && !(isBytes(signer.publicKey) && signer.publicKey.length === 64))
+    throw invalid('verify.signer.publicKey must be 64 bytes, x and y; of a raw P-256 key, leave out the first byte')
   if (clusterId !== undefined && !/^[\da-f]{64}$/i.test(clusterId))
     throw invalid('verify.clusterId must have 64 hexadecimal digits, as "nitrostate status -o json" shows them')
   if (minEpoch !== undefined && !(Number.isSafeInteger(minEpoch) && minEpoch >= 0))

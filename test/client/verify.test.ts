@@ -13,11 +13,14 @@ test.each([
   ['together with agree', { verify: { signer }, agree: true }, 'leave out agree'],
   ['as a string', { verify: 'false' }, 'must be true, false'],
   ['with a misspelt field', { verify: { signer, onReciept: () => undefined } }, 'onReceipt'],
-  ['with onReceipt beside it', { verify: { signer }, onReceipt: () => undefined }, 'verify: { onReceipt }'],
-  ['with minEpoch beside it', { verify: { signer }, minEpoch: 1 }, 'belongs inside verify'],
   ['with a short cluster id', { verify: { signer, clusterId: 'abcd' } }, '64 hexadecimal digits'],
   ['with a negative epoch', { verify: { signer, minEpoch: -1 } }, 'minEpoch is -1'],
   ['with the promise of a signer', { verify: { signer: Promise.resolve(signer) } }, 'signer'],
+  ['with a signer without a user', { verify: { signer: { ...signer, user: undefined } } }, 'signer.user'],
+  ['with a raw public key', { verify: { signer: { ...signer, publicKey: new Uint8Array(65) } } }, '64 bytes'],
+  ['with onReceipt beside it', { verify: { signer }, onReceipt: () => undefined }, 'write verify: { onReceipt }'],
+  ['with clusterId beside it', { verify: { signer }, clusterId: 'ab'.repeat(32) }, 'write verify: { clusterId }'],
+  ['with minEpoch beside it', { verify: { signer }, minEpoch: 3 }, 'write verify: { minEpoch }'],
 ])('verify is refused %s, before anything is dialed', async (_, options, advice) => {
   const transport = {
     dial: () => Promise.reject(new Error('dialed')),
