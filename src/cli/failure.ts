@@ -5,7 +5,15 @@
 import { isError, isNitroError, messageOf, type NitroError } from '../../base/index.ts'
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
-import { defaultHints, listCommands, operatorKeyHint, proposalHint, seeHelp, unknownKeyHint } from './hints.ts'
+import {
+  defaultHints,
+  listCommands,
+  operatorKeyHint,
+  proposalHint,
+  refusedOrderHint,
+  seeHelp,
+  unknownKeyHint,
+} from './hints.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { drawHint, drawMessage, packageHint } from './draw-hints.ts'
@@ -124,6 +132,7 @@ function inactiveFeatureMessage({ code, details }: NitroError, words: readonly s
 function defaultHintOf({ code, details }: NitroError, words: readonly string[]): string {
   if (code === 'UnsupportedFormat' && details['kind'] === documentKinds.yjs)
     return 'see "nitrostate gateway yjs --help"'
+  if (details['isOrder'] === true) return refusedOrderHint
   if (details['reason'] === 'operator') return operatorKeyHint
   if (details['reason'] === 'operators') return proposalHint
   if (code === 'AuthFailed' && details['reason'] === 'key') return unknownKeyHint

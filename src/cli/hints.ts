@@ -18,6 +18,7 @@ export const operatorKeyHint =
   'give --operator-key the file that "nitrostate trust operator-key" made for an operator of this cluster'
 export const proposalHint = 'let the operators sign a proposal; see "nitrostate trust proposal --help"'
 export const unknownKeyHint = 'an administrator runs "nitrostate invite --user NAME --verify", and you log in with that'
+export const refusedOrderHint = 'this change is used up: give the order anew, and have the operators sign it again'
 export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

@@ -183,7 +183,9 @@ const connectRules = new OptionRules<ConnectOptions>(
     signal: 'signal',
     ports: 'object',
   },
-  { unsupported: misplacedVerifyOptions },
+  {
+    unsupported: [...misplacedVerifyOptions, { names: ['verified'], type: 'boolean', advice: 'did you mean verify?' }],
+  },
 )
 
 export const endpointsMax = 64

@@ -204,8 +204,14 @@ test('a refused order to require signatures is reported, also if the member hide
   vi.spyOn(PendingChange.prototype, 'applied').mockImplementation(function (change) {
     applied.call(this, { ...change, refusal: undefined })
   })
-  expect((await run('trust proposal submit @p')).err).toContain('signatures are not required')
-  expect((await run('trust proposal submit @p')).err).toContain('signatures are not required')
+  const refused = {
+    code: 5,
+    err: expect.stringMatching(/refused, or undone since: Require users.*\nhint: this change is used up/),
+  }
+  expect([await run('trust proposal submit @p'), await run('trust proposal submit @p')]).toMatchObject([
+    refused,
+    refused,
+  ])
 })
 
 test('sign asks on a terminal, and keeps the mail around the proposal', async () => {

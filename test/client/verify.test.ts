@@ -11,6 +11,7 @@ test.each([
   ['with a password', { verify: { signer }, user: 'ada', password: 'word' }, 'user is none'],
   ['with a token', { verify: true, token: 'token' }, 'token is none'],
   ['together with agree', { verify: { signer }, agree: true }, 'leave out agree'],
+  ['under a similar name', { verified: true }, 'did you mean verify?'],
   ['as a string', { verify: 'false' }, 'must be true, false'],
   ['with a misspelt field', { verify: { signer, onReciept: () => undefined } }, 'onReceipt'],
   ['with a short cluster id', { verify: { signer, clusterId: 'abcd' } }, '64 hexadecimal digits'],

@@ -109,7 +109,7 @@ function submitCommand(context: CliContext): Command {
             await requireHolders(context, admin, shared, leaving, joining.length)
           await submit(admin, proposal, { timeoutMs })
         }
-        await confirmOrders(context, client, command, proposal)
+        await confirmOrders({ context, client, command }, proposal)
         const sentence = wasApplied ? 'The cluster has applied this proposal before.' : 'The change is in force.'
         return printDone(context, output, { submitted: idOf(proposal), epoch: epoch + 1 }, sentence)
       })

@@ -52,7 +52,7 @@ export async function giveOrders(
   if (!approvalOf(history.operators, proposal.change).isComplete)
     throw withHint(severalOperators(history.operators.length), proposalHint)
   await submit(admin, proposal, { timeoutMs })
-  await confirmOrders(context, client, command, proposal)
+  await confirmOrders({ context, client, command }, proposal)
   return 'applied'
 }
 
