@@ -127,15 +127,7 @@ const furtherEntries = new Set([
   'src/platform/gateway/http/listening.ts',
   'src/platform/mesh/web.ts',
   'src/node/trust/operator-certificates.ts',
-  'src/proofs/block-proof.ts',
-  'src/proofs/epochs.ts',
-  'src/proofs/member-table.ts',
-  'src/proofs/merkle-tree.ts',
-  'src/proofs/operators.ts',
-  'src/proofs/receipt-head.ts',
-  'src/proofs/receipted-answer.ts',
-  'src/proofs/signed-change.ts',
-  'src/proofs/table-after.ts',
+  'src/proofs/portable.ts',
   'src/proofs/verify-receipt.ts',
   'src/replica/modules/index.ts',
   'src/replica/simplex/index.ts',
@@ -325,27 +317,32 @@ function heldIn(output: Outputs[string] | undefined): string[] {
   return Object.entries(output?.inputs ?? {}).flatMap(([path, { bytesInOutput }]) => (bytesInOutput > 0 ? [path] : []))
 }
 
+/** The files and packages that an entry point imports, without those that it loads on demand. */
+async function loadedAtOnce(entry: string): Promise<string[]> {
+  const { metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: [entry],
+    outdir: 'dist',
+    logLevel: 'silent',
+    bundle: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+  })
+  const loaded = new Set([entry])
+  for (const path of loaded) {
+    for (const one of metafile.inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path)
+  }
+  return [...loaded]
+}
+
 describe('the platform of services', () => {
   test('loads a node only when an app opens one', async () => {
-    const entry = 'src/platform/service/index.ts'
-    const { metafile } = await build({
-      absWorkingDir: root,
-      entryPoints: [entry],
-      outdir: 'dist',
-      logLevel: 'silent',
-      bundle: true,
-      write: false,
-      metafile: true,
-      format: 'esm',
-      platform: 'node',
-      packages: 'external',
-    })
-    const loaded = new Set([entry])
-    for (const path of loaded) {
-      for (const one of metafile.inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path)
-    }
+    const loaded = await loadedAtOnce('src/platform/service/index.ts')
     expect(loaded).toContain('src/platform/service/state.ts')
-    expect([...loaded].filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
+    expect(loaded.filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
   })
 })
 
@@ -396,6 +393,14 @@ describe('the client', () => {
     const held = Object.values(metafile.outputs).flatMap(heldIn)
     expect(held).toContain('src/proofs/epochs.ts')
     expect(held.filter((path) => serverOnly.test(path))).toEqual([])
+  })
+
+  test('Ed25519 in JavaScript is loaded only by those who verify', async () => {
+    for (const entry of ['src/index.ts', 'src/cli/program.ts']) {
+      const loaded = await loadedAtOnce(entry)
+      expect(loaded).toContain('src/proofs/index.ts')
+      expect(loaded.filter((path) => /^@noble\/curves|^src\/client\/verify\//.test(path))).toEqual([])
+    }
   })
 
   let page: ReturnType<typeof buildPage> | undefined

@@ -1,7 +1,7 @@
 /** What `nitrostate status` and `member list` say about the view, the quorum and the evidence of a BFT cluster. */
 import { type BftSummary, currentEvidence, largestGroup, votesText } from '../api/codec.ts'
 import type { NodeStatus, ProvenLie } from '../api/index.ts'
-import { operatorsNeeded } from '../proofs/operators.ts'
+import { operatorsNeeded } from '../proofs/index.ts'
 
 export function quorumNote({ view, members, tolerated, hasQuorum }: BftSummary): string {
   const quorum = `BFT, view ${view}: a quorum is ${members - tolerated} of ${members}`

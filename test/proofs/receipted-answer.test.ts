@@ -8,9 +8,9 @@ import {
   decodeReceiptedAnswer,
   headText,
   leafHash,
-  portablePorts,
   writeReceiptedAnswer,
 } from '../../src/proofs/index.ts'
+import { portablePorts } from '../../src/proofs/portable.ts'
 import { decodeReceipt } from '../../src/proofs/receipt.ts'
 import { nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
 import { codeOf } from '../replica/support.ts'

@@ -1,8 +1,7 @@
 /** Says in plain words all that a proposal changes, and who has signed it. */
 import { equalBytes, escapeText, hex } from '../../../base/index.ts'
-import { approvalOf, hasKey, lackingText, operatorsNeeded } from '../../proofs/operators.ts'
-import { fingerprintOf } from '../../proofs/signed-change.ts'
-import type { Operator } from '../../proofs/signed-change.ts'
+import { approvalOf, fingerprintOf, hasKey, lackingText, operatorsNeeded } from '../../proofs/index.ts'
+import type { Operator } from '../../proofs/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, type OutputFormat } from '../output.ts'

@@ -7,13 +7,19 @@
 import { ByteReader, ByteWriter, NitroError, equalBytes, fromHex, hex, present } from '../../../base/index.ts'
 import type { NodeCard } from '../../api/index.ts'
 import type { OperatorKey } from '../../identity/index.ts'
-import { Epochs, fixedMembershipMessage } from '../../proofs/epochs.ts'
-import type { EpochsPorts } from '../../proofs/epochs.ts'
-import type { Configuration } from '../../proofs/member-table.ts'
-import { checkOperators, checkSignatures, hasKey } from '../../proofs/operators.ts'
-import { changeText, decodeChange, withSignatures } from '../../proofs/signed-change.ts'
-import type { Change, OperatorSignature, SignedChange } from '../../proofs/signed-change.ts'
-import { checkAddresses, tableAfter } from '../../proofs/table-after.ts'
+import {
+  Epochs,
+  changeText,
+  checkAddresses,
+  checkOperators,
+  checkSignatures,
+  decodeChange,
+  fixedMembershipMessage,
+  hasKey,
+  tableAfter,
+  withSignatures,
+} from '../../proofs/index.ts'
+import type { Change, Configuration, EpochsPorts, OperatorSignature, SignedChange } from '../../proofs/index.ts'
 import { checkForMachine } from '../../replica/index.ts'
 import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
 

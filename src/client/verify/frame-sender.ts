@@ -17,9 +17,8 @@ import {
   frameTextToSign,
   okStatus,
 } from '../../../execution/codec.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
 import { checkAnswer, decodeReceiptedAnswer } from '../../proofs/index.ts'
-import type { Outcome, ProofPorts, ProvenAnswer, SentFrame } from '../../proofs/index.ts'
+import type { Epochs, Outcome, ProofPorts, ProvenAnswer, SentFrame } from '../../proofs/index.ts'
 import { errorOfResult, isRetryable } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'
 import type { Signer } from '../login/signer.ts'

@@ -7,7 +7,7 @@
  */
 import { NitroError, capabilities } from '../../../base/index.ts'
 import { isUrl, linkMessage } from '../../../net/index.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 import type { Connection } from '../connection.ts'
 import { Connector } from '../connector.ts'
 import { shuffled } from '../dialing.ts'

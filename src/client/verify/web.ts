@@ -1,5 +1,5 @@
 /** The option `verify` in web pages. Receipts are checked in plain JavaScript, since not every browser has Ed25519. */
-import { portablePorts } from '../../proofs/index.ts'
+import { portablePorts } from '../../proofs/portable.ts'
 import type { Verification } from '../platform.ts'
 import { verificationWith } from './open.ts'
 

@@ -26,7 +26,7 @@ import type {
   Role,
   WatchList,
 } from '../../api/index.ts'
-import { severalOperators } from '../../proofs/operators.ts'
+import { severalOperators } from '../../proofs/index.ts'
 import {
   backup,
   callOnce,

@@ -8,7 +8,7 @@ import type { Handshakes } from '../members/handshakes.ts'
 import { planJoin, slotFor } from '../members/membership.ts'
 import { decodeOffer } from '../members/offers.ts'
 import { membersMax } from '../ports/discovery-options.ts'
-import { isMemberName } from '../../proofs/member-table.ts'
+import { isMemberName } from '../../proofs/index.ts'
 import { decodeFounder } from './greeting.ts'
 
 /** One call is enough, unlike with `join`: the name contains the incarnation, so a late request takes nobody's slot. */

@@ -7,7 +7,7 @@
 import { NitroError, concatBytes, hex, utf8 } from '../../../base/index.ts'
 import { keyOf, thresholdOf } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
-import { severalOperators } from '../../proofs/operators.ts'
+import { severalOperators } from '../../proofs/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { DrawsContext } from './context.ts'
 import { inabilities, whyNoDealing } from './failure-reasons.ts'

@@ -1,7 +1,7 @@
 /** Checks the parts of a signed change that only members understand. The command line checks them before anybody signs. */
 import { NitroError } from '../../../base/index.ts'
 import { checkOrder, checkedRate } from '../../../execution/index.ts'
-import type { Change } from '../../proofs/signed-change.ts'
+import type { Change } from '../../proofs/index.ts'
 
 /** Orders stay in the member history for ever, and so in every receipt. */
 const orderBytesMax = 16 * 1024

@@ -5,10 +5,31 @@
 import { ByteReader, ByteWriter, assert } from '../../../base/index.ts'
 import { emptyConfState } from '../../../consensus/index.ts'
 import type { ConfState } from '../../../consensus/index.ts'
-import { isClaimed, readMembers, removedMax, writeMembers } from '../../proofs/member-table.ts'
-import type { Configuration, Member } from '../../proofs/member-table.ts'
+import { isClaimed, readMembers, removedMax, writeMembers } from '../../proofs/index.ts'
+import type { Configuration, Member } from '../../proofs/index.ts'
 
-export * from '../../proofs/member-table.ts'
+export {
+  decodeConfiguration,
+  encodeConfiguration,
+  firstRevisionOf,
+  foundingBytes,
+  foundingConfiguration,
+  isClaimed,
+  isMemberName,
+  memberById,
+  memberByName,
+  membersIn,
+  operatorEntry,
+  operatorOf,
+  readMembers,
+  removedMax,
+  revisionEntry,
+  sortFounders,
+  unclaimed,
+  wasRemoved,
+  writeMembers,
+} from '../../proofs/index.ts'
+export type { Configuration, Founder, Member } from '../../proofs/index.ts'
 
 /** The member table's part of a configuration entry: the fields that a Raft change cannot carry. */
 export interface MemberChange {

@@ -15,7 +15,7 @@ import { bodyOf, signatureOfEntry, signedBatchesFlag, signedEntry } from '../../
 import type { MemberStatus } from '../members/member-status.ts'
 import { headBytes } from './batches.ts'
 import type { Batch, Verdict } from './batches.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 import type { Signing } from './signatures.ts'
 
 export interface BatchSignaturesOptions extends Signing {

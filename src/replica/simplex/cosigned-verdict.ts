@@ -8,7 +8,7 @@ import { builtins, decodeCosigned, maxCommandBytes, membersVersionOf, systemMeth
 import type { Cosigned } from '../../../execution/index.ts'
 import { cosignedText, signersNeeded } from '../cosigning/signatures.ts'
 import type { Verdict } from './batches.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 
 export interface CosignedVoter {
   readonly crypto: Crypto

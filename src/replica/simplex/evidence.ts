@@ -9,7 +9,7 @@ import { decodeNote, encodeNote, votesConflict } from '../../../consensus/simple
 import type { Equivocation, MemberId, Vote } from '../../../consensus/simplex/index.ts'
 import type { ProvenLie } from '../../api/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 
 const name = 'evidence'
 const magic = 0x4e534531

@@ -16,8 +16,8 @@ import { stampEntry } from '../../../execution/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import { headBytes, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
-import { readBlockProof, writeBlockProof } from '../../proofs/block-proof.ts'
-import type { BlockProof } from '../../proofs/block-proof.ts'
+import { readBlockProof, writeBlockProof } from '../../proofs/index.ts'
+import type { BlockProof } from '../../proofs/index.ts'
 import type { RecoveryPoint } from './notes.ts'
 
 /** The minimum interval between writes. */

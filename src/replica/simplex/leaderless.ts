@@ -3,7 +3,7 @@
  * accepts only membership changes that the operator has signed.
  */
 import { NitroError } from '../../../base/index.ts'
-import type { Operator } from '../../proofs/signed-change.ts'
+import type { Operator } from '../../proofs/index.ts'
 import type { MemberPlan, SignedMembers } from '../commands/ordering.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { VoterSet } from './voter-set.ts'

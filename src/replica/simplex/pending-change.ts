@@ -5,11 +5,11 @@
  */
 import { NitroError, equalBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
 import type { Content, Validity } from '../../../consensus/simplex/index.ts'
-import { decodeChange, isRefusal } from '../../proofs/signed-change.ts'
+import { decodeChange, isRefusal } from '../../proofs/index.ts'
+import type { Epochs } from '../../proofs/index.ts'
 import { checkForMachine } from '../members/change-checks.ts'
 import type { AppliedChange } from './apply-change.ts'
 import type { Batches } from './batches.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
 import type { ProposalDelay } from './proposal-delay.ts'
 
 interface ChangeRequest {

@@ -15,7 +15,7 @@ import { ByteReader, ByteWriter, equalBytes } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
 import { faultyOf, quorumOf } from '../../../consensus/simplex/index.ts'
 import type { MemberId, Simplex } from '../../../consensus/simplex/index.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 
 const domain = 'nitrostate bft read 1'
 const nonceBytes = 16

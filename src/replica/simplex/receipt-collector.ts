@@ -8,10 +8,8 @@
 import { ByteWriter, NitroError } from '../../../base/index.ts'
 import type { Clock, Metrics } from '../../../base/index.ts'
 import { okStatus } from '../../../execution/index.ts'
-import type { MerkleTree } from '../../proofs/merkle-tree.ts'
-import { headText, signaturesNeeded } from '../../proofs/receipt-head.ts'
-import type { Head, MemberSignature, Signers } from '../../proofs/receipt-head.ts'
-import { writeReceiptedAnswer } from '../../proofs/receipted-answer.ts'
+import { headText, signaturesNeeded, writeReceiptedAnswer } from '../../proofs/index.ts'
+import type { Head, MemberSignature, MerkleTree, Signers } from '../../proofs/index.ts'
 import type { HeldFrame } from './entry-frames.ts'
 
 export interface ReceiptCollectorOptions {

@@ -3,7 +3,7 @@
  */
 import { voteText } from '../../../consensus/simplex/index.ts'
 import type { MemberId, Message, SimplexPorts, Vote } from '../../../consensus/simplex/index.ts'
-import type { Epochs } from '../../proofs/epochs.ts'
+import type { Epochs } from '../../proofs/index.ts'
 
 export interface Signing {
   /** Signs as this member. */

@@ -3,14 +3,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 import type { ErrorCode } from '../../../base/index.ts'
 import { decodeCommand, encodeSessionArgs, errorResult, okStatus } from '../../../execution/codec.ts'
-import {
-  MerkleTree,
-  decodeReceiptedAnswer,
-  leafHash,
-  portablePorts,
-  writeReceiptedAnswer,
-} from '../../../src/proofs/index.ts'
+import { MerkleTree, decodeReceiptedAnswer, leafHash, writeReceiptedAnswer } from '../../../src/proofs/index.ts'
 import type { Outcome } from '../../../src/proofs/index.ts'
+import { portablePorts } from '../../../src/proofs/portable.ts'
 import { encodeLeaderHint, frameKinds } from '../../../src/wire/index.ts'
 import { signerFor } from '../../support/signers.ts'
 import { VerifiedCluster, addresses, failure } from './cluster.ts'
