@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { emptyBytes, encodeValue, hex, utf8 } from '../../base/index.ts'
-import { decodeResult, encodeSignatureRule, encodeSignedOpenArgs } from '../../execution/index.ts'
+import { decodeResult, encodeSignatureRule, encodeSignedOpenArgs, maxCommandBytes } from '../../execution/index.ts'
 import { decodeReceiptedAnswer } from '../../src/proofs/index.ts'
 import { portablePorts } from '../../src/proofs/portable.ts'
 import { changeText, withSignatures } from '../../src/proofs/signed-change.ts'
@@ -15,7 +15,7 @@ import { Divergence } from '../../src/replica/divergence/divergence.ts'
 import { Receipts } from '../../src/replica/simplex/receipts.ts'
 import { nodeKeys } from '../../src/storage/index.ts'
 import { runInHarness } from '../cli/harness.ts'
-import { call, codeOf, numbered, sessionId } from '../execution/harness.ts'
+import { call, codeOf, numbered, put, sessionId } from '../execution/harness.ts'
 import { checkByReference } from '../proofs/reference-checker.ts'
 import { signedFrame, signedGet } from '../support/frames.ts'
 import { keyFor, signerFor } from '../support/signers.ts'
@@ -63,6 +63,8 @@ describe('a member', () => {
       executed: 'no',
     })
     expect(await submit(cluster.node, good.subarray(0, -1))).toMatchObject({ code: 'MalformedFrame' })
+    const half = put('k', new Uint8Array(maxCommandBytes / 2), numbered(1, 1))
+    expect((await send([half, half])).code).toBe('RequestTooLarge')
     for (const [inner, code] of [
       [good, 'InvalidArgument'],
       [Uint8Array.of(0, 1, 99), 'UnsupportedFormat'],

@@ -5,7 +5,7 @@ import { writeBlockProof } from '../../src/proofs/block-proof.ts'
 import { Epochs } from '../../src/proofs/epochs.ts'
 import { operatorEntry } from '../../src/proofs/member-table.ts'
 import { signChange } from '../../src/proofs/signed-change.ts'
-import { endOf, founded, member, operator, ports, signAs, signed, withOperators } from './history.ts'
+import { certificateOf, endOf, founded, member, operator, ports, signAs, signed, withOperators } from './history.ts'
 
 /** The founder adds n5, and then n1 leaves while two operators take over. */
 function afterTwoChanges(epochs = founded()): Epochs {
@@ -73,6 +73,21 @@ test('an epoch ends only with a quorum of its members and enough operators', () 
     expect(() => epochs.learn(endOf(epochs, change, voters))).toThrow('too few votes')
   expect(() => epochs.learn(endOf(epochs, signed(epochs, {}, [0, 1])))).toThrow('still needs')
   expect(epochs.newest).toBe(1)
+})
+
+test('an epoch ends only with a block that is final, by its own votes or by those for a descendant', () => {
+  const epochs = founded()
+  const { block } = endOf(epochs, signed(epochs, {}, [0]))
+  const stranger = { ...block, view: 4, change: undefined }
+  const child = { ...stranger, parentHash: epochs.hashOf(block) }
+  const learn =
+    (tail, ...votes) =>
+    () =>
+      epochs.learn({ block, tail, certificate: certificateOf(epochs, ...votes) })
+  expect(learn([], block, [1, 2, 3], 'notarize')).toThrow('too few votes')
+  expect(learn([], stranger)).toThrow('too few votes')
+  expect(learn([stranger], stranger)).toThrow('no end of epoch 0')
+  expect(learn([child], child)).not.toThrow()
 })
 
 test("false addresses of the founders get neither into a known history nor into a later change's way", () => {

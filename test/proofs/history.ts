@@ -1,7 +1,7 @@
 /** Makes member histories without a cluster. A member's keys derive from its id, and an operator's from its number. */
 import { latin1 } from '../../base/index.ts'
-import { encodeBlock, voteText } from '../../consensus/simplex/index.ts'
-import type { Block } from '../../consensus/simplex/index.ts'
+import { voteText } from '../../consensus/simplex/index.ts'
+import type { Block, Vote } from '../../consensus/simplex/index.ts'
 import type { BlockProof } from '../../src/proofs/block-proof.ts'
 import { Epochs } from '../../src/proofs/epochs.ts'
 import type { EpochsPorts } from '../../src/proofs/epochs.ts'
@@ -12,7 +12,7 @@ import { nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
 
 export const ports: EpochsPorts = { crypto: nodeCrypto, verify: (...args) => nodeKeys.verify(...args) }
 
-const pairOf = (seed: number) => nodeKeys.pair(new Uint8Array(32).fill(seed))
+export const pairOf = (seed: number) => nodeKeys.pair(new Uint8Array(32).fill(seed))
 
 export const member = (id: number) => ({
   name: `n${id}`,
@@ -43,12 +43,22 @@ export function endOf(epochs: Epochs, change: Uint8Array, voters = epochs.voters
   const { clusterId, newest: epoch } = epochs
   const place = { epoch, view: 3, parentView: 1, parentHash: latin1(clusterId), index: 2, logTime: 0, wallTime: 0 }
   const block: Block = { ...place, batches: [], change }
-  const subject = { kind: 'finalize', epoch, view: 3, hash: latin1(nodeCrypto.sha256(encodeBlock(block))) } as const
+  return { block, certificate: certificateOf(epochs, block, voters), tail: [] }
+}
+
+/** The votes of these members for a block. */
+export function certificateOf(
+  epochs: Epochs,
+  block: Block,
+  voters = epochs.votersOf(),
+  kind: Vote['kind'] = 'finalize',
+): BlockProof['certificate'] {
+  const subject = { kind, epoch: block.epoch, view: block.view, hash: epochs.hashOf(block) }
   const votes = voters.map((signer) => {
     const vote = { ...subject, clock: 0, wall: 0 }
-    return { ...vote, signer, signature: pairOf(signer).sign(voteText(clusterId, vote)) }
+    return { ...vote, signer, signature: pairOf(signer).sign(voteText(epochs.clusterId, vote)) }
   })
-  return { block, certificate: { ...subject, votes }, tail: [] }
+  return { ...subject, votes }
 }
 
 /** A cluster whose founder has made operators 0 to `count` - 1 its operators. */

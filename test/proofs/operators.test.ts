@@ -28,6 +28,12 @@ test('a key counts once, however often it signs and under whatever name it is li
   expect(check(epochs, signed(epochs, { operators }, [0, 1, 2]))).toThrow('o1 and twin have the same key')
 })
 
+test('two operators have different names', () => {
+  const epochs = founded()
+  const operators = [operator(0), { ...operator(1), name: 'o0' }]
+  expect(check(epochs, signed(epochs, { operators }, [0, 1]))).toThrow('two operators are called o0')
+})
+
 test('new operators must all sign, and do not count for the present ones', () => {
   const epochs = withOperators(4)
   const change = { operators: [0, 4, 5].map(operator) }

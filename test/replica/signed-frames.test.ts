@@ -154,6 +154,13 @@ describe('the collector of signatures, among seven members', () => {
     expect(state.heard.at(-1)).toBe('52 by 2,4,5')
   })
 
+  test('keeps no more early signatures of a peer than its room holds', () => {
+    const { apply, collector, state } = setUp()
+    for (const index of [50, 51, 1]) collector.receive(2, index, right)
+    apply(1)
+    expect(state.verified).toBe(0)
+  })
+
   test('gives up as "maybe" when too much waits, or for too long', () => {
     const { apply, clock, collector, state } = setUp()
     for (const index of [1, 2, 3]) apply(index)

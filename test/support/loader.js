@@ -25,9 +25,17 @@ const recipe = JSON.stringify([version, settings])
 const cache = fileURLToPath(new URL('../../node_modules/.cache/nitrostate-tests', import.meta.url))
 mkdirSync(cache, { recursive: true })
 
+/**
+ * The sources that a mutant replaces, by their paths (`test/sim/mutants/test-judge.ts`).
+ * @type {Record<string, string | undefined>}
+ */
+const replaced = process.env['NITROSTATE_MUTANT']
+  ? JSON.parse(readFileSync(process.env['NITROSTATE_MUTANT'], 'utf8'))
+  : {}
+
 /** @param {string} path */
 function compiled(path) {
-  const text = readFileSync(path, 'utf8')
+  const text = replaced[path] ?? readFileSync(path, 'utf8')
   const kept = join(cache, createHash('sha1').update(`${recipe}\0${path}\0${text}`).digest('hex'))
   if (existsSync(kept)) return readFileSync(kept, 'utf8')
   const { code } = transformSync(text, { ...settings, loader: path.endsWith('.tsx') ? 'tsx' : 'ts', sourcefile: path })

@@ -63,3 +63,20 @@ test('a challenge counts for a minute', async () => {
   world.time = 60_000
   expect(await codeOf(answer(world.devices, late))).toBe('AuthFailed')
 })
+
+test('a challenge is answered once, and only by the key of the device', async () => {
+  const { devices } = box()
+  const challenge = devices.challenge(device)
+  const forged = nodeSignatures.pair(utf8('another key')).sign(utf8(challenge))
+  expect(await codeOf(devices.login(device, challenge, forged))).toBe('AuthFailed')
+  expect(await codeOf(answer(devices, challenge))).toBe('ok')
+  expect(await codeOf(answer(devices, challenge))).toBe('AuthFailed')
+})
+
+test('a challenge counts only as a member has issued it for this device', async () => {
+  const { devices } = box()
+  const issued = Buffer.from(devices.challenge(device), 'base64url')
+  const madeUp = Buffer.from(issued.with(1, issued[1] ^ 1)).toString('base64url')
+  for (const challenge of [madeUp, devices.challenge('another device')])
+    expect(await codeOf(answer(devices, challenge))).toBe('AuthFailed')
+})

@@ -1,4 +1,5 @@
-/** Lists all mutants: the deliberate bugs that the simulator's checkers must catch. */
+/** Lists all mutants: the deliberate bugs that the simulator's checkers or the tests must catch. */
+import { clientChecks } from './client-checks.ts'
 import { cosigned } from './cosigned.ts'
 import { disk } from './disk.ts'
 import { divergence } from './divergence.ts'
@@ -7,16 +8,19 @@ import { bftDraws } from './bft-draws.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
 import { fuel } from './fuel.ts'
+import { frameChecks } from './frame-checks.ts'
 import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
+import { keyChecks } from './key-checks.ts'
 import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
 import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
-import type { Mutant } from './mutant.ts'
+import type { Mutant, TestedMutant } from './mutant.ts'
+import { proofChecks } from './proof-checks.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
@@ -68,3 +72,5 @@ export const mutants: readonly Mutant[] = [
   ...gray,
   ...replicas,
 ]
+
+export const testedMutants: readonly TestedMutant[] = [...frameChecks, ...keyChecks, ...proofChecks, ...clientChecks]

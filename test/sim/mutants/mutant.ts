@@ -1,6 +1,6 @@
 /**
- * Defines a mutant, a deliberately broken variant of the product: its source patches, why they are a bug, and which
- * properties they violate.
+ * Defines a mutant, a deliberately broken variant of the product: its source patches, why they are a bug, and what
+ * must notice them.
  */
 import type { Property } from '../../../src/testing/checkers/checker.ts'
 import type { DivergenceProperty } from '../divergence/checker.ts'
@@ -18,21 +18,36 @@ export interface Patch {
 }
 
 /** A broken variant. */
-export interface Mutant {
+export interface Variant {
   readonly name: string
   /** Why this is a bug, in a sentence. */
   readonly why: string
+  readonly patches: readonly Patch[]
+}
+
+/** A variant that the simulator must catch. */
+export interface Mutant extends Variant {
   /** The climate in which the bug does harm. */
   readonly climate: Climate
-  readonly patches: readonly Patch[]
   /** The properties that it violates. The mutant is caught when a checker reports one of them. */
   readonly breaks: readonly (Property | MeshProperty | DivergenceProperty | ReplicaProperty)[]
   /** Properties that must still hold, because another safeguard of the product protects them. */
   readonly keeps?: readonly Property[]
 }
 
+/** The tests of a file; with `only`, those that have this text in their names. */
+export interface Tests {
+  readonly file: string
+  readonly only?: string
+}
+
+/** A variant that lacks a check which no simulated run needs. It is caught when one of its tests fails. */
+export interface TestedMutant extends Variant {
+  readonly tests: Tests
+}
+
 /** A file with its patches applied. Throws if one of them does not fit exactly once. */
-export function patched(file: string, text: string, mutant: Mutant): string {
+export function patched(file: string, text: string, mutant: Variant): string {
   let out = text
   for (const { find, replace } of mutant.patches.filter((one) => one.file === file)) {
     const parts = out.split(find)

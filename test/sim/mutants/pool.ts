@@ -13,7 +13,7 @@ export interface SeedResult {
 
 /** A run that takes longer than this is given up: some mutants spin. */
 const seedLimitMs = 120_000
-const niceness = Number(process.env['NICENESS'] ?? 10)
+export const niceness = Number(process.env['NICENESS'] ?? 10)
 
 /** Runs seeds [from, from + count) until one violates a property in `wanted`. Calls `each` with every result. */
 export async function runSeeds(

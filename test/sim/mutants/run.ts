@@ -1,17 +1,19 @@
 /**
- * Mutation testing of the checkers: `npm run sim:mutants [-- --only NAME,NAME] [--jobs 2] [--seeds 200] [--list]`.
+ * Mutation testing of the checkers: `npm run sim:mutants [-- --only NAME,NAME] [--jobs 2] [--seeds 200] [--tested] [--list]`.
  *
  * Each mutant runs in its climate with seeds 0, 1, ... until a checker reports one of the properties that it should
  * violate; a crash of the run or a node that ends by itself is not enough. The unpatched product has to pass all seeds
- * up to the last one needed. Ends with a table and `N passed, N failed`.
+ * up to the last one needed. A mutant that names tests is caught when one of them fails, and all pass without it.
+ * `--tested` runs only those. Ends with a table and `N passed, N failed`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { mutants } from './all.ts'
+import { mutants, testedMutants } from './all.ts'
 import { bundle } from './build.ts'
 import type { Climate } from './climates.ts'
-import type { Mutant } from './mutant.ts'
+import type { Mutant, Variant } from './mutant.ts'
 import { inParallel, runSeeds } from './pool.ts'
+import { TestJudge } from './test-judge.ts'
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 
 const { values } = scriptArgs('test/sim/mutants/run.ts', {
@@ -20,6 +22,7 @@ const { values } = scriptArgs('test/sim/mutants/run.ts', {
     jobs: { type: 'string', default: '2' },
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '0' },
+    tested: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
   },
 })
@@ -27,8 +30,10 @@ const seeds = Number(values.seeds)
 const from = Number(values.from)
 const jobs = Number(values.jobs)
 const names = values.only.split(',').filter((name) => name !== '')
-const chosen = names.length === 0 ? mutants : mutants.filter((one) => names.includes(one.name))
-const unknown = names.filter((name) => !mutants.some((one) => one.name === name))
+const isChosen = ({ name }: Variant): boolean => names.length === 0 || names.includes(name)
+const unknown = names.filter((name) => ![...mutants, ...testedMutants].some((one) => one.name === name))
+const simulated = values.tested ? [] : mutants.filter(isChosen)
+const tested = testedMutants.filter(isChosen)
 
 /** Seeds of the unpatched product that one process runs. */
 const shareSeeds = 10
@@ -43,7 +48,8 @@ interface Outcome {
 }
 
 if (values.list) {
-  for (const { name, why, breaks } of mutants) print(`${name}\n    ${why}\n    breaks: ${breaks.join(', ')}`)
+  for (const { name, why, breaks } of simulated) print(`${name}\n    ${why}\n    breaks: ${breaks.join(', ')}`)
+  for (const { name, why, tests } of tested) print(`${name}\n    ${why}\n    fails: ${tests.file}`)
 } else if (unknown.length > 0) {
   print(`no mutant is called ${unknown.join(', ')}; --list shows all`)
   process.exitCode = 2
@@ -54,14 +60,35 @@ if (values.list) {
 async function main(): Promise<void> {
   const directory = mkdtempSync(join(import.meta.dirname, '../../../node_modules/.cache-mutants-'))
   try {
-    const outcomes: Outcome[] = []
-    await inParallel(jobs, chosen, async (mutant) => {
-      outcomes.push(await hunt(mutant, directory))
-    })
-    conclude(outcomes, await unpatched(directory, outcomes))
+    const passed = (await runTested(directory)) + (await runSimulated(directory))
+    const failed = tested.length + simulated.length - passed
+    print(`${passed} passed, ${failed} failed`)
+    process.exitCode = failed === 0 ? 0 : 1
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
+}
+
+/** Returns how many were caught. */
+async function runTested(directory: string): Promise<number> {
+  const judge = new TestJudge(directory)
+  let passed = 0
+  await inParallel(jobs, tested, async (mutant) => {
+    const { isCaught, how } = await judge.verdictOn(mutant)
+    if (isCaught) passed++
+    print(`${mutant.name}: ${isCaught ? '' : 'NOT CAUGHT, '}${how}`)
+  })
+  return passed
+}
+
+/** Returns how many were caught. */
+async function runSimulated(directory: string): Promise<number> {
+  if (simulated.length === 0) return 0
+  const outcomes: Outcome[] = []
+  await inParallel(jobs, simulated, async (mutant) => {
+    outcomes.push(await hunt(mutant, directory))
+  })
+  return printTable(outcomes, await unpatched(directory, outcomes))
 }
 
 async function hunt(mutant: Mutant, directory: string): Promise<Outcome> {
@@ -120,7 +147,8 @@ async function unpatched(directory: string, outcomes: readonly Outcome[]): Promi
   return failed
 }
 
-function conclude(outcomes: readonly Outcome[], broken: ReadonlyMap<Climate, readonly number[]>): void {
+/** Returns how many were caught on seeds that the unpatched product passes. */
+function printTable(outcomes: readonly Outcome[], broken: ReadonlyMap<Climate, readonly number[]>): number {
   const rows = [...outcomes].sort((a, b) => mutants.indexOf(a.mutant) - mutants.indexOf(b.mutant))
   const width = Math.max(...rows.map((row) => row.mutant.name.length))
   let passed = 0
@@ -138,8 +166,7 @@ function conclude(outcomes: readonly Outcome[], broken: ReadonlyMap<Climate, rea
     const seen = before === '' ? '' : ` [seen before: ${before}]`
     print([mutant.name.padEnd(width), mutant.climate.padEnd(14), needed.padStart(5), verdict + seen].join('  '))
   }
-  print(`${passed} passed, ${rows.length - passed} failed`)
-  process.exitCode = passed === rows.length ? 0 : 1
+  return passed
 }
 
 function count(map: Map<string, number>, key: string): void {
