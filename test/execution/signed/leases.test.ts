@@ -24,6 +24,13 @@ const program = defineProgram({
   version: 1,
   methods: {
     grant: (tx) => tx.leases.grant(100_000, 1),
+    tryGrant: (tx) => {
+      try {
+        return tx.leases.grant(100_000)
+      } catch ({ code }) {
+        return `caught ${code}`
+      }
+    },
     attach: (tx) => tx.put('code/a', '', { lease: 1 }),
     keep: (tx) => tx.leases.keepAlive(1),
     revoke: (tx) => tx.leases.revoke(1),
@@ -195,5 +202,7 @@ describe('while signatures are required, a lease of an unsigned command', () => 
     expect(['unsigned owner', 'unsigned owner', 'ada'].map(grant)).toEqual(['ok', 'LimitExceeded', 'ok'])
     send(harness, 'unsigned owner', revoke(1))
     expect(refusalOf(send(harness, 'unsigned owner', command('code', 'grant')))).toBe('LimitExceeded')
+    // The method itself is refused, before any of its changes is applied.
+    expect(outcomeOf(send(harness, 'unsigned owner', command('code', 'tryGrant')))).toBe('caught LimitExceeded')
   })
 })

@@ -62,7 +62,12 @@ export class TestJudge {
     if (only !== undefined) args.push('-t', only.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
     const child = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', ...args], {
       cwd: root,
-      env: { ...process.env, NITROSTATE_TESTS: undefined, NITROSTATE_MUTANT: sourcesPath },
+      env: {
+        ...process.env,
+        NITROSTATE_TESTS: undefined,
+        NITROSTATE_MUTANT: sourcesPath,
+        NODE_COMPILE_CACHE: join(this.directory, 'compiled'),
+      },
       stdio: 'ignore',
       timeout: runLimitMs,
     })
