@@ -62,7 +62,12 @@ test('a receipt is refused if one member has made up an epoch, with another memb
 
 test('a receipt has one encoding', () => {
   // The flag `isStored` is followed by the result with its length, and by the position.
-  for (const other of [concatBytes([bytes, Uint8Array.of(0)]), bytes.with(0, 0), bytes.with(4, 2), bytes.with(-4, 2)])
+  for (const other of [
+    concatBytes([bytes, Uint8Array.of(0)]),
+    bytes.with(0, 0),
+    bytes.with(4, 2),
+    bytes.with(bytes.length - 4, 2),
+  ])
     expect(verdictOn(other)).toMatch(/^ReceiptInvalid/)
 })
 

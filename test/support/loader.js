@@ -25,17 +25,16 @@ const recipe = JSON.stringify([version, settings])
 const cache = fileURLToPath(new URL('../../node_modules/.cache/nitrostate-tests', import.meta.url))
 mkdirSync(cache, { recursive: true })
 
+const mutant = process.env['NITROSTATE_MUTANT']
 /**
  * The sources that a mutant replaces, by their paths (`test/sim/mutants/test-judge.ts`).
- * @type {Record<string, string | undefined>}
+ * @type {unknown}
  */
-const replaced = process.env['NITROSTATE_MUTANT']
-  ? JSON.parse(readFileSync(process.env['NITROSTATE_MUTANT'], 'utf8'))
-  : {}
+const replaced = mutant === undefined ? {} : JSON.parse(readFileSync(mutant, 'utf8'))
 
 /** @param {string} path */
 function compiled(path) {
-  const text = replaced[path] ?? readFileSync(path, 'utf8')
+  const text = String(Reflect.get(Object(replaced), path) ?? readFileSync(path, 'utf8'))
   const kept = join(cache, createHash('sha1').update(`${recipe}\0${path}\0${text}`).digest('hex'))
   if (existsSync(kept)) return readFileSync(kept, 'utf8')
   const { code } = transformSync(text, { ...settings, loader: path.endsWith('.tsx') ? 'tsx' : 'ts', sourcefile: path })

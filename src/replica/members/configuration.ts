@@ -21,13 +21,10 @@ export {
   membersIn,
   operatorEntry,
   operatorOf,
-  readMembers,
-  removedMax,
   revisionEntry,
   sortFounders,
   unclaimed,
   wasRemoved,
-  writeMembers,
 } from '../../proofs/index.ts'
 export type { Configuration, Founder, Member } from '../../proofs/index.ts'
 
