@@ -175,6 +175,13 @@ describe('the collector of signatures, among seven members', () => {
     expect(state.message).toContain('too few members')
   })
 
+  test('keeps no more early signatures of a peer than its room holds', () => {
+    const { apply, collector, state } = setUp()
+    for (const index of [50, 51, 1]) collector.receive(2, index, right)
+    apply(1)
+    expect(state.verified).toBe(0)
+  })
+
   test('gives up as "maybe" when too much waits, or for too long', () => {
     const { apply, clock, collector, state } = setUp()
     for (const index of [1, 2, 3]) apply(index)
