@@ -105,11 +105,17 @@ export class LocalDevices implements Devices {
     requestRules.check(options, 'login')
     const { engine, logTime, signatures, tokenOf } = this.options
     const endMs = this.endOf(device, challenge)
-    if (endMs <= logTime() || this.answered.has(challenge)) {
-      throw refused('the challenge is not for this device, or was answered, or is older than a minute: ask for another')
+    const mustBeOpen = (): void => {
+      if (endMs <= logTime() || this.answered.has(challenge))
+        throw refused(
+          'the challenge is not for this device, or was answered, or is older than a minute: ask for another',
+        )
     }
+    mustBeOpen()
     // The device may have been enrolled or revoked just now.
     await this.caughtUp(options)
+    // A copy of this answer may have come first.
+    mustBeOpen()
     const id = Buffer.from(device, 'base64url')
     const known = this.known(id)
     if (known === undefined) throw refused('the device is not known, or not any more: it needs an invite')

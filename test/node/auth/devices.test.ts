@@ -80,3 +80,10 @@ test('a challenge counts only as a member has issued it for this device', async 
   for (const challenge of [madeUp, devices.challenge('another device')])
     expect(await codeOf(answer(devices, challenge))).toBe('AuthFailed')
 })
+
+test('of two copies of an answer that come together, one logs in', async () => {
+  const { devices } = box()
+  const challenge = devices.challenge(device)
+  const codes = await Promise.all([codeOf(answer(devices, challenge)), codeOf(answer(devices, challenge))])
+  expect(codes).toEqual(['ok', 'AuthFailed'])
+})
