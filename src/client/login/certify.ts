@@ -39,7 +39,9 @@ export async function certify(
   const [first] = await Promise.allSettled([ask(options.endpoints, false)])
   if (first.status === 'fulfilled' && idOf(first.value) === trust) return first.value
   const all = await Promise.allSettled(options.endpoints.map((one) => ask([one], true)))
-  const answers = [...all, first].flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+  // One of them has given the first answer, and must not count twice.
+  const counted = all.some(({ status }) => status === 'fulfilled') ? all : [first]
+  const answers = counted.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
   // After a rotation the honest members name another authority than the invite does, and they are the majority.
   const votesFor = (one: IdentityContent): number =>
     idOf(one) === trust ? Infinity : answers.filter((other) => idOf(other) === idOf(one)).length
