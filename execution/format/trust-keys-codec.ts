@@ -9,7 +9,8 @@
  *   review              a query -> u8 authentication is enabled,
  *                       uint n, n x {latin1 user, uint m, m x latin1 role, uint k, k x {64 bytes key, uint invite, uint added at}},
  *                       uint n, n x {latin1 role, permissions},
- *                       uint n, n x {uint number, string user, 64 bytes key, uint uses, uint used}
+ *                       uint n, n x {uint number, string user, 64 bytes key, uint uses, uint used},
+ *                       uint n, n x {string program, uint version, uint bytes of its module, uint revision}
  */
 import { ByteReader, ByteWriter, Fields, encodeValue, fromLatin1, hex, portableSha256, text } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -117,12 +118,22 @@ export interface ReviewedInvite {
   readonly used: number
 }
 
-/** Everything that decides who may sign what. */
+/** A stored version of a deployed program. */
+export interface ReviewedProgram {
+  readonly name: string
+  readonly version: number
+  readonly bytes: number
+  /** The revision at which its module was deployed. */
+  readonly revision: number
+}
+
+/** Everything that decides who may sign what, and which code then runs for them. */
 export interface Review {
   readonly isEnabled: boolean
   readonly users: readonly ReviewedUser[]
   readonly roles: readonly { readonly name: string; readonly permissions: readonly Permission[] }[]
   readonly invites: readonly ReviewedInvite[]
+  readonly programs: readonly ReviewedProgram[]
   /** The SHA-256 of the payload. An order names it, so it has no effect on any other state. */
   readonly digest: Uint8Array
 }
@@ -158,6 +169,7 @@ export function decodeReview(payload: Uint8Array): Review {
     uses: reader.uint(),
     used: reader.uint(),
   }))
+  const programs = list(() => ({ name: name(), version: reader.uint(), bytes: reader.uint(), revision: reader.uint() }))
   reader.finish()
-  return { isEnabled, users, roles, invites, digest: portableSha256(payload) }
+  return { isEnabled, users, roles, invites, programs, digest: portableSha256(payload) }
 }

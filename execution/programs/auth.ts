@@ -15,6 +15,7 @@ import type { SignedSessions } from '../signed/sessions.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
 import { checkReviewed } from './user-keys.ts'
+import type { Reviewed } from './user-keys.ts'
 
 interface AuthContext {
   readonly activation: Activation
@@ -113,9 +114,10 @@ export function revokePermission({ auth }: AuthContext, args: ByteReader): Uint8
   return revisionOf(auth)
 }
 
-export function requireSignatures({ auth, trust }: AuthContext, args: ByteReader): Uint8Array {
+export function requireSignatures(context: Reviewed, args: ByteReader): Uint8Array {
+  const { auth } = context
   const { isRequired, except = '', reviewed } = decodeSignatureRule(args.rest())
-  if (reviewed !== undefined) checkReviewed({ auth, trust }, reviewed)
+  if (reviewed !== undefined) checkReviewed(context, reviewed)
   auth.requireSignatures(isRequired ? latin1(utf8(except)) : undefined)
   return revisionOf(auth)
 }

@@ -20,17 +20,19 @@ import { okResult } from '../format/result.ts'
 import { trustFields } from '../format/trust-codec.ts'
 import { userKeyBytes } from '../format/trust-keys-codec.ts'
 import { prices } from '../fuel/prices.ts'
+import type { Modules } from '../modules/modules.ts'
 import type { Sender } from '../signed/sender.ts'
 import type { Times, Trust } from '../trust/trust.ts'
 import type { TxnContext } from './txn.ts'
 
 interface KeysContext extends TxnContext {
   readonly auth: Auth
+  readonly modules: Modules
   readonly sender: Sender
   readonly trust: Trust
 }
 
-type Reviewed = Pick<KeysContext, 'auth' | 'trust'>
+export type Reviewed = Pick<KeysContext, 'auth' | 'modules' | 'trust'>
 
 export function addKey(context: KeysContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
@@ -101,8 +103,8 @@ export function listInvites({ meter, trust }: KeysContext, args: Uint8Array, now
 
 export function review(context: KeysContext, args: Uint8Array): Uint8Array {
   new ByteReader(args).finish()
-  const { auth, meter, trust } = context
-  let count = auth.users.size + auth.roles.size + trust.keys.size + trust.invites.size
+  const { auth, meter, modules, trust } = context
+  let count = modules.count + auth.users.size + auth.roles.size + trust.keys.size + trust.invites.size
   for (const { roles } of auth.users.values()) count += roles.length
   for (const { permissions } of auth.roles.values()) count += permissions.length
   meter.reserve(prices.sort * count)
@@ -110,13 +112,13 @@ export function review(context: KeysContext, args: Uint8Array): Uint8Array {
 }
 
 /**
- * Throws `Conflict` unless users, roles and keys are as the operators have reviewed them, and `InvalidAuthManagement` if
+ * Throws `Conflict` unless users, roles, keys and deployed programs are as the operators have reviewed them, and `InvalidAuthManagement` if
  * nobody could manage users by signed commands.
  */
 export function checkReviewed(context: Reviewed, digest: Uint8Array): void {
   const { auth, trust } = context
   if (!equalBytes(digest, portableSha256(encodeReview(context)))) {
-    throw new NitroError('Conflict', 'users, roles or keys have changed since the review', {
+    throw new NitroError('Conflict', 'users, roles, keys or deployed programs have changed since the review', {
       details: { reason: 'changed since the review' },
     })
   }
@@ -127,7 +129,7 @@ export function checkReviewed(context: Reviewed, digest: Uint8Array): void {
 }
 
 /** The order of the maps differs between a member that has restarted and one that has not, so everything is sorted. */
-function encodeReview({ auth, trust }: Reviewed): Uint8Array {
+function encodeReview({ auth, modules, trust }: Reviewed): Uint8Array {
   const writer = new ByteWriter(1024)
   const list = <T>(items: readonly T[], write: (item: T) => void): void => {
     writer.uint(items.length)
@@ -154,6 +156,14 @@ function encodeReview({ auth, trust }: Reviewed): Uint8Array {
     writer.uint(uses)
     writer.uint(takers.length)
   })
+  const { byName } = modules.versions
+  list(
+    [...byName.keys()].sort().flatMap((name) => byName.get(name) ?? []),
+    ({ name, version, bytes, id }) => {
+      writer.string(name)
+      for (const number of [version, bytes, id]) writer.uint(number)
+    },
+  )
   return writer.take()
 }
 

@@ -19,10 +19,11 @@ export function printReview(context: CliContext, output: OutputFormat, review: R
     permissions: permissions.map((one) => jsonOf({ ...one })),
   }))
   const invites = review.invites.map(({ key, ...invite }) => ({ ...invite, fingerprint: fingerprintOf(key) }))
-  return printRecord(context, output, { digest: hex(review.digest), users, roles, invites }, 'digest')
+  const programs = review.programs.map((one) => ({ ...one }))
+  return printRecord(context, output, { digest: hex(review.digest), users, roles, invites, programs }, 'digest')
 }
 
-function linesOf({ digest, invites, roles, users }: Review): readonly string[] {
+function linesOf({ digest, invites, programs, roles, users }: Review): readonly string[] {
   return [
     ...users.flatMap(({ name, roles: granted, keys }) => [
       `user ${quoted(name)}, ${granted.length === 0 ? 'without roles' : `with the roles ${granted.map(quoted).join(' ')}`}`,
@@ -36,6 +37,10 @@ function linesOf({ digest, invites, roles, users }: Review): readonly string[] {
     ...invites.map(
       ({ number, name, uses, used }) =>
         `invite ${number} for ${quoted(name)}, used ${used} of ${uses || 'any number of'} times`,
+    ),
+    ...programs.map(
+      ({ name, version, bytes, revision }) =>
+        `program ${quoted(name)}, version ${version}, ${bytes} bytes, deployed at revision ${revision}`,
     ),
     `digest ${hex(digest)}`,
   ]

@@ -225,7 +225,7 @@ function changedSinceReview(): Error {
   return withHint(
     new NitroError(
       'Conflict',
-      'users, roles or keys have changed since the review, or the member has shown false ones',
+      'users, roles, keys or deployed programs have changed since the review, or the member has shown false ones',
       { retryable: false },
     ),
     'review them again; if this goes on, ask another member with --endpoints, or use "nitrostate auth reset-keys"',

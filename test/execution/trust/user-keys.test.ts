@@ -9,6 +9,7 @@ import {
   encodeSignatureRule,
   trustLimits,
 } from '../../../execution/index.ts'
+import { counterModule } from '../../support/wasm.ts'
 import { call, payloadOf } from '../harness.ts'
 import { SignedHarness, frame, keyOf, resultsOf } from '../signed/harness.ts'
 
@@ -238,6 +239,13 @@ describe('the order to require signatures', () => {
     'an invite': (harness) => harness.byMember('invite', invite),
     'a role of a user': (harness) =>
       harness.unsigned('owner', 'auth', 'userGrantRole', encodeAuthArgs(['bob', 'root'])),
+    'a program': (harness) =>
+      harness.unsigned(
+        'owner',
+        'nitro modules',
+        'deploy',
+        encodeValue({ name: 'p', module: counterModule(), methods: [], delayMs: 1 }),
+      ),
     'a permission': (harness) => harness.grant('staff', 'a', 'b'),
   }
 
