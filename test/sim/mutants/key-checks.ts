@@ -179,4 +179,40 @@ export const keyChecks: readonly TestedMutant[] = [
     patches: [{ file: certify, find: 'certificates.read(certificate).holder === `user/${user}` && ', replace: '' }],
     tests: tests.certificate,
   },
+  {
+    name: 'reset-leaves-keys',
+    why: 'a key that a member has planted outlasts the reset of all keys',
+    patches: [{ file: trust, find: 'for (const user of this.keys.users) this.removeKeysOf(user)', replace: '' }],
+    tests: tests.keys,
+  },
+  {
+    name: 'reset-leaves-invites',
+    why: 'an invite that a member has planted gives a key after the reset of all keys',
+    patches: [
+      {
+        file: trust,
+        find: 'if (invite.key !== undefined && !invite.isRevoked) this.put',
+        replace: 'if (false) this.put',
+      },
+    ],
+    tests: tests.keys,
+  },
+  {
+    name: 'programs-not-reviewed',
+    why: 'a member replaces the code of a program between the review and the order',
+    patches: [{ file: 'execution/programs/user-keys.ts', find: 'byName.get(name) ?? []', replace: '[]' }],
+    tests: tests.keys,
+  },
+  {
+    name: 'orders-not-confirmed',
+    why: 'a member hides that the order to require signatures was refused',
+    patches: [{ file: 'src/cli/proposals/confirm.ts', find: "  'auth.requireSignatures': hasRule,\n", replace: '' }],
+    tests: { file: 'test/cli/proposals.test.ts', only: 'a refused order to require signatures is reported' },
+  },
+  {
+    name: 'unknown-keys-without-limit',
+    why: "anybody can use up a member's fuel, and fill the log, with frames of keys that no user has",
+    patches: [{ file: 'src/replica/commands/frame-intake.ts', find: '!this.quota.allows(sender)', replace: 'false' }],
+    tests: { file: 'test/node/bft-receipts.test.ts', only: 'lets only a trickle of frames' },
+  },
 ]
