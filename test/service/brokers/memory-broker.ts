@@ -13,7 +13,7 @@ interface Log {
 }
 
 /** Decides the fate of a request. */
-export type Fault = (method: string, given: any[]) => 'refused' | 'unanswered' | { delayMs: number } | undefined
+export type Fault = (method: string) => 'refused' | 'unanswered' | { delayMs: number } | undefined
 
 const sizeOf = (events: readonly StoredEvent[]) => events.reduce((sum, { value }) => sum + value.length, 0)
 
@@ -83,7 +83,7 @@ export class MemoryBroker {
     const methods = Object.entries(adapter).map(([name, method]) => [
       name,
       async (...given) => {
-        const fate = fault?.(name, given)
+        const fate = fault?.(name)
         await pause(this.time, typeof fate === 'object' ? fate.delayMs : 1)
         if (fate === 'refused') throw new NitroError('Unavailable', 'the broker is away')
         const answer = await method(...given)

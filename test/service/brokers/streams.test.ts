@@ -102,7 +102,10 @@ describe('an app whose broker is away', () => {
     await time.until(orders.append(1, { delayMs: 60_000 }))
     await time.pass(2_000)
     isAway = true
-    await expect(time.until(orders.append(2))).rejects.toMatchObject({ code: 'Timeout', message: /the broker is away/ })
+    await expect(time.until(orders.append(2))).rejects.toMatchObject({
+      code: 'Timeout',
+      message: expect.stringMatching(/the broker is away/),
+    })
     await time.until(app.close())
     await time.pass(10)
     expect(time.pending).toBe(0)

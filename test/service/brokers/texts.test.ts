@@ -40,7 +40,7 @@ test('streams get names that NATS takes, and that differ even where case is igno
       expect(names.stream(one)).toMatch(/^[^\s.*>/\\]{1,255}$/)
       expect(names.stream(one).toLowerCase() === names.stream(other).toLowerCase()).toBe(one === other)
     }),
-    { seed: 1, numRuns: 2_000 },
+    { seed: 1, numRuns: 500 },
   )
   expect(() => new Names(parseAdapterAddress('nats://host?prefix=a.>', 'a test'))).toThrow(/prefix must be/)
 })

@@ -1,4 +1,7 @@
 /** Connects the official NATS client to the servers of an address, and explains why that fails. */
+import { isIP } from 'node:net'
+import { checkServerIdentity } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import type * as Nats from '@nats-io/transport-node'
 import { NitroError, messageOf, utf8 } from '../../../../base/index.ts'
 import { hostAndPort, wrongAddress } from '../adapters/address.ts'
@@ -31,7 +34,7 @@ export async function dial(
       servers: address.hosts.map((host) => hostAndPort(host, defaultPort)),
       name: 'nitrostate',
       authenticator,
-      ...(tls && { tls }),
+      ...(tls && { tls: { ...(tls.servername === undefined && identityCheckOf(address)), ...tls } }),
       timeout: 5_000,
       // By default the client gives up after ten attempts, and takes minutes to notice a silent server.
       maxReconnectAttempts: -1,
@@ -40,6 +43,17 @@ export async function dial(
     })
   } catch (error) {
     throw dialError(address, error)
+  }
+}
+
+/** The client checks the certificate of a server that it knows only by its IP address against `localhost`. */
+function identityCheckOf({ hosts }: AdapterAddress): Pick<ConnectionOptions, 'checkServerIdentity'> {
+  if (hosts.every(({ host }) => isIP(host) === 0)) return {}
+  return {
+    checkServerIdentity(_, certificate) {
+      const failures = hosts.map(({ host }) => checkServerIdentity(host, certificate))
+      return failures.includes(undefined) ? undefined : failures[0]
+    },
   }
 }
 

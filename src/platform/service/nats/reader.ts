@@ -4,7 +4,7 @@
  * Any replica answers a direct get, and may lag. Its events are committed and in order, but its "not found" proves
  * nothing. Only the leader's answer lets a reader skip ahead.
  */
-import { NitroError, utf8 } from '../../../../base/index.ts'
+import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import { newDate } from '../codecs/dates.ts'
 import type { StoredEvent, StoredPage, StoredRange, StoredStream } from '../streams/adapter.ts'
@@ -19,6 +19,11 @@ const lookEveryMs = 2_000
 const batchMax = 1_000
 /** Release 2.10 has no batches, and takes a round trip for each event. */
 const singlesMax = 32
+/** A frozen replica gets its share of direct gets for minutes, so after one timeout only the leader is asked for a while. */
+const avoidReplicasMs = 30_000
+
+/** A single event, after which more may follow, or a batch, which is empty if there is no event. */
+type Found = StoredEvent | StoredEvent[]
 
 export interface ReaderPorts {
   readonly clock: Clock
@@ -31,6 +36,7 @@ export interface ReaderPorts {
 export class Reader {
   private readonly ports: ReaderPorts
   private readonly notices: Notices
+  private avoidsReplicasUntilMs = -Infinity
 
   constructor(ports: ReaderPorts) {
     this.ports = ports
@@ -38,69 +44,86 @@ export class Reader {
   }
 
   async read(stream: StoredStream, range: StoredRange): Promise<StoredPage> {
-    const events = await (range.waitMs > 0 ? this.waitFor(stream, range) : this.fromReplica(stream, range))
-    const last = events?.at(-1)
-    return events === undefined || last === undefined
-      ? this.fromLeader(stream, range)
-      : { events, upTo: last.sequence + 1 }
+    const events = await (range.waitMs > 0 ? this.waitFor(stream, range) : this.fetch(stream, range))
+    const last = events.at(-1)
+    return last === undefined ? this.confirmEmpty(stream, range) : { events, upTo: last.sequence + 1 }
   }
 
-  private waitFor(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[] | undefined> {
+  private waitFor(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[]> {
     const { clock, names } = this.ports
-    const { from, partition = '*', waitMs, signal } = range
+    const { from, partition, waitMs, signal } = range
     const untilMs = clock.monotonicMs() + waitMs
-    return this.notices.watching(stream.id, names.notices(stream, partition), async ({ highest, wakeup }) => {
+    return this.notices.watching(stream.id, names.notices(stream, partition ?? '*'), async ({ highest, wakeup }) => {
       for (;;) {
-        const events = await this.fromReplica(stream, range)
+        const events = await this.fetch(stream, range)
         const restMs = untilMs - clock.monotonicMs()
-        if (events?.length !== 0 || highest() >= from || restMs <= 0) return events
+        if (events.length > 0 || highest() >= from || restMs <= 0) return events
         await wakeup.sleep(Math.min(lookEveryMs, restMs), signal)
         signal.throwIfAborted()
       }
     })
   }
 
-  /** Returns undefined if no replica answers for the stream. */
-  private async fromReplica(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[] | undefined> {
-    const { connection, names } = this.ports
-    const { partition = '*', maxBytes } = range
-    const subject = `$JS.API.DIRECT.GET.${names.stream(stream.name)}`
+  /** Reads a batch, or else several single events. */
+  private async fetch(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[]> {
     const events: StoredEvent[] = []
-    for (let { from } = range, bytes = 0; bytes < maxBytes && events.length < singlesMax;) {
-      const query = {
-        seq: from,
-        next_by_subj: names.events(stream, partition),
-        ...(maxBytes > 1 && { batch: batchMax, max_bytes: maxBytes }),
-      }
+    for (let { from } = range, bytes = 0; bytes < range.maxBytes && events.length < singlesMax;) {
+      const rest = { ...range, from, maxBytes: range.maxBytes - bytes }
+      const found = await this.fromReplica(stream, rest)
+        .then((answer) => answer ?? this.fromLeader(stream, rest))
+        .catch((error: unknown) => (events.length > 0 ? [] : Promise.reject(error)))
+      if (Array.isArray(found)) return [...events, ...found]
+      events.push(found)
+      bytes += found.value.length
+      from = found.sequence + 1
+    }
+    return events
+  }
+
+  /** Returns undefined if no replica has answered. */
+  private async fromReplica(
+    stream: StoredStream,
+    { from, partition, maxBytes }: StoredRange,
+  ): Promise<Found | undefined> {
+    const { clock, connection, names } = this.ports
+    if (clock.monotonicMs() < this.avoidsReplicasUntilMs) return undefined
+    const query = {
+      seq: from,
+      next_by_subj: names.events(stream, partition ?? '*'),
+      ...(maxBytes > 1 && { batch: batchMax, max_bytes: maxBytes }),
+    }
+    const subject = `$JS.API.DIRECT.GET.${names.stream(stream.name)}`
+    try {
       const replies = await connection.request(
         subject,
         { data: utf8(JSON.stringify(query)), headers: [] },
         (one) => !isOfBatch(one),
       )
       const [first] = replies as [Received]
-      if (isOfBatch(first)) return [...events, ...eventsOfBatch(replies)]
-      if (first.status !== 0) return first.status === 404 || events.length > 0 ? events : undefined
-      const event = eventOfReply(first)
-      events.push(event)
-      bytes += event.value.length
-      from = event.sequence + 1
+      if (isOfBatch(first)) return eventsOfBatch(replies)
+      if (first.status === 0) return eventOfReply(first)
+      return first.status === 404 ? [] : undefined
+    } catch (error) {
+      if (!isNitroError(error, 'Timeout')) throw error
+      this.avoidsReplicasUntilMs = clock.monotonicMs() + avoidReplicasMs
+      return undefined
     }
-    return events
   }
 
-  private async fromLeader(
-    stream: StoredStream,
-    { from, partition = '*' }: Omit<StoredRange, 'partition'> & { readonly partition?: number | '*' | undefined },
-  ): Promise<StoredPage> {
+  private async fromLeader(stream: StoredStream, { from, partition }: StoredRange): Promise<Found> {
     const { jetStream, names } = this.ports
+    const query = { seq: from, next_by_subj: names.events(stream, partition ?? '*') }
+    const found = await jetStream.get(names.stream(stream.name), query)
+    return found === undefined ? [] : eventOf(found)
+  }
+
+  /** Learns up to which sequence the range is empty, unless the leader has an event after all. */
+  private async confirmEmpty(stream: StoredStream, range: StoredRange): Promise<StoredPage> {
     const before = await this.infoOf(stream)
     const next = before.state.last_seq + 1
-    if (from >= next) return { events: [], upTo: from }
-    const found = await jetStream.get(names.stream(stream.name), {
-      seq: from,
-      next_by_subj: names.events(stream, partition),
-    })
-    if (found !== undefined) return { events: [eventOf(found)], upTo: found.sequence + 1 }
+    if (range.from >= next) return { events: [], upTo: range.from }
+    const found = await this.fromLeader(stream, range)
+    if (!Array.isArray(found)) return { events: [found], upTo: found.sequence + 1 }
     // A new leader may not have applied all that the old one had.
     if ((await this.infoOf(stream)).cluster?.leader === before.cluster?.leader) return { events: [], upTo: next }
     throw new NitroError('Unavailable', `the stream ${stream.name} has got a new leader`)
@@ -119,7 +142,7 @@ function isOfBatch({ status, headers }: Received): boolean {
 }
 
 /** Each reply names the one before it. If one was lost between two servers, the batch ends there. */
-function eventsOfBatch(replies: readonly Received[]): readonly StoredEvent[] {
+function eventsOfBatch(replies: readonly Received[]): StoredEvent[] {
   const events: StoredEvent[] = []
   for (const reply of replies.slice(0, -1)) {
     if (Number(headerOf(reply.headers, 'Nats-Last-Sequence')) !== (events.at(-1)?.sequence ?? 0)) break

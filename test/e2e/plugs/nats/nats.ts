@@ -36,13 +36,13 @@ export const nats: Part = {
         })
         return
       }
-      // With few streams, the servers restart sooner.
-      await checkUnderLoad(context, servers)
       await checkConformance(report, servers, testStreams, natsStreams)
     } finally {
       await servers.kill()
     }
     await checkSetups(context)
+    await using fresh = await NatsServers.start(join(directory, 'under-load'), 3)
+    await checkUnderLoad(context, fresh)
   },
 }
 
@@ -64,7 +64,7 @@ async function checkUnderLoad({ report, examples, isShort }: PartContext, server
   const { address } = servers
   await until('JetStream has a leader', async () => (await servers.api('INFO')).error === undefined, recovery)
   const apps = examples({ NITROSTATE_APP_BROADCASTS: address, NITROSTATE_APP_STREAMS: address })
-  const [listener, biller] = await Promise.all([apps.start('listener'), apps.start('biller'), apps.start('biller')])
+  const [listener, biller] = [await apps.start('listener'), await apps.start('biller'), await apps.start('biller')]
   const load = await apps.load(['broadcasts', 'events'])
   await using app = createApp({ streams: address, logger: silentLogger, timeoutMs: recovery.timeoutMs })
   const expectRecovery = async () => {

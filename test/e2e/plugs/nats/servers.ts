@@ -6,7 +6,7 @@ import { connect } from '@nats-io/transport-node'
 import { freePorts, until } from '../../harness/index.ts'
 import { background } from '../../kubernetes/programs.ts'
 
-export const natsVersion = () => /v(\S+)/.exec(execFileSync('nats-server', ['-v'], { encoding: 'utf8' }))[1]
+export const natsVersion = () => /v(\d\S+)/.exec(execFileSync('nats-server', ['-v'], { encoding: 'utf8' }))[1]
 
 export class NatsServers {
   readonly hosts: readonly string[]
@@ -67,6 +67,10 @@ export class NatsServers {
     for (const at of which) this.running.delete(at)
   }
 
+  [Symbol.asyncDispose]() {
+    return this.kill()
+  }
+
   signal(at: number, name: NodeJS.Signals) {
     this.running.get(at).signal(name)
   }
@@ -75,7 +79,7 @@ export class NatsServers {
   async api(subject: string) {
     const client = await connect({ servers: [...this.running.keys()].map((at) => this.hosts[at]) })
     try {
-      return (await client.request(`$JS.API.${subject}`, '', { timeout: 5_000 })).json<any>()
+      return (await client.request(`$JS.API.${subject}`, '', { timeout: 5_000 })).json<Record<string, never>>()
     } finally {
       await client.close()
     }

@@ -5,6 +5,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 import { connect, nkeys } from '@nats-io/transport-node'
 import { silentLogger } from '../../../../base/index.ts'
+import type { NitroError } from '../../../../base/index.ts'
 import { createApp } from '../../../../src/platform/service/index.ts'
 import { root, until } from '../../harness/index.ts'
 import { makeCertificate } from '../discovery/checks.ts'
@@ -26,7 +27,7 @@ async function use(address: string) {
 }
 
 async function expectRefusal(address: string, code: string, message: RegExp) {
-  await assert.rejects(use(address), (error: any) => {
+  await assert.rejects(use(address), (error: NitroError) => {
     assert.match(`${error.code} ${error.message}`, new RegExp(`^${code} .*${message.source}`))
     assert.doesNotMatch(error.stack, /sesame/)
     return true
@@ -57,8 +58,8 @@ export async function checkSetups({ report, directory }: PartContext) {
     hasJetStream = true,
   ) =>
     report.check(name, async () => {
-      const server = await NatsServers.start(join(directory, `single-${++count}`), 1, config, hasJetStream)
-      await run(server.hosts[0], server).finally(() => server.kill())
+      await using server = await NatsServers.start(join(directory, `single-${++count}`), 1, config, hasJetStream)
+      await run(server.hosts[0], server)
     })
   const file = (name: string, content: string | Uint8Array) => {
     writeFileSync(join(directory, name), content)
@@ -134,7 +135,7 @@ export async function checkSetups({ report, directory }: PartContext) {
     async (host) => {
       await use(`nats://${host}?${parameters}`)
       await expectRefusal(`nats://${host}?tls=true`, 'CertificateInvalid', /check ca, server-name/)
-      await expectRefusal(`nats://${host}?${parameters}&server-name=other.test`, 'CertificateInvalid', /other\.test/)
+      await expectRefusal(`nats://${host}?${parameters}&server-name=other.test`, 'CertificateInvalid', /does not match/)
     },
   )
 
