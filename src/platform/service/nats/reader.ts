@@ -13,12 +13,11 @@ import { headerOf, unescapeHeaders } from './headers.ts'
 import type { JetStream, StoredMessage, StreamInfo } from './jetstream.ts'
 import type { Names } from './names.ts'
 import { Notices } from './notices.ts'
+import { readSingly } from './single-reads.ts'
 
 /** A waiting read looks again after this time, in case a notice was lost. */
 const lookEveryMs = 2_000
 const batchMax = 1_000
-/** Release 2.10 has no batches, and takes a round trip for each event. */
-const singlesMax = 32
 /** A frozen replica gets its share of direct gets for minutes, so after one timeout only the leader is asked for a while. */
 const avoidReplicasMs = 30_000
 
@@ -66,18 +65,14 @@ export class Reader {
 
   /** Reads a batch, or else several single events. */
   private async fetch(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[]> {
-    const events: StoredEvent[] = []
-    for (let { from } = range, bytes = 0; bytes < range.maxBytes && events.length < singlesMax;) {
-      const rest = { ...range, from, maxBytes: range.maxBytes - bytes }
-      const found = await this.fromReplica(stream, rest)
-        .then((answer) => answer ?? this.fromLeader(stream, rest))
-        .catch((error: unknown) => (events.length > 0 ? [] : Promise.reject(error)))
-      if (Array.isArray(found)) return [...events, ...found]
-      events.push(found)
-      bytes += found.value.length
-      from = found.sequence + 1
-    }
-    return events
+    const ask = async (asked: StoredRange): Promise<Found> =>
+      (await this.fromReplica(stream, asked)) ?? this.fromLeader(stream, asked)
+    const first = await ask(range)
+    if (Array.isArray(first)) return first
+    // After a failure, the page ends with what it has.
+    const get = async (from: number): Promise<StoredEvent | undefined> =>
+      [await ask({ ...range, from, maxBytes: 1 }).catch(() => [])].flat()[0]
+    return readSingly(first, { get, maxBytes: range.maxBytes, end: stream.next })
   }
 
   /** Returns undefined if no replica has answered. */

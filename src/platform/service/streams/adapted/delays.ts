@@ -121,8 +121,8 @@ export class Delays {
         waitMs: Math.max(0, Math.min(waitMsMax, restMs)),
         signal,
       }
-      const { events, upTo } = await this.persist(signal, () => logs.adapter.read(stream, range))
-      const { next } = await this.persist(signal, () => logs.existing(this.name, numberOf(stream), describedMs))
+      const recent = await this.persist(signal, () => logs.existing(this.name, numberOf(stream), describedMs))
+      const { events, upTo } = await this.persist(signal, () => logs.adapter.read(recent, range))
       for (const event of events) {
         const { dueMs = 0, id } = fieldsOf(event)
         // An id counts for as long as its event waits, which may be longer than the adapter remembers it.
@@ -132,7 +132,7 @@ export class Delays {
       }
       from = upTo
       // An event that is not indexed yet may be due first.
-      if (events.length > 0 && from < next) continue
+      if (events.length > 0 && from < recent.next) continue
       const due = queue.take(clock.wallMs(), releasedAtOnce)
       await this.enter(stream, due, over)
       for (const { id } of due) if (id !== undefined) ids.delete(id)
