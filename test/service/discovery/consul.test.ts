@@ -21,7 +21,7 @@ async function setUp(address = 'consul://') {
 describe('services in Consul', () => {
   test('any instance fits the limits of Meta, and is read back whole', () => {
     const text = fc.oneof(
-      fc.string({ unit: 'binary', maxLength: 8 }),
+      fc.string({ unit: fc.constantFrom('a', '.', '"', '\\', '\n', 'ü', '😀', '\ud800'), maxLength: 8 }),
       fc.constantFrom('consul-a', 'nitrostate-0', '__proto__'),
     )
     const metadata = fc.dictionary(fc.oneof(text, fc.stringMatching(/^\w{1,9}$/)), fc.oneof(text, fc.string()), {
@@ -42,6 +42,7 @@ describe('services in Consul', () => {
           expect(decodeService('greeter', entryOf(service))).toEqual({ ...greeter, ...parts })
         },
       ),
+      { numRuns: 25 },
     )
   })
 

@@ -76,6 +76,17 @@ describe('services in etcd', () => {
     await expect(services).rejects.toMatchObject({ code: 'InvalidAuthToken' })
   })
 
+  test('an app logs in when authentication is enabled while it runs', async () => {
+    const http = new ScriptedHttp()
+    const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a')).services()
+    ;(await http.next()).reply({ message: 'etcdserver: authentication is not enabled' }, 400)
+    ;(await http.next()).reply({ message: 'etcdserver: permission denied' }, 403)
+    ;(await http.next()).reply({ header, token: 'new' })
+    const read = await http.next()
+    read.reply({ header })
+    expect([read.request.headers.authorization, await services]).toEqual(['new', []])
+  })
+
   test('an app whose lease has no keys gets a new lease', async () => {
     const http = new ScriptedHttp()
     void (await http.open(etcdDiscovery, 'etcd://a')).register([instance('greeter', 'a:1')])

@@ -64,9 +64,12 @@ async function startConsul(directory: string) {
     killFirst: () => agents[0].process.kill(),
     kill: async () => void (await Promise.all(agents.map(({ process }) => process.kill()))),
     async start() {
-      for (const agent of agents) if (agent.process?.isRunning() !== true) agent.process = launch(agent)
-      for (const agent of agents)
-        await until('Consul has a leader', () => put('kv/ready', {}, agent), { why: agent.process.tail })
+      // A client agent of Consul 1.7 sometimes panics as it starts, so each look launches those that don't run.
+      const isReady = () => {
+        for (const agent of agents) if (agent.process?.isRunning() !== true) agent.process = launch(agent)
+        return Promise.all(agents.map((agent) => put('kv/ready', {}, agent)))
+      }
+      await until('Consul has a leader', isReady, { why: () => agents.map(({ process }) => process.tail()).join('\n') })
     },
     wipe: () => agents.forEach(({ data }) => rmSync(data, { recursive: true })),
     signal: (name) => agents.forEach(({ process }) => process.signal(name)),

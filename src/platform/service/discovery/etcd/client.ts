@@ -43,8 +43,10 @@ export class EtcdClient {
       try {
         return await this.client.request<T>(requestOf(method, body, await token), signal, isAnswer)
       } catch (error) {
-        // A token expires, and does not survive a restart of etcd or a change of its users.
-        if (isRepeated || !isNitroError(error, 'InvalidAuthToken')) throw error
+        // A token expires, and does not survive a restart of etcd or a change of its users. Authentication may also
+        // have been enabled since the last login. In some of these cases etcd only denies the permission.
+        const mayNeedLogin = isNitroError(error, 'InvalidAuthToken') || isNitroError(error, 'PermissionDenied')
+        if (isRepeated || !mayNeedLogin) throw error
         if (this.token === token) this.token = undefined
       }
     }
@@ -88,11 +90,10 @@ export class EtcdClient {
     if (said.includes('authentication is not enabled')) return new NitroError('AuthNotEnabled', said)
     if (said.includes('authentication failed'))
       return new NitroError('AuthFailed', `etcd refuses the user or the password: correct ${login}`)
-    if (/invalid auth token|revision of auth store is old|user name is empty/.test(said)) {
-      return user === undefined
-        ? new NitroError('AuthFailed', `etcd needs a login: write ${login}`)
-        : new NitroError('InvalidAuthToken', `etcd does not accept the token that it gave (${said})`)
-    }
+    const lacksToken = /invalid auth token|revision of auth store is old|user name is empty/.test(said)
+    if (user === undefined && (lacksToken || status === 403))
+      return new NitroError('AuthFailed', `etcd needs a login: write ${login}`)
+    if (lacksToken) return new NitroError('InvalidAuthToken', `etcd does not accept the token that it gave (${said})`)
     if (said.includes('CommonName')) {
       const message = `etcd's JSON gateway takes no certificate with a common name: use one without, and write ${login}`
       return new NitroError('AuthFailed', message)
