@@ -56,7 +56,7 @@ describe('options', () => {
     ['an unknown limit', { limits: { calls: 3 } }, 'limits.calls: there is no such limit'],
     ['a limit of nothing', { limits: { callsMax: 0 } }, 'limits.callsMax is 0'],
     ['every origin', { allowOrigin: ['*'] }, 'allowOrigin'],
-    ['an address in place of discovery', { discovery: '127.0.0.1:1' }, 'discovery is "127.0.0.1:1"'],
+    ['discovery without a scheme', { discovery: '127.0.0.1:1' }, 'the address in the option discovery'],
     ['numbers as metadata', { metadata: { zone: 1 } }, 'metadata is an object'],
     ['a plugin without a name', { plugins: [{}] }, 'plugins is an object'],
   ])('%s is refused, and the option is named', (_what, options, message) => {
