@@ -106,7 +106,7 @@ describe('following a service in an external registry', () => {
     await source.services()
     await time.pass(1_000)
     await source.services()
-    expect(registry.requests.list).toBe(2)
+    expect(registry.requests).toMatchObject({ list: 2 })
   })
 
   test('a call that waits in vain for the first list says why, and a stale list is never evicted', async () => {
@@ -138,6 +138,13 @@ describe('registering in an external registry', () => {
     const beganMs = time.monotonicMs()
     await expect(time.until(open().register([b]))).rejects.toThrow('wrong password')
     expect(time.monotonicMs()).toBe(beganMs)
+  })
+
+  test('a starting app makes three attempts, however slowly they fail', async () => {
+    const { time, open } = setUp()
+    const register = () => new Promise((_, reject) => time.after(15_000, () => reject(new Error('it is silent'))))
+    await expect(time.until(open({ register }).register([a]))).rejects.toThrow('it is silent')
+    expect(Math.floor(time.monotonicMs() / 15_000)).toBe(3)
   })
 
   test('a running app never gives up, even after refusals', async () => {

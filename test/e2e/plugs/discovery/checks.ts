@@ -46,13 +46,11 @@ export function discoveryAt(address: string) {
   return adapters.get(chooseAdapter(discoveryKind, address, {}))
 }
 
-/** Runs the conformance suite. Its tests run together, except for the last, which stops the registry. */
 export async function checkConformance(report: Report, factory, options) {
   const tests = []
   const declare = (name, test) => tests.push(() => report.check(`conformance: ${name}`, test))
   testDiscovery(declare, factory, { ...options, outages: true })
-  await Promise.all(tests.slice(0, -1).map((test) => test()))
-  await tests.at(-1)()
+  for (const test of tests) await test()
 }
 
 /** The instances that an app finds which has just started. */

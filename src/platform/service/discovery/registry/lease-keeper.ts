@@ -11,6 +11,8 @@ export const ttlMs = 20_000
 const renewMs = 4_000
 /** How long a starting app waits for its registry. A longer silence probably means that the address is wrong. */
 const startMs = 10_000
+/** One attempt at an overloaded registry may take all of that time. */
+const startAttemptsMin = 3
 /** The timeout for deregistering. After it, the entries are left to expire. */
 const closeMs = 2_000
 
@@ -45,7 +47,7 @@ export class LeaseKeeper implements Registration {
     const retryDelay = new RetryDelay(this.ports)
     const beganMs = clock.monotonicMs()
     let loggedCode: string | undefined
-    while (!signal.aborted) {
+    for (let attempts = 1; !signal.aborted; attempts++) {
       try {
         this.lease = await this.register(this.instances, ttlMs, this.giveUp.signal)
         registered()
@@ -59,7 +61,8 @@ export class LeaseKeeper implements Registration {
       } catch (thrown) {
         if (signal.aborted) return
         const error = registryError(thrown)
-        if (this.lease === undefined && (!error.retryable || clock.monotonicMs() - beganMs >= startMs)) throw error
+        const isOverdue = attempts >= startAttemptsMin && clock.monotonicMs() - beganMs >= startMs
+        if (this.lease === undefined && (!error.retryable || isOverdue)) throw error
         if (loggedCode !== error.code) {
           logger.warn({ reason: error.message }, 'this app may be missing from the registry, and tries to register')
         }

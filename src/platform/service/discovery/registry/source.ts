@@ -105,13 +105,13 @@ class RegistrySource implements Source {
   }
 
   private async registerExternally(instances: readonly Instance[]): Promise<Registration | undefined> {
-    const registry = await this.registry()
+    const adapter = await this.registry()
     this.closing.signal.throwIfAborted()
-    if (registry.register === undefined) {
+    if (adapter.register === undefined) {
       if (this.cluster === undefined && instances.some(isSubscriber)) throw noSubscriptions()
       return undefined
     }
-    const keeper = new LeaseKeeper(this.ports, registry.register.bind(registry), instances)
+    const keeper = new LeaseKeeper(this.ports, adapter.register.bind(adapter), instances)
     this.keepers.add(keeper)
     await keeper.begin()
     return keeper
