@@ -12,10 +12,12 @@ import { etcd } from './plugs/discovery/etcd.ts'
 import { kubernetes } from './plugs/discovery/kubernetes.ts'
 import { nats } from './plugs/nats/nats.ts'
 import { missingPrograms, runPart } from './plugs/part.ts'
+import { postgres } from './plugs/postgres.ts'
 import { compileApps } from './service/app-process.ts'
 
 const { chosen, isShort } = chosenParts('plugs', {
   'built-in': builtIn,
+  postgres,
   manifests,
   consul,
   etcd,

@@ -7,6 +7,7 @@ import type { Report } from '../../e2e/harness/index.ts'
 import { findPostgres, startPostgres } from '../../e2e/streams/postgres.ts'
 import { run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
+import { writeSideBySide } from './records-side-by-side.ts'
 import { checkStoredForms, compareOutputs, compile, prepare, scriptOf } from '../frozen.ts'
 
 /** Runs the part for the state in the cluster. */
@@ -38,6 +39,9 @@ export async function postgresRecords(report: Report, builds: Builds): Promise<v
         return start(build, 'read', copy)
       })
     })
+    await report.check('apps of the release and of this build write them and add indexes side by side', () =>
+      writeSideBySide(builds, postgres),
+    )
   } finally {
     await postgres.close()
   }

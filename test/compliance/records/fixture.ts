@@ -1,7 +1,7 @@
 /**
  * Fixture of the record compliance suite: apps that share one record store, with a clock that the test case advances.
  */
-import { silentLogger, systemRandom } from '../../../base/index.ts'
+import { silentLogger, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Clock, Logger } from '../../../base/index.ts'
 import type { App, RecordStore } from '../../../src/platform/service/index.ts'
 import { Tables } from '../../../src/platform/service/records/records.ts'
@@ -87,6 +87,7 @@ function tablesOn(store: RecordStore, { namespace, ...ports }: AppParts): Record
   return new Tables({
     ...ports,
     random: systemRandom,
+    scheduler: systemScheduler,
     backend: () => Promise.resolve({ store, namespace }),
     capacities: { pageRows: 3, sortedRows: 4, sortedBytes: 1 << 20 },
   })

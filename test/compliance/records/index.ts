@@ -4,10 +4,11 @@
  */
 import { indexCases } from './indexes.ts'
 import { modelCase } from './model.ts'
+import { rangeCases } from './ranges.ts'
 import { rowCases } from './rows.ts'
 import type { RecordCase } from './fixture.ts'
 
 export { RecordFixture } from './fixture.ts'
 export type { RecordBackend } from './fixture.ts'
 
-export const recordCases: readonly RecordCase[] = [...rowCases, ...indexCases, modelCase]
+export const recordCases: readonly RecordCase[] = [...rowCases, ...indexCases, ...rangeCases, modelCase]

@@ -2,7 +2,7 @@
 import { deepStrictEqual as same, rejects } from 'node:assert'
 import { isNitroError } from '../../../base/index.ts'
 import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
-import type { Change } from '../../../src/platform/service/records/store.ts'
+import type { TableChange } from '../../../src/platform/service/records/store.ts'
 import { all, ids } from './fixture.ts'
 import type { UntypedRecord, RecordCase, RecordFixture } from './fixture.ts'
 
@@ -36,7 +36,7 @@ function upTo(count: number): number[] {
 }
 
 /** Wraps the fixture's record store so that `before` runs before each change. */
-function interceptChanges({ place }: RecordFixture, before: (change: Change) => unknown): RecordStore {
+function interceptChanges({ place }: RecordFixture, before: (change: TableChange) => unknown): RecordStore {
   return {
     table(namespace, name) {
       const table = place.store.table(namespace, name)
@@ -150,7 +150,7 @@ export const indexCases: readonly RecordCase[] = [
     name: 'an app that has never heard of an index keeps it, even in a write that was under way',
     async run(fixture) {
       const young = fixture.app().records<UntypedRecord>('things', { indexes: ['n'] })
-      const declare = (change: Change): unknown => change.id === 'late' && all(young.find({ order: 'n' }))
+      const declare = (change: TableChange): unknown => change.id === 'late' && all(young.find({ order: 'n' }))
       const old = fixture.through(interceptChanges(fixture, declare)).records<UntypedRecord>('things')
       await fill(old, 3)
       await old.put('late', { n: 5 })
@@ -179,7 +179,7 @@ export const indexCases: readonly RecordCase[] = [
     name: 'an index that was left half made is finished by the next who needs it',
     async run(fixture) {
       const expected = await fill(fixture.app().records('things'), 8)
-      const die = (change: Change): unknown => change.id === 't5' && Promise.reject(new Error('the app dies'))
+      const die = (change: TableChange): unknown => change.id === 't5' && Promise.reject(new Error('the app dies'))
       const dying = fixture.through(interceptChanges(fixture, die)).records<UntypedRecord>('things', { indexes: ['n'] })
       await rejects(all(dying.find({ order: 'n' })), /the app dies/)
       same(

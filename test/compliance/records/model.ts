@@ -3,6 +3,7 @@ import { deepStrictEqual as same } from 'node:assert'
 import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { rising } from './indexes.ts'
+import { comparisons, typeOf } from './ranges.ts'
 import { all } from './fixture.ts'
 import type { UntypedRecord, RecordCase } from './fixture.ts'
 
@@ -10,7 +11,7 @@ const seed = 11
 const rounds = 6
 const fields = ['kind', 'group', 'rank'] as const
 /** How many values each field takes: some are equal in most records, some in few. */
-const spread = { kind: 2, group: 6, rank: rising.length }
+const spread = { kind: 2, group: 9, rank: rising.length }
 const idsOfRecords = ['a', 'ab', 'b', 'c'].flatMap((start) =>
   ['', '0', '1', '2', '3', '4', '5'].map((end) => start + end),
 )
@@ -22,6 +23,15 @@ interface ModelRecord {
   readonly untilMs: number
 }
 
+/** The bounds of each field, as positions in {@link rising}. */
+type ModelRanges = Readonly<Record<string, Readonly<Record<string, number>>>>
+
+function isWithin(rank: number, bounds: ModelRanges[string]): boolean {
+  return Object.entries(bounds).every(
+    ([name, bound]) => typeOf(rising[rank]) === typeOf(rising[bound]) && comparisons[name](rank, bound),
+  )
+}
+
 function valueOf(ranks: ModelRecord['ranks']): UntypedRecord {
   return Object.fromEntries(Object.entries(ranks).map(([field, rank]) => [field, rising[rank]]))
 }
@@ -29,13 +39,15 @@ function valueOf(ranks: ModelRecord['ranks']): UntypedRecord {
 function expected(
   records: readonly ModelRecord[],
   where: ModelRecord['ranks'],
+  ranges: ModelRanges,
   query: RecordQuery<UntypedRecord>,
 ): readonly string[] {
-  const { order = '', prefix = '', reverse } = query
+  const { order = Object.keys(ranges)[0] ?? '', prefix = '', reverse } = query
   const found = records
     .filter(
       ({ id, ranks }) => id.startsWith(prefix) && Object.entries(where).every(([field, rank]) => ranks[field] === rank),
     )
+    .filter(({ ranks }) => Object.entries(ranges).every(([field, bounds]) => isWithin(ranks[field], bounds)))
     .toSorted((a, b) => (a.ranks[order] ?? 0) - (b.ranks[order] ?? 0) || (a.id < b.id ? -1 : 1))
     .map(({ id }) => id)
   return reverse === true ? found.toReversed() : found
@@ -59,10 +71,21 @@ export const modelCase: RecordCase = {
       plain.set(id, { id, ranks, untilMs: fixture.nowMs + (ttlMs ?? Infinity) })
       return things.put(id, valueOf(ranks), { ttlMs })
     }
+    const boundsOf = (field: (typeof fields)[number]): ModelRanges[string] => {
+      const ranks = [...rising.keys()].filter((rank) => rank < spread[field] && typeOf(rising[rank]) !== undefined)
+      const first = ranks[draw(ranks.length)]
+      const alike = ranks.filter((rank) => typeOf(rising[rank]) === typeOf(rising[first]))
+      const [low, high] = [first, alike[draw(alike.length)]].toSorted((a, b) => a - b)
+      const [lower, upper] = [{ [['gt', 'gte'][draw(2)]]: low }, { [['lt', 'lte'][draw(2)]]: high }]
+      return [lower, upper, { ...lower, ...upper }][draw(3)]
+    }
     const ask = async (): Promise<unknown> => {
       const where = ranksOf(fields.filter((field) => draw(field === 'rank' ? 12 : 3) === 0))
+      const ranged = (['rank', 'group'] as const).filter(() => draw(3) === 0)
+      const ranges = Object.fromEntries(ranged.map((field) => [field, boundsOf(field)]))
       const query = {
         where: valueOf(where),
+        range: Object.fromEntries(ranged.map((field) => [field, valueOf(ranges[field])])),
         order: fields[draw(5)],
         prefix: ['a', 'ab', 'b1'][draw(8)],
         reverse: draw(2) === 0,
@@ -72,7 +95,7 @@ export const modelCase: RecordCase = {
       const first = await all(things.find({ ...query, limit }))
       const found = [...first, ...(await all(things.find({ ...query, after: first.at(-1)?.cursor })))]
       const asked = { query, first: first.length, ids: found.map(({ id }) => id) }
-      same(asked, { query, first: Math.min(limit, found.length), ids: expected(living, where, query) })
+      same(asked, { query, first: Math.min(limit, found.length), ids: expected(living, where, ranges, query) })
       return found.map(({ id, value, cursor, expiresAt }) => ({ id, value, cursor, expiresAt }))
     }
 
@@ -80,7 +103,7 @@ export const modelCase: RecordCase = {
     for (let round = 0; round < rounds; round++) {
       await Promise.all(Array.from({ length: 20 }, write))
       fixture.nowMs += 1_000
-      answers.push(await Promise.all(Array.from({ length: 30 }, ask)))
+      answers.push(await Promise.all(Array.from({ length: 50 }, ask)))
     }
     return answers
   },

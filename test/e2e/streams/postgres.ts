@@ -1,9 +1,9 @@
 /** Starts a temporary PostgreSQL server for tests, in an empty folder and on a free local port. */
 import { spawn, spawnSync } from 'node:child_process'
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { chownSync, existsSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import type { PostgresPool } from '../../../src/platform/service/index.ts'
 import { atExit, expect, freePorts, until } from '../harness/index.ts'
 
@@ -28,12 +28,15 @@ interface PoolConfig {
 }
 
 export interface Postgres {
+  readonly port: number
   /** A pool that ends with the server. */
   pool(config?: PoolConfig): Pool
   /** The connection string of a database, for other processes. */
   urlOf(database: string): string
   /** Stops the server at once, and leaves the pools open. */
   stop(): Promise<void>
+  /** Starts the server again after `stop`, on the same port. */
+  start(): Promise<void>
   close(): Promise<void>
 }
 
@@ -60,8 +63,15 @@ function account(): { readonly uid: number; readonly gid: number } | undefined {
   return { uid: numberOf('-u'), gid: numberOf('-g') }
 }
 
+interface PostgresOptions {
+  /** Makes the server a standby of this one. */
+  readonly primary?: Postgres
+  /** The contents of files in the data directory, such as `pg_hba.conf`. */
+  readonly files?: Readonly<Record<string, string>>
+}
+
 /** Starts a server, and resolves when it answers. */
-export async function startPostgres(): Promise<Postgres> {
+export async function startPostgres({ primary, files = {} }: PostgresOptions = {}): Promise<Postgres> {
   const { Pool } = require('pg') as { readonly Pool: new (config: object) => Pool }
   const folder = findPostgres()
   expect(folder !== undefined, 'there is no initdb: is postgresql installed?')
@@ -71,20 +81,26 @@ export async function startPostgres(): Promise<Postgres> {
   const remove = atExit(() => rmSync(data, { recursive: true, force: true, maxRetries: 5 }))
   if (as !== undefined) chownSync(data, as.uid, as.gid)
   const options = { ...as, cwd: data, env: { PATH: process.env['PATH'], LC_ALL: 'C' } }
-  const making = ['-D', data, '-U', superuser, '--auth=trust', '--encoding=UTF8', '--no-sync']
-  const made = spawnSync(join(folder, 'initdb'), making, { ...options, encoding: 'utf8' })
-  expect(made.status === 0, `initdb: ${made.error?.message ?? made.stderr}`)
+  const [program, ...making] =
+    primary === undefined
+      ? ['initdb', '--auth=trust', '--encoding=UTF8']
+      : ['pg_basebackup', '-h', '127.0.0.1', '-p', String(primary.port), '--write-recovery-conf', '--checkpoint=fast']
+  const common = ['-D', data, '-U', superuser, '--no-sync']
+  // PATH may have links to only some of the programs.
+  const installed = dirname(realpathSync(join(folder, 'initdb')))
+  const made = spawnSync(join(installed, program), [...common, ...making], { ...options, encoding: 'utf8' })
+  expect(made.status === 0, `${program}: ${made.error?.message ?? made.stderr}`)
+  for (const [name, content] of Object.entries(files)) {
+    writeFileSync(join(data, name), content, { mode: 0o600 })
+    if (as !== undefined) chownSync(join(data, name), as.uid, as.gid)
+  }
 
   const [port = 0] = await freePorts(1)
   const serving = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-c', 'unix_socket_directories=']
-  const server = spawn(join(folder, 'postgres'), serving, { ...options, stdio: ['ignore', 'ignore', 'pipe'] })
-  let log = ''
-  server.stderr.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)))
-  const ended = new Promise((resolve) => server.once('close', resolve))
-  // On SIGQUIT, PostgreSQL also stops its child processes.
-  const end = atExit(() => void server.kill('SIGQUIT'))
+  let stop = (): Promise<unknown> => Promise.resolve()
   const pools: Pool[] = []
   const postgres: Postgres = {
+    port,
     pool(config) {
       const pool = new Pool({ host: '127.0.0.1', port, user: superuser, database: 'postgres', ssl: false, ...config })
       // Connections that are idle break when the server ends.
@@ -93,8 +109,18 @@ export async function startPostgres(): Promise<Postgres> {
     },
     urlOf: (database) => `postgres://${superuser}@127.0.0.1:${port}/${database}?sslmode=disable`,
     async stop() {
-      end()
-      await ended
+      await stop()
+    },
+    async start() {
+      const server = spawn(join(folder, 'postgres'), serving, { ...options, stdio: ['ignore', 'ignore', 'pipe'] })
+      let log = ''
+      server.stderr.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)))
+      const ended = new Promise((resolve) => server.once('close', resolve))
+      // On SIGQUIT, PostgreSQL also stops its child processes, and writes no checkpoint.
+      const end = atExit(() => void server.kill('SIGQUIT'))
+      stop = () => (end(), ended)
+      const first = postgres.pool({ max: 1 })
+      await until('PostgreSQL answers', () => first.query('SELECT 1'), { why: () => log })
     },
     async close() {
       await Promise.all(pools.map((pool) => pool.end()))
@@ -102,7 +128,6 @@ export async function startPostgres(): Promise<Postgres> {
       remove()
     },
   }
-  const first = postgres.pool({ max: 1 })
-  await until('PostgreSQL answers', () => first.query('SELECT 1'), { why: () => log })
+  await postgres.start()
   return postgres
 }

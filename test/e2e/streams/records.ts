@@ -24,6 +24,12 @@ export async function records(report: Report, cluster: Cluster): Promise<void> {
     await report.check('a write that has waited for the declaration of an index keeps that index', () =>
       waited(postgres),
     )
+    await report.check('writers give way to the declaration of an index that waits for a lock', () =>
+      givesWay(postgres),
+    )
+    await report.check('an app that dies while it declares an index holds up writers only for a while', () =>
+      lapses(postgres),
+    )
     await report.check('a write that statement_timeout has ended does not commit later', () => timedOut(postgres))
     await report.check('a write that arrives late does not overwrite a newer one', () => arrivesLate(postgres))
     await report.check('a user of PostgreSQL needs rights to the two tables, and no others', () => rights(postgres))
@@ -68,10 +74,23 @@ async function suite(report: Report, cluster: Cluster, postgres: Postgres): Prom
   }
 }
 
+/** Waits until so many statements wait for a lock. */
+async function untilWaiting(postgres: Postgres, count: number): Promise<void> {
+  const pool = postgres.pool({ max: 1 })
+  const waiting = async () => (await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rows.length
+  await until(`${count} statements wait`, async () => (await waiting()) >= count)
+}
+
 async function begin(postgres: Postgres): Promise<void> {
   const pool = postgres.pool()
+  // No app goes on until all have found the tables missing, and they take turns only inside the server.
+  const held = postgres.pool({ max: 1 })
+  await held.query('BEGIN; CREATE TABLE nitrostate_records ()')
   const apps = Array.from({ length: 8 }, () => appOn(pool))
-  await Promise.all(apps.map((app, at) => app.records<number>('numbers').put(`n${at}`, at)))
+  const written = Promise.all(apps.map((app, at) => app.records<number>('numbers').put(`n${at}`, at)))
+  await untilWaiting(postgres, apps.length)
+  await held.query('ROLLBACK')
+  await written
   const found = await ids(apps[0]?.records('numbers').find() as AsyncIterable<{ id: string }>)
   await Promise.all(apps.map((app) => app.close()))
   expect(found.length === apps.length, `found are ${found.join(', ')}`)
@@ -111,15 +130,59 @@ async function waited(postgres: Postgres): Promise<void> {
   await held.query('BEGIN')
   await young.records<{ n: number }>('waited', { indexes: ['n'] }).delete('none')
   const written = old.records<{ n: number }>('waited').put('late', { n: 2 })
-  await until(
-    'the write waits',
-    async () => (await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rows.length > 0,
-  )
+  await untilWaiting(postgres, 1)
   await held.query('COMMIT')
   await written
   await Promise.all([old.close(), young.close()])
   const { rows } = await pool.query('SELECT id FROM nitrostate_entries WHERE tab = $1', ['default/waited'])
   deepStrictEqual(rows, [{ id: Buffer.from('late') }])
+}
+
+/** Without the notice, the late write would share the lock of the open one, and pass the declaration. */
+async function givesWay(postgres: Postgres): Promise<string> {
+  const [pool, held] = [postgres.pool(), postgres.pool({ max: 1 })]
+  const outcomes: unknown[] = []
+  const watched: PostgresPool = {
+    async query(text, values) {
+      const result = await pool.query(text, values)
+      if (text.includes('yielded')) outcomes.push(...result.rows)
+      return result
+    },
+  }
+  const apps = [appOn(held), appOn(pool), appOn(watched)]
+  const [slow, young, late] = apps
+  await slow.records('way').put('first', { n: 1 })
+  await held.query('BEGIN')
+  await slow.records('way').put('slow', { n: 2 })
+  const declared = young.records<{ n: number }>('way', { indexes: ['n'] }).delete('none')
+  await untilWaiting(postgres, 1)
+  // The notice must not lapse, however slow this machine is.
+  const renew = `UPDATE nitrostate_entries SET id = (floor(extract(epoch FROM now()))::int8 + 5)::text::bytea WHERE tab = 'default/way/layout'`
+  await pool.query(renew)
+  const written = late.records('way').put('late', { n: 3 })
+  await until('the late write has tried', () => outcomes.length > 0)
+  await held.query('COMMIT')
+  await Promise.all([declared, written])
+  const found = await ids(young.records<{ n: number }>('way', { indexes: ['n'] }).find({ order: 'n' }))
+  await Promise.all(apps.map((app) => app.close()))
+  deepStrictEqual([outcomes[0], found], [{ yielded: true }, ['first', 'slow', 'late']])
+  deepStrictEqual((await pool.query(`SELECT FROM nitrostate_entries WHERE tab = 'default/way/layout'`)).rows, [])
+  return `${outcomes.length} attempts`
+}
+
+async function lapses(postgres: Postgres): Promise<void> {
+  const pool = postgres.pool()
+  const dying = appOn({
+    query: (text, values) =>
+      text.includes('withdrawn') ? Promise.reject(new Error('dead')) : pool.query(text, values),
+  })
+  const other = appOn(pool)
+  await other.records('lapse').put('first', { n: 1 })
+  await rejects(dying.records<{ n: number }>('lapse', { indexes: ['n'] }).delete('none'), /dead/)
+  await other.records('lapse').put('second', { n: 2 })
+  const { rows } = await pool.query(`SELECT FROM nitrostate_entries WHERE tab = 'default/lapse/layout'`)
+  await Promise.all([dying.close(), other.close()])
+  expect(rows.length === 1, 'the dead app has left no notice')
 }
 
 /** The table is locked as by CREATE INDEX: reads go on, and writes wait. */

@@ -26,7 +26,7 @@ export interface Stored<T> {
 export interface Found<T> extends Stored<T> {
   /**
    * The record's position in the query's order, to pass as `after`. It stays valid if the record is deleted. Without
-   * `order` it is the id.
+   * `order` and `range` it is the id.
    */
   readonly cursor: string
 }
@@ -41,11 +41,25 @@ export interface PutRecordOptions {
   readonly ifVersion?: string | null | undefined
 }
 
+/** The bounds of a field's values: one or two, of the same type. Values of other types are not in the range. */
+export interface FieldRange<Value> {
+  /** Greater than. */
+  readonly gt?: Value | undefined
+  /** Greater than or equal to. */
+  readonly gte?: Value | undefined
+  /** Less than. */
+  readonly lt?: Value | undefined
+  /** Less than or equal to. */
+  readonly lte?: Value | undefined
+}
+
 /** The filter and sort order of {@link Records.find}. */
 export interface RecordQuery<T> {
   /** Fields with an index, and the values that they must have. `undefined` finds records that lack the field. */
   readonly where?: { readonly [Field in keyof T]?: T[Field] | undefined } | undefined
-  /** The indexed field to sort by. Ties, and all records if this is omitted, are sorted by id. */
+  /** Fields with an index, and the bounds of their values: numbers, bigints, dates, strings or bytes. */
+  readonly range?: { readonly [Field in keyof T]?: FieldRange<NonNullable<T[Field]>> | undefined } | undefined
+  /** The indexed field to sort by, before the id. Default: the first field of `range`, or else only the id. */
   readonly order?: FieldOf<T> | undefined
   readonly reverse?: boolean | undefined
   /** Returns only records whose id starts with this prefix. */
@@ -77,8 +91,8 @@ export interface Records<T, In = T> {
    */
   delete(id: string, options?: { readonly ifVersion?: string | undefined }): Promise<boolean>
   /**
-   * Yields the matching records, reading them page by page. A record whose `order` field changes during the iteration
-   * may appear twice or not at all.
+   * Yields the matching records, reading them page by page. A record whose `order` or `range` field changes during the
+   * iteration may appear twice or not at all.
    */
   find(query?: RecordQuery<T>): AsyncIterable<Found<T>>
 }

@@ -8,7 +8,7 @@ import type { Entry, RangeResult, ReadOptions, Store } from '../../../api/index.
 import { del, key as testOf, put } from '../../../store/index.ts'
 import { upperBoundByte } from './pages.ts'
 import { layoutId } from './store.ts'
-import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
+import type { TableChange, TablePage, RecordStore, TableRow, TableSpan, TableStore } from './store.ts'
 
 export const tablesPrefix = (namespace: string): string => `\0${keyTags.product}${namespace}/records/`
 export const tablePrefix = (namespace: string, name: string): string => `${tablesPrefix(namespace)}${name}/`
@@ -31,12 +31,12 @@ export class EngineTable implements TableStore {
     this.entriesAt = `${prefix}i`
   }
 
-  async read(id: string): Promise<Row | undefined> {
+  async read(id: string): Promise<TableRow | undefined> {
     const entry = await this.store.get(fromLatin1(this.rowsAt + id), this.reads)
     return entry && this.rowOf(entry)
   }
 
-  async rows(span: Span): Promise<Page> {
+  async rows(span: TableSpan): Promise<TablePage> {
     const { entries, more } = await this.range(this.rowsAt, span)
     return { items: entries.map((entry) => this.rowOf(entry)).map((row) => ({ key: row.id, row })), more }
   }
@@ -47,7 +47,7 @@ export class EngineTable implements TableStore {
     return (await this.store.range({ ...rows, countOnly: true, ...this.reads })).count
   }
 
-  async entries(span: Span): Promise<Page> {
+  async entries(span: TableSpan): Promise<TablePage> {
     const { entries, more } = await this.range(this.entriesAt, span)
     const items = entries.map(async ({ key, value }) => ({
       key: latin1(key, this.entriesAt.length),
@@ -56,7 +56,7 @@ export class EngineTable implements TableStore {
     return { items: await Promise.all(items), more }
   }
 
-  async change({ id, stamp, layout, bytes, added, removed }: Change): Promise<boolean> {
+  async change({ id, stamp, layout, bytes, added, removed }: TableChange): Promise<boolean> {
     const row = fromLatin1(this.rowsAt + id)
     const underLayout = layout === undefined ? [] : [testOf(this.rowsAt + layoutId).mod.eq(Number(layout))]
     const txn = this.store
@@ -74,11 +74,11 @@ export class EngineTable implements TableStore {
     }
   }
 
-  private range(at: string, { start, end, reverse, limit }: Span): Promise<RangeResult> {
+  private range(at: string, { start, end, reverse, limit }: TableSpan): Promise<RangeResult> {
     return this.store.range({ start: fromLatin1(at + start), end: fromLatin1(at + end), reverse, limit, ...this.reads })
   }
 
-  private rowOf({ key, value, modRevision }: Entry): Row {
+  private rowOf({ key, value, modRevision }: Entry): TableRow {
     return { id: latin1(key, this.rowsAt.length), bytes: value, stamp: String(modRevision) }
   }
 }

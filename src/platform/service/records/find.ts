@@ -4,18 +4,20 @@
  * field if there is one.
  *
  * For example, `{ where: { city: 'Bern' }, order: 'age' }` scans the `city` index and sorts the matches in memory. If
- * there are too many, it scans the `age` index instead and filters by city.
+ * there are too many, it scans the `age` index instead and filters by city. A `range` of `age` limits the
+ * part of that index that is read.
  */
 import { newDate } from '../codecs/dates.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import type { Stored } from './api.ts'
+import type { Condition } from './conditions.ts'
 import { upperBoundByte } from './pages.ts'
 import { typedId } from './query.ts'
 import type { Query } from './query.ts'
 import { decodeContent, fieldOf, indexOf, isExpired } from './row.ts'
 import type { Content, Layout } from './row.ts'
 import { sortable } from './sortable.ts'
-import type { Row } from './store.ts'
+import type { TableRow } from './store.ts'
 import type { Table, TablePorts } from './table.ts'
 
 /** The parts of a table that a query uses. */
@@ -31,12 +33,13 @@ export interface Match {
   readonly position: string
 }
 
-/**
- * A scan of the keys `base` + position, for positions that start with `within`. An empty `base` scans the rows by id.
- */
+/** A scan of the keys `base` + position, for positions from `start` to before `end`. An empty `base` scans the rows. */
 interface Scan {
   readonly base: string
-  readonly within: string
+  readonly start: string
+  readonly end: string
+  /** The field whose values the positions begin with. Undefined if they are ids. */
+  readonly order: string | undefined
 }
 
 /** Yields the matching records in order. The query's `limit` only sets the size of the first page here. */
@@ -45,63 +48,78 @@ export async function* matchesOf(
   declared: readonly string[],
   query: Query,
 ): AsyncGenerator<Match, void> {
-  const { where, order, prefix } = query
-  const needed = [...where.keys(), ...(order === undefined ? [] : [order])]
-  if (needed.length === 0) return yield* walk(table, { base: '', within: prefix }, query)
+  const { conditions, order, prefix } = query
+  const needed = [...conditions.map(({ field }) => field), ...(order === undefined ? [] : [order])]
+  if (needed.length === 0) return yield* walk(table, { base: '', ...startingWith(prefix), order }, query)
   const layout = await table.wholeIndexes(declared, needed)
-  if (order === undefined) return yield* walk(table, byEquality(layout, query), query)
-  const isNarrower = [...where.keys()].some((field) => field !== order)
-  const few = isNarrower ? await sorted(table, layout, query) : undefined
-  const within = where.has(order) ? sortable(where.get(order)) + prefix : ''
-  yield* few ?? walk(table, { base: indexOf(layout, order), within }, query)
+  const narrower = conditions.find(({ field }) => field !== order)
+  const lookUp = narrower && scanFor(narrower, layout, prefix)
+  if (order !== undefined) {
+    const few = lookUp && (await sorted(table, lookUp, query))
+    yield* few ?? walk(table, scanInOrder(order, layout, query), query)
+  } else if (lookUp !== undefined) yield* walk(table, lookUp, query)
 }
 
-/** The index of the first field of `where`, other than that of the order. */
-function byEquality(layout: Layout, { where, order, prefix }: Query): Scan {
-  const [field = '', value] = [...where].find(([name]) => name !== order) ?? []
-  return { base: indexOf(layout, field) + sortable(value), within: prefix }
+function startingWith(prefix: string): Pick<Scan, 'start' | 'end'> {
+  // The empty id is that of the layout.
+  return { start: prefix || '\0', end: prefix + upperBoundByte }
+}
+
+/** Scans the entries that may meet a condition. Those of one value are in the order of their ids. */
+function scanFor(condition: Condition, layout: Layout, prefix: string): Scan {
+  const base = indexOf(layout, condition.field)
+  if (condition.kind === 'equality') return { base: base + condition.form, ...startingWith(prefix), order: undefined }
+  return { base, start: condition.start, end: condition.end, order: condition.field }
+}
+
+/** Scans the index of the `order` field, or the part of it that a condition leaves. */
+function scanInOrder(order: string, layout: Layout, { conditions, prefix }: Query): Scan {
+  const own = conditions.find(({ field }) => field === order)
+  if (own?.kind === 'range') return scanFor(own, layout, prefix)
+  return { base: indexOf(layout, order), ...startingWith(own === undefined ? '' : own.form + prefix), order }
 }
 
 /**
- * Sorts the matches in memory. Returns undefined if there are too many, in which case scanning the `order` index finds
- * them quickly enough.
+ * Sorts the matches of a scan in memory. Returns undefined if there are too many, in which case scanning the `order`
+ * index finds them quickly enough.
  */
-async function sorted(table: QueriedTable, layout: Layout, query: Query): Promise<readonly Match[] | undefined> {
+async function sorted(table: QueriedTable, scan: Scan, query: Query): Promise<readonly Match[] | undefined> {
   const { sortedRows, sortedBytes } = table.ports.capacities
   const { order = '', after, reverse } = query
-  const matches: Match[] = []
+  // Records outside a range of the `order` field count, too. Else a narrow range would read all records of the scan.
+  const range = query.conditions.find(({ kind, field }) => kind === 'range' && field === order)
+  const conditions = query.conditions.filter((one) => one !== range)
+  const found = new Map<string, Match>()
   let bytes = 0
-  const byId = { ...query, order: undefined, after: undefined, limit: Infinity }
-  for await (const match of walk(table, byEquality(layout, query), byId)) {
+  for await (const match of walk(table, scan, { ...query, conditions, after: undefined, limit: Infinity })) {
     const position = positionOf(match.id, match.value, order)
     if (after !== undefined && (reverse ? position >= after : position <= after)) continue
     bytes += match.content.encoded.length
-    if (matches.push({ ...match, position }) > sortedRows || bytes > sortedBytes) return undefined
+    if (found.set(match.id, { ...match, position }).size > sortedRows || bytes > sortedBytes) return undefined
   }
+  const matches = [...found.values()].filter(({ value }) => range?.isMetBy(fieldOf(value, order)) ?? true)
   return matches.sort((a, b) => (a.position < b.position === reverse ? 1 : -1))
 }
 
-async function* walk(table: QueriedTable, { base, within }: Scan, query: Query): AsyncGenerator<Match, void> {
-  const { after, reverse, limit } = query
-  // The empty id is that of the layout.
-  let start = within || '\0'
-  let end = within + upperBoundByte
+async function* walk(table: QueriedTable, scan: Scan, query: Query): AsyncGenerator<Match, void> {
+  const { conditions, prefix, after, reverse, limit } = query
+  const { base, order } = scan
+  let { start, end } = scan
   if (after !== undefined && reverse && after < end) end = after
   if (after !== undefined && !reverse && after >= start) start = `${after}\0`
   const span = { start: base + start, end: base + end, reverse, limit }
-  const wanted = [...query.where].map(([field, value]) => [field, sortable(value, Infinity)] as const)
   for await (const items of table.pages(base === '' ? 'rows' : 'entries', span)) {
     for (const { key, row } of items) {
-      const match = row && liveRecord(row, query.order, table.ports.clock.wallMs())
+      const match = row && liveRecord(row, order, table.ports.clock.wallMs())
       // Skip a record whose indexed value has changed since its entry was read.
-      if (match === undefined || base + match.position !== key || !match.id.startsWith(query.prefix)) continue
-      if (wanted.every(([field, form]) => sortable(fieldOf(match.value, field), Infinity) === form)) yield match
+      if (match === undefined || base + match.position !== key || !match.id.startsWith(prefix)) continue
+      if (conditions.every((one) => one.isMetBy(fieldOf(match.value, one.field)))) yield match
     }
   }
 }
 
 /** Decodes a row. Returns undefined if the record has expired. */
-export function liveRecord({ id, bytes }: Row, order: string | undefined, nowMs: number): Match | undefined {
+export function liveRecord({ id, bytes }: TableRow, order: string | undefined, nowMs: number): Match | undefined {
   const content = decodeContent(bytes)
   if (isExpired(content, nowMs)) return undefined
   const value = decodeMsgpack(content.encoded)

@@ -14,7 +14,7 @@ import { cursorOf, idOf, queryOf, typedId } from './query.ts'
 import { decodeContent, decodeLayout, entriesOf } from './row.ts'
 import type { Layout } from './row.ts'
 import { layoutId } from './store.ts'
-import type { Page, Row } from './store.ts'
+import type { TablePage, TableRow } from './store.ts'
 import { defaultCapacities } from './table.ts'
 
 export interface TableSummary {
@@ -93,7 +93,7 @@ export class TableInspector {
   }
 
   private queried(layout: Layout, unreadable: string[]): QueriedTable {
-    const checked = ({ items, more }: Page): Page => ({
+    const checked = ({ items, more }: TablePage): TablePage => ({
       more,
       items: items.map(({ key, row }) => {
         if (row === undefined || isReadable(row)) return { key, row }
@@ -109,7 +109,7 @@ export class TableInspector {
   }
 }
 
-function isReadable(row: Row): boolean {
+function isReadable(row: TableRow): boolean {
   try {
     liveRecord(row, undefined, 0)
     return true

@@ -16,17 +16,20 @@ import {
 } from '../../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { RecordQuery } from './api.ts'
-import { isComparable } from './sortable.ts'
+import { equalityOf, rangeOf } from './conditions.ts'
+import type { Condition } from './conditions.ts'
 
 const findRules = new OptionRules<RecordQuery<Record<string, unknown>>>(
-  { where: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
+  { where: 'any', range: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
   { strict: true },
 )
 
 const idBytesMax = 512
 
 export interface Query {
-  readonly where: ReadonlyMap<string, unknown>
+  /** Those of `where`, and then those of `range`. */
+  readonly conditions: readonly Condition[]
+  /** Undefined only if there is no range. */
   readonly order: string | undefined
   readonly reverse: boolean
   readonly prefix: string
@@ -60,20 +63,22 @@ export function typedId(id: string): string {
 export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: readonly string[]): Query {
   checkObject(given, 'the last argument of find()', '{ where, order }')
   findRules.check(given, 'find()')
-  const { where = {}, order, reverse = false, prefix = '', after, limit = Infinity } = given
+  const { where = {}, range = {}, reverse = false, prefix = '', after, limit = Infinity } = given
   // A promise or a Map has no fields, so it would select every record.
   if (!isRecord(where))
     throw new NitroError('InvalidArgument', "where must be an object such as { email: 'ada@example.org' }")
-  for (const [field, value] of Object.entries(where)) {
-    checkIndexed('where', field, indexes)
-    if (!isComparable(value)) throw wrongOption(`where.${field}`, value, 'a text, number, date, boolean, bytes or null')
-  }
+  if (!isRecord(range)) throw new NitroError('InvalidArgument', 'range must be an object such as { age: { gte: 18 } }')
+  for (const field of Object.keys(where)) checkIndexed('where', field, indexes)
+  for (const field of Object.keys(range)) checkIndexed('range', field, indexes)
+  const equalities = Object.entries(where).map(([field, value]) => equalityOf(field, value))
+  const ranges = Object.entries(range).flatMap(([field, one]) => (one === undefined ? [] : [rangeOf(field, one)]))
+  const { order = ranges[0]?.field } = given
   if (order !== undefined) checkIndexed('order', order, indexes)
   if (typeof reverse !== 'boolean') throw wrongOption('reverse', reverse, 'true or false')
   if (limit !== Infinity && !(Number.isInteger(limit) && limit >= 0))
     throw wrongOption('limit', limit, 'a whole number')
   return {
-    where: new Map(Object.entries(where)),
+    conditions: [...equalities, ...ranges],
     order,
     reverse,
     prefix: bytesOf(prefix, 'prefix'),

@@ -12,6 +12,8 @@ import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
 import { liveRecord, matchesOf, storedOf } from './find.ts'
 import { cursorOf, idOf, queryOf } from './query.ts'
+import { withRetries } from './retries.ts'
+import type { RetryPorts } from './retries.ts'
 import { isExpired } from './row.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
@@ -36,8 +38,7 @@ const fieldMax = 256
 const ttlMsMax = 9_000_000_000_000
 const versionBytes = 8
 
-export interface TablesPorts extends Omit<TablePorts, 'capacities'> {
-  readonly random: Random
+export interface TablesPorts extends Omit<TablePorts, 'capacities'>, RetryPorts {
   /** Returns the app's record backend and namespace. Throws `Closed` after the app has closed. */
   readonly backend: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
   readonly capacities?: Capacities | undefined
@@ -68,7 +69,7 @@ export class Tables {
   private table(name: string): Table {
     const open = async (): Promise<TableStore> => {
       const { store, namespace } = await this.ports.backend()
-      return store.table(namespace, name)
+      return withRetries(store.table(namespace, name), this.ports)
     }
     const table = this.tables.get(name) ?? new Table(name, open, this.ports)
     this.tables.set(name, table)

@@ -1,10 +1,16 @@
 /** The addresses that the option `records` takes. */
-import type { AdapterKind } from '../adapters/choice.ts'
+import type { AdapterKind, Scheme } from '../adapters/choice.ts'
+import { tlsParameters } from '../adapters/parameters.ts'
 import type { RecordStore } from './store.ts'
+
+const postgres: Scheme<RecordStore> = {
+  parameters: [...tlsParameters, 'sslmode', 'password-file', 'pool-size', 'timeout-ms', 'statement-timeout'],
+  load: async () => (await import('./postgres/open.ts')).openPostgres,
+}
 
 export const recordsKind: AdapterKind<RecordStore> = {
   option: 'records',
   method: 'table',
   objects: 'made by postgresRecords',
-  schemes: {},
+  schemes: { postgres, postgresql: postgres },
 }

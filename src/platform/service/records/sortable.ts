@@ -47,6 +47,21 @@ export function isComparable(value: unknown): boolean {
 }
 
 /**
+ * Returns the encodings of the value's type, from `start` to before `end`, without NaN and invalid dates. Undefined if
+ * the value can't be the bound of a range.
+ */
+export function spanOfType(value: unknown): { readonly start: string; readonly end: string } | undefined {
+  const form = sortable(value, 0)
+  const kind = form.charAt(0)
+  if (kind === kinds.negative || kind === kinds.bigint) return { start: kinds.negative, end: kinds.date }
+  if (kind === kinds.text) return { start: kind, end: kinds.bytes }
+  if (kind === kinds.bytes) return { start: kind, end: kinds.other }
+  if (kind !== kinds.number && kind !== kinds.date) return undefined
+  const end = kind + double(Number.NaN)
+  return form === end ? undefined : { start: kind, end }
+}
+
+/**
  * IEEE 754 doubles sort bytewise after flipping the sign bit, or all bits for negative numbers. -0 equals 0, and NaN
  * sorts last.
  */

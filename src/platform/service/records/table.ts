@@ -12,7 +12,7 @@ import { decodeContent, decodeLayout, encodeContent, encodeLayout, entriesOf, ex
 import type { Content, Layout } from './row.ts'
 import { sortable } from './sortable.ts'
 import { layoutId } from './store.ts'
-import type { Page, Row, Span, TableStore } from './store.ts'
+import type { TablePage, TableRow, TableSpan, TableStore } from './store.ts'
 
 export const indexesMax = 16
 const attemptsMax = 100
@@ -83,7 +83,7 @@ export class Table {
   }
 
   /** `seen` saves the first read. */
-  private async change(id: string, fields: readonly string[], decide: Decide, seen?: Row): Promise<void> {
+  private async change(id: string, fields: readonly string[], decide: Decide, seen?: TableRow): Promise<void> {
     const store = await this.store()
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const [layout, row] = await Promise.all([this.layoutWith(fields), (attempt === 0 && seen) || store.read(id)])
@@ -174,11 +174,11 @@ export class Table {
   }
 
   /** The pages of a span of rows or entries. */
-  pages(of: 'rows' | 'entries', span: Span): AsyncIterable<Page['items']> {
+  pages(of: 'rows' | 'entries', span: TableSpan): AsyncIterable<TablePage['items']> {
     return pagesOf(async (part) => (await this.store())[of](part), span, this.ports.capacities.pageRows)
   }
 
-  private async changeAll(items: Page['items'], fields: readonly string[], decide: Decide): Promise<void> {
+  private async changeAll(items: TablePage['items'], fields: readonly string[], decide: Decide): Promise<void> {
     await Promise.all(items.flatMap(({ row }) => (row === undefined ? [] : [this.change(row.id, fields, decide, row)])))
   }
 

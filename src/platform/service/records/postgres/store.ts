@@ -2,19 +2,28 @@
  * The PostgreSQL backend for records. It stores the same bytes as the cluster backend, in one SQL table for rows and
  * one for index entries.
  */
-import { NitroError, latin1, messageOf, plainBytes } from '../../../../base/index.ts'
-import { changeRow, createTables, readEntries, readRow, readRows } from './statements.ts'
-import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
+import { NitroError, latin1, plainBytes } from '../../../../../base/index.ts'
+import type { RecordStore, TableChange, TablePage, TableRow, TableSpan, TableStore } from '../store.ts'
+import { stateOf, toNitroError } from './errors.ts'
+import {
+  announceLayout,
+  changeRecord,
+  createTables,
+  insertLayout,
+  readEntries,
+  readRow,
+  readRows,
+  updateLayout,
+} from './statements.ts'
 
 /** The part of a `pg` `Pool` that the backend uses. */
 export interface PostgresPool {
   query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[] }>
 }
 
-/** SQLSTATE codes (appendix A of PostgreSQL's manual). */
 const undefinedTable = '42P01'
-/** Conflicts with concurrent transactions: serialization failure and deadlock. */
-const lostRaces: ReadonlySet<string> = new Set(['40001', '40P01'])
+/** Despite IF NOT EXISTS, the loser of two concurrent creations fails with a duplicate key, table or type. */
+const createdMeanwhile: ReadonlySet<string> = new Set(['23505', '42P07', '42710'])
 
 /**
  * Stores an app's records in PostgreSQL 13 or later: `createApp({ records: postgresRecords(new pg.Pool()) })`. Creates
@@ -47,32 +56,43 @@ class PostgresTable implements TableStore {
     this.name = name
   }
 
-  async read(id: string): Promise<Row | undefined> {
+  async read(id: string): Promise<TableRow | undefined> {
     const [selected] = await this.select(readRow, [bytea(id)])
     return selected && rowOf(selected)
   }
 
-  rows(span: Span): Promise<Page> {
+  rows(span: TableSpan): Promise<TablePage> {
     return this.page(readRows(span.reverse), span)
   }
 
-  entries(span: Span): Promise<Page> {
+  entries(span: TableSpan): Promise<TablePage> {
     return this.page(readEntries(span.reverse), span)
   }
 
-  async change({ id, stamp, layout, bytes, added, removed }: Change): Promise<boolean> {
-    const how = bytes === undefined ? 'delete' : stamp === undefined ? 'insert' : 'update'
-    const statement = changeRow(layout === undefined ? 'layout' : 'record', how)
-    const values = [bytea(id), stamp, layout, bytes && Buffer.from(bytes), added.map(bytea), removed.map(bytea)]
+  async change(change: TableChange): Promise<boolean> {
     try {
-      return (await this.run(statement, values)).length > 0
+      return await (change.layout === undefined ? this.changeLayout(change) : this.changeRecord(change))
     } catch (error) {
-      if (lostRaces.has(stateOf(error))) return false
       throw toNitroError(error, 'maybe')
     }
   }
 
-  private async page(statement: string, { start, end, limit }: Span): Promise<Page> {
+  private async changeLayout({ stamp, bytes }: TableChange): Promise<boolean> {
+    const layout = bytes && Buffer.from(bytes)
+    if (stamp === undefined) return (await this.run(insertLayout, [layout])).length > 0
+    await this.run(announceLayout, [stamp])
+    return (await this.run(updateLayout, [stamp, layout])).length > 0
+  }
+
+  private async changeRecord({ id, stamp, layout, bytes, added, removed }: TableChange): Promise<boolean> {
+    const statement = changeRecord(bytes === undefined ? 'delete' : stamp === undefined ? 'insert' : 'update')
+    const values = [bytea(id), stamp, layout, bytes && Buffer.from(bytes), added.map(bytea), removed.map(bytea)]
+    const [outcome] = (await this.run(statement, values)) as readonly { readonly yielded: boolean }[]
+    if (outcome?.yielded !== true) return outcome !== undefined
+    throw new NitroError('Conflict', `PostgreSQL: another app is changing the indexes of ${this.name}`)
+  }
+
+  private async page(statement: string, { start, end, limit }: TableSpan): Promise<TablePage> {
     const found = await this.select(statement, [bytea(start), bytea(end), limit])
     return { items: found.map((one) => ({ key: latin1(one.key), row: rowOf(one) })), more: found.length === limit }
   }
@@ -95,7 +115,11 @@ class PostgresTable implements TableStore {
     } catch (error) {
       if (stateOf(error) !== undefinedTable) throw error
     }
-    await this.pool.query(createTables)
+    for (const create of createTables) {
+      await this.pool.query(create).catch((error: unknown) => {
+        if (!createdMeanwhile.has(stateOf(error))) throw error
+      })
+    }
     return (await this.pool.query(statement, [this.name, ...values])).rows
   }
 }
@@ -104,20 +128,6 @@ function bytea(bytes: string): Buffer {
   return Buffer.from(bytes, 'latin1')
 }
 
-function rowOf({ id, stamp, bytes }: SelectedRow): Row {
+function rowOf({ id, stamp, bytes }: SelectedRow): TableRow {
   return { id: latin1(id), stamp, bytes: plainBytes(bytes) }
-}
-
-/** The code of PostgreSQL, or that of the system if it was not reached. */
-function stateOf(error: unknown): string {
-  return String((Object(error) as { readonly code?: unknown }).code)
-}
-
-/** Converts a driver error. `executed` is used if the error does not show whether the statement ran. */
-function toNitroError(error: unknown, executed: 'no' | 'maybe'): NitroError {
-  const state = stateOf(error)
-  // A name with several addresses fails with an error that has a code and no text.
-  const message = `PostgreSQL: ${messageOf(error) || state}`
-  if (state === '42501' || state.startsWith('28')) return new NitroError('PermissionDenied', message, { cause: error })
-  return new NitroError('Unavailable', message, { executed: state === 'ECONNREFUSED' ? 'no' : executed, cause: error })
 }

@@ -1,0 +1,34 @@
+/** Converts the errors of the `pg` driver. The codes are SQLSTATEs, from appendix A of PostgreSQL's manual. */
+import { NitroError, isNitroError, messageOf } from '../../../../../base/index.ts'
+
+/** A serialization failure and a deadlock. Both roll the statement back. */
+const aborted: ReadonlySet<string> = new Set(['40001', '40P01'])
+/** The server can't be reached, takes no connections or is read-only, or lacks the database. */
+const notRun: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', '57P03', '53300', '25006', '3D000'])
+
+/** Allows a statement to change a table twice. That is safe for ours, which never changes one row twice. */
+export const cockroachSetting = 'enable_multiple_modifications_of_table'
+
+/** The code of PostgreSQL, or that of the system if it was not reached. */
+export function stateOf(error: unknown): string {
+  return String((Object(error) as { readonly code?: unknown }).code)
+}
+
+/** A name with several addresses fails with an error that has a code and no text. */
+export function reasonOf(error: unknown): string {
+  return messageOf(error) || stateOf(error)
+}
+
+/** `executed` is used if the error does not show whether the statement ran. */
+export function toNitroError(error: unknown, executed: 'no' | 'maybe'): NitroError {
+  if (isNitroError(error)) return error
+  const state = stateOf(error)
+  const message = `PostgreSQL: ${reasonOf(error)}`
+  if (aborted.has(state)) return new NitroError('Conflict', message, { cause: error })
+  if (state === '42501' || state.startsWith('28')) return new NitroError('PermissionDenied', message, { cause: error })
+  if (message.includes('multiple mutations of the same table')) {
+    const advice = `CockroachDB needs a setting for records: run "ALTER ROLE name SET ${cockroachSetting} = true" for the app's user, and restart the app`
+    return new NitroError('Unavailable', advice, { retryable: false, cause: error })
+  }
+  return new NitroError('Unavailable', message, { executed: notRun.has(state) ? 'no' : executed, cause: error })
+}

@@ -1,0 +1,133 @@
+/**
+ * A pool over several PostgreSQL servers, which `pg` does not offer. It stays with one server while that works, and
+ * never uses a standby, whose reads would be stale. A statement that was sent is never sent to another server.
+ */
+import { NitroError } from '../../../../../base/index.ts'
+import type { AdapterAddress } from '../../adapters/api.ts'
+import { cockroachSetting, reasonOf, stateOf } from './errors.ts'
+import type { PostgresPool } from './store.ts'
+
+/** The part of a client of `pg` that is used here. */
+export interface Connection extends PostgresPool {
+  on(event: 'error', listener: () => void): unknown
+  release(destroy: boolean): void
+}
+
+/** The part of a `Pool` of `pg` that is used here. */
+export interface DriverPool {
+  on(event: 'error', listener: () => void): unknown
+  connect(): Promise<Connection>
+  end(): Promise<void>
+}
+
+interface Server {
+  readonly name: string
+  readonly pool: DriverPool
+}
+
+type Origin = Pick<AdapterAddress, 'shown' | 'setting'>
+
+/** These SQLSTATEs blame the statement, not the server: constraints, rollbacks, names and rights, and a timeout. */
+const statementFaults = /^(?:23...|40...|42...|57014)$/
+
+/** `pg` ends the process if a connection breaks and nobody listens. Queries fail with the same error. */
+const ignore = (): void => undefined
+
+export class FailoverPool implements PostgresPool {
+  private readonly servers: readonly Server[]
+  private readonly origin: Origin
+  private readonly prepared = new WeakSet<Connection>()
+  /** The index of the server to try first. */
+  private preferred = 0
+
+  constructor(servers: readonly Server[], origin: Origin) {
+    this.servers = servers
+    this.origin = origin
+    for (const { pool } of servers) pool.on('error', ignore)
+  }
+
+  /** Throws a `NitroError` if no server takes the statement, and otherwise the errors of the driver. */
+  async query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[] }> {
+    const { connection, at } = await this.connect()
+    let isBroken = false
+    try {
+      return await connection.query(text, values)
+    } catch (error) {
+      isBroken = !statementFaults.test(stateOf(error))
+      if (isBroken && this.preferred === at) this.preferred = (at + 1) % this.servers.length
+      throw error
+    } finally {
+      connection.release(isBroken)
+    }
+  }
+
+  async end(): Promise<void> {
+    await Promise.all(this.servers.map(({ pool }) => pool.end()))
+  }
+
+  private async connect(): Promise<{ readonly connection: Connection; readonly at: number }> {
+    const all = [...this.servers.entries()]
+    const failures: Failure[] = []
+    for (const [at, { name, pool }] of [...all.slice(this.preferred), ...all.slice(0, this.preferred)]) {
+      try {
+        const connection = await pool.connect()
+        if (!this.prepared.has(connection)) await this.prepare(connection)
+        if (failures.length > 0) this.preferred = at
+        return { connection, at }
+      } catch (error) {
+        failures.push({ name, error })
+      }
+    }
+    throw noServer(this.origin, failures)
+  }
+
+  /** A primary becomes a standby only by a restart, so one check holds for the life of a connection. */
+  private async prepare(connection: Connection): Promise<void> {
+    connection.on('error', ignore)
+    try {
+      const { rows } = await connection.query('SELECT pg_is_in_recovery() AS standby, version() AS version')
+      const { standby, version } = rows[0] as { readonly standby: boolean; readonly version: string }
+      if (standby) throw new Error('it is a standby')
+      if (version.startsWith('CockroachDB')) await connection.query(`SET ${cockroachSetting} = true`)
+    } catch (error) {
+      connection.release(true)
+      throw error
+    }
+    this.prepared.add(connection)
+  }
+}
+
+interface Failure {
+  readonly name: string
+  readonly error: unknown
+}
+
+/** The second form is the driver's own, if the server asks for a password and there is none. */
+function isRefusedLogin({ error }: Failure): boolean {
+  return /^(?:28...|42501)$/.test(stateOf(error)) || reasonOf(error).includes('password must be')
+}
+
+function noServer({ shown, setting }: Origin, failures: readonly Failure[]): NitroError {
+  const reasons = failures.map(({ name, error }) => `${name}: ${reasonOf(error)}`).join('; ')
+  const refusal = failures.find(isRefusedLogin)
+  if (refusal !== undefined) {
+    const advice = `Check the user and password in ${setting}, and whether the server requires tls=true`
+    return new NitroError('PermissionDenied', `${shown} refused the login (${reasons}). ${advice}`, {
+      cause: refusal.error,
+    })
+  }
+  const message = `${shown} can't be used (${reasons}). ${adviceOn(failures, reasons, setting)}`
+  return new NitroError('Unavailable', message, { cause: failures[0]?.error })
+}
+
+function adviceOn(failures: readonly Failure[], reasons: string, setting: string): string {
+  const states = new Set(failures.map(({ error }) => stateOf(error)))
+  if (states.has('3D000')) return `Create the database, or correct its name in ${setting}`
+  if (states.has('53300')) return `Lower pool-size in ${setting}, or raise the server's max_connections`
+  if (reasons.includes('timeout exceeded when trying to connect'))
+    return `All connections are busy: send fewer requests at once, or raise pool-size or timeout-ms in ${setting}`
+  if (reasons.includes('unsupported startup parameter'))
+    return `Behind PgBouncer, add statement-timeout=false to ${setting}`
+  if (/certificate|SSL/.test(reasons)) return `Check tls, ca and server-name in ${setting}`
+  return `Check that the primary server runs, and that ${setting} has its host and port`
+}
