@@ -81,7 +81,7 @@ describe('the client of a registry', () => {
     })
 
     test.each(['left', 'aborted'])('closes the connection of a stream that is %s', async (how) => {
-      let closed
+      let closed: Promise<unknown>
       const { client, host } = await serve((_, response) => {
         closed = once(response, 'close')
         response.write('1\n')

@@ -12,7 +12,7 @@ const slice = (name, endpoints, others = {}) => ({
   endpoints,
   ...others,
 })
-const page = (items, next = undefined) => ({
+const page = (items, next?) => ({
   kind: 'EndpointSliceList',
   metadata: { resourceVersion: '1', continue: next },
   items,
@@ -29,7 +29,7 @@ const follow = async (http, address = 'kubernetes://') =>
   (await http.open(kubernetesDiscovery, address)).follow('greeter', () => {})
 
 describe('EndpointSlices', () => {
-  const addressesIn = (slices, portName = undefined, ignore = () => {}) =>
+  const addressesIn = (slices, portName?, ignore = () => {}) =>
     instancesIn('greeter', slices, portName, ignore).map(({ address }) => address)
 
   test('a pod counts once, although it is in several slices and has two address families', () => {

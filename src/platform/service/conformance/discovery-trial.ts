@@ -90,13 +90,14 @@ export class DiscoveryTrial {
 
   /** Follows a service as another app would, and waits for the first list. */
   async follow(service: string, source: Source = this.open()): Promise<Follower> {
-    let follower: Follower | undefined
-    const watch = source.follow(service, () => {
-      if (follower === undefined) throw new Error('follow has called changed before it returned')
+    let hasReturned = false
+    const watch: InstanceWatch = source.follow(service, () => {
+      if (!hasReturned) throw new Error('follow has called changed before it returned')
       follower.instances = watch.now?.instances ?? []
       follower.notifications++
     })
-    follower = { watch, instances: [], notifications: 0 }
+    const follower: Follower = { watch, instances: [], notifications: 0 }
+    hasReturned = true
     await this.inTime(`the first list of ${service}`, watch.first)
     if (watch.now === undefined) throw new Error('first has resolved, but now is undefined')
     follower.instances = watch.now.instances
