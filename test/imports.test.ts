@@ -346,10 +346,12 @@ async function loadedAtOnce(entry: string): Promise<string[]> {
 }
 
 describe('the platform of services', () => {
-  test('loads a node only when an app opens one', async () => {
+  test('loads a node only when an app opens one, and an adapter only when it is chosen', async () => {
     const loaded = await loadedAtOnce('src/platform/service/index.ts')
     expect(loaded).toContain('src/platform/service/state.ts')
     expect(loaded.filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
+    const optional = /\/(?:consul|etcd|kubernetes|nats|conformance)\/|^(?:pg$|@nats-io\/)/
+    expect(loaded.filter((path) => optional.test(path))).toEqual([])
   })
 })
 
