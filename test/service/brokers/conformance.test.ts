@@ -30,7 +30,7 @@ async function expectFailure(tests: Map<string, () => Promise<void>>, beginning:
 }
 
 describe.each(['streams', 'broadcasts'] as const)('%s in memory', (kind) => {
-  for (const [name, run] of suiteOf(kind)) test(`${name}`, () => expect(run()).resolves.toBeUndefined())
+  for (const [name, run] of suiteOf(kind)) test(name, () => expect(run()).resolves.toBeUndefined())
 })
 
 describe('the streams of the cluster', () => {
