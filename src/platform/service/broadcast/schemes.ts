@@ -1,6 +1,6 @@
 /** The addresses that the option `broadcasts` takes. */
 import type { AdapterKind } from '../adapters/choice.ts'
-import { natsParameters } from '../nats/parameters.ts'
+import { natsParameters } from '../nats-parameters.ts'
 import type { BroadcastAdapter } from './adapter.ts'
 
 export const broadcastsKind: AdapterKind<BroadcastAdapter> = {

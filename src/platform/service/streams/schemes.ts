@@ -1,6 +1,6 @@
 /** The addresses that the option `streams` takes. */
 import type { AdapterKind } from '../adapters/choice.ts'
-import { natsParameters } from '../nats/parameters.ts'
+import { natsParameters } from '../nats-parameters.ts'
 import type { StreamAdapter } from './adapter.ts'
 
 export const streamsKind: AdapterKind<StreamAdapter> = {

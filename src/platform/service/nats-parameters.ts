@@ -1,5 +1,5 @@
 /** The parameters of a `nats://` address. Broadcasts take those of streams, too, so that both can have one address. */
-import { tlsParameters } from '../adapters/parameters.ts'
+import { tlsParameters } from './adapters/parameters.ts'
 
 export const natsParameters: readonly string[] = [
   ...tlsParameters,
