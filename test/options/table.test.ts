@@ -18,7 +18,7 @@ const exempt = [
 
 /** The functions that refuse every unknown field. */
 const strict =
-  /^(openNode|openMesh|VirtualMesh|createApp|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
+  /^(openNode|openMesh|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
 
 // The store loads this on demand, and virtual time would run away meanwhile.
 await import('../../src/store/updates.ts')
