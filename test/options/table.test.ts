@@ -14,6 +14,8 @@ const exempt = [
   ['encodeDeleteArgs', 'writeDelete', 'writeKeyRange', 'boundsOf', 'encodeStreamSet'],
   // These pass their options to createApp when the simulated process starts.
   ['AppProcess', 'Cluster.app'],
+  // Users implement these, and the app calls them.
+  ['StreamAdapter.create', 'StreamAdapter.retain'],
 ].flat()
 
 /** The functions that refuse every unknown field. */
