@@ -53,6 +53,11 @@ export interface PendingChange {
   readonly whole?: { readonly valueBytes: number }
 }
 
+/** A writer's pending events below `upTo`, as one change that nobody waits for. */
+export function rangeOf(writer: Writer, upTo: number, bytes: number): PendingChange {
+  return { writer, from: writer.anchored, upTo, bytes, update: undefined, receipts: [], isInitial: false }
+}
+
 /** Where one writer's events end in a request. */
 export interface WriterEnd {
   readonly writer: Writer
@@ -186,6 +191,24 @@ export class PendingChanges {
     return joined
   }
 
+  /**
+   * Makes one change of a writer's pending events in a range, and returns it. A call of `change` that reaches into the range
+   * belongs to it whole. Only for a queue that is about to be rebuilt.
+   */
+  isolate(writer: Writer, from: number, upTo: number): PendingChange | undefined {
+    const overlaps = (change: PendingChange): boolean =>
+      change.writer === writer && change.from < upTo && change.upTo > from
+    const divided = this.changes.flatMap((change) =>
+      overlaps(change) && change.whole === undefined ? cutAt(change, [from, upTo]) : change,
+    )
+    const inside = divided.filter(overlaps)
+    const [first, last] = [inside[0], inside.at(-1)]
+    if (first === undefined || last === undefined) return undefined
+    const joined = { ...first, upTo: last.upTo, update: undefined, receipts: inside.flatMap((one) => one.receipts) }
+    this.changes = divided.flatMap((change) => (change === first ? joined : overlaps(change) ? [] : change))
+    return joined
+  }
+
   private fitting(doc: Doc): readonly PendingChange[] {
     let bytes = 0
     const end = this.changes.findIndex((change, i) => {
@@ -202,8 +225,9 @@ export class PendingChanges {
     const last = isOfOne ? updateOfLast(doc.core.state, writer.replica, writer.anchored) : undefined
     if (last !== undefined) return last
     const known = this.anchoredVersion(doc)
+    // Events beyond the request may be known to be committed. Its last one is then sent again, for the log's answer.
     const spans = endsOf(changes).flatMap(({ writer: { replica }, upTo }) =>
-      spansOfWriter(doc, replica, known.get(replica) ?? 0, upTo),
+      spansOfWriter(doc, replica, Math.min(known.get(replica) ?? 0, upTo - 1), upTo),
     )
     return updateOfSpans(
       doc,
@@ -235,19 +259,28 @@ export class PendingChanges {
   }
 }
 
-/** Divides a change into at most `count` parts with about equally many events. The last one has the receipts. */
-export function partsOf(change: PendingChange, count: number): PendingChange[] {
-  const { from, upTo, bytes, receipts } = change
+/** Divides a change into at most `count` parts with about equally many events. */
+function partsOf(change: PendingChange, count: number): PendingChange[] {
+  const { from, upTo } = change
   const length = Math.min(count, upTo - from)
-  if (length === 1) return [change]
-  const border = (i: number): number => from + Math.floor(((upTo - from) * i) / length)
-  return Array.from({ length }, (_none, i) => ({
+  return cutAt(
+    change,
+    Array.from({ length }, (_none, i) => from + Math.floor(((upTo - from) * i) / length)),
+  )
+}
+
+/** Divides a change before each of these ascending sequence numbers that lies within it. The last part has the receipts. */
+function cutAt(change: PendingChange, borders: readonly number[]): PendingChange[] {
+  const { from, upTo, bytes, receipts } = change
+  const ends = [...borders.filter((border) => border > from && border < upTo), upTo]
+  if (ends.length === 1) return [change]
+  return ends.map((end, i) => ({
     ...change,
-    from: border(i),
-    upTo: border(i + 1),
-    bytes: Math.ceil(bytes / length),
+    from: ends[i - 1] ?? from,
+    upTo: end,
+    bytes: Math.ceil(bytes / ends.length),
     update: undefined,
-    receipts: i + 1 === length ? receipts : [],
+    receipts: end === upTo ? receipts : [],
   }))
 }
 

@@ -27,6 +27,7 @@ import {
 import type { DocumentBase } from '../../execution/format/document-codec.ts'
 import { uploadPurposes } from '../../execution/format/document-parts-codec.ts'
 import { largeDocumentLimits } from '../../execution/format/document-sizes-codec.ts'
+import type { DocumentSizes } from '../../execution/format/document-sizes-codec.ts'
 import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
 import type {
   AppendUpdateOptions,
@@ -70,8 +71,9 @@ export class EngineUpdates implements UpdateLog {
     throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
   }
 
-  async limit(options?: ReadOptions): Promise<number> {
-    return (await new DocumentLog(this.engine).limits(options)).documentBytes
+  /** Unlike `limit`, this tells whether a limit of 1 MiB is the setting or comes from the lack of flag 16. */
+  sizes(options?: ReadOptions): Promise<DocumentSizes> {
+    return new DocumentLog(this.engine).limits(options)
   }
 
   read(options?: ReadOptions): Promise<StoredUpdates> {
@@ -95,6 +97,16 @@ export class EngineUpdates implements UpdateLog {
     return { revision: result.revision, createRevision: result.created }
   }
 
+  /**
+   * Appends an update that fits only because it also deletes. The caller has measured that the folded document will be
+   * within its limit or no larger than before, and folds it next. Needs flag 16.
+   */
+  async appendMeasured(update: Uint8Array, createRevision: number): Promise<Position> {
+    const command = { key: fromLatin1(this.name), created: createRevision, purpose: uploadPurposes.appendMeasured }
+    const result = decodeMergeResult(await this.sendLong('an update', { ...command, bytes: update }).catch(explain))
+    return { revision: result.revision, createRevision: result.created }
+  }
+
   async fold(read: Position, base: Uint8Array, options?: RequestOptions): ReturnType<UpdateLog['fold']> {
     const created = checkRevision(read?.createRevision)
     const upTo = checkRevision(read.revision)
@@ -113,7 +125,7 @@ export class EngineUpdates implements UpdateLog {
   ): Promise<Uint8Array> {
     // Copied, because the caller may reuse its buffer as soon as the call has returned its promise.
     const bytes = new Uint8Array(command.bytes)
-    const { hasLargeDocuments, documentBytes } = await new DocumentLog(this.engine).limits(options).catch(withoutEffect)
+    const { hasLargeDocuments, documentBytes } = await this.sizes(options).catch(withoutEffect)
     if (!hasLargeDocuments) throw needsLargeDocuments(what, bytes.length, 'baseBytes')
     if (bytes.length > usualPartBytes * largeDocumentLimits.parts)
       throw new NitroError('LimitExceeded', '', {

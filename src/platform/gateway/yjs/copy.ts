@@ -5,6 +5,7 @@
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { documentLimits } from '../../../../execution/format/document-codec.ts'
 import type { StoredUpdate, StoredUpdates, UpdateLog } from '../../../api/index.ts'
+import type { SharedLogin } from '../../../client/shared/shared-client.ts'
 import type { Offer } from './content.ts'
 import type { GatewayContext } from './context.ts'
 import { Cursors } from './cursors.ts'
@@ -13,14 +14,20 @@ import type { FoldTime } from './folds.ts'
 import { sizeOf } from './load.ts'
 import { PlacedContent } from './placed-content.ts'
 
+/** A document's log under the login of an editor. */
+export type EditorLog = ReturnType<SharedLogin['updates']>
+
 /** A room that uses the copy. */
 export interface Reader {
   broadcast(message: Uint8Array): void
   end(error: unknown): void
 }
 
-/** What has become of an offer. With `gap` nothing was stored, because the log lacks something that precedes it. */
-export type Outcome = 'appended' | 'known' | 'gap'
+/**
+ * What has become of an offer. With `overfull` it was appended, and the log exceeds the document's limit until it is
+ * folded. With `gap` nothing was stored, because the log lacks something that precedes it.
+ */
+export type Outcome = 'appended' | 'overfull' | 'known' | 'gap'
 
 /** Every cluster takes documents of this size. */
 const leastLimit = documentLimits.baseBytes
@@ -43,8 +50,11 @@ export class Copy {
   private takenBytes: number
   /** By how much `takenBytes` exceeded the document's size when that was last measured. */
   private surplusBytes = 0
+  /** What `takenBytes` was at the start of the last fold that left no updates behind. */
+  private foldedBytes = 0
   /** The cluster's limit for documents. It is read again before it refuses anything, and after each fold. */
   private limit: number = leastLimit
+  private hasLargeDocuments = true
 
   constructor(context: GatewayContext, name: string, read: StoredUpdates) {
     const { cluster, logger, scheduler } = context
@@ -124,37 +134,65 @@ export class Copy {
   }
 
   /** Resolves when the log and the copy have what is new in an offer. Throws `MalformedFrame`, and what the log throws. */
-  async store(log: UpdateLog, offer: Offer): Promise<Outcome> {
+  async store(log: EditorLog, offer: Offer): Promise<Outcome> {
     const offeredBytes = totalBytes(offer.updates)
-    if (this.sizeBytes + offeredBytes > this.limit) this.limit = await log.limit()
-    const { sizeBytes, takenBytes, limit } = this
+    if (this.sizeBytes + offeredBytes > this.limit) await this.readLimit(log)
+    const { sizeBytes, takenBytes, limit, hasLargeDocuments } = this
     this.content.expect(sizeBytes + offeredBytes)
     const { smallBytesMax } = this.context.limits
-    const review = await this.content.call('review', offer, { sizeBytes, limit, smallBytesMax })
+    const review = await this.content.call('review', offer, { sizeBytes, limit, hasLargeDocuments, smallBytesMax })
     if (review.sizeBytes !== undefined) this.surplusBytes = takenBytes - review.sizeBytes
     const { update, hasGap } = review
     if (update === undefined) return hasGap === true ? 'gap' : 'known'
     try {
-      await this.append(log, update)
+      return await this.appendWithinLimit(log, update)
     } catch (error) {
-      if (!isNitroError(error, 'LimitExceeded')) throw error
-      // The nodes add an update's size to the document's. One that fits only because it also deletes goes in two steps.
-      const deletions = await this.content.call('deletions', update)
-      if (deletions === undefined) throw error
-      await this.append(log, deletions)
-      await this.append(log, update)
+      if (!isNitroError(error, 'NoSpace')) throw error
+      const shorter = await this.content.call('withoutDeletedContent', update)
+      if (shorter === undefined) throw error
+      return this.appendWithinLimit(log, shorter)
     }
-    return 'appended'
   }
 
-  /** If the log's tail is full, the document is folded first. */
-  private async append(log: UpdateLog, bytes: Uint8Array): Promise<void> {
+  /** Stores updates that only delete, without their deletions of content that the log lacks. Throws as `store` does. */
+  async storeDeletions(log: EditorLog, updates: readonly Uint8Array[]): Promise<Outcome> {
+    this.content.expect(this.sizeBytes + totalBytes(updates))
+    const deletions = await this.content.call('deletions', updates)
+    return deletions === undefined ? 'known' : this.appendWithinLimit(log, deletions)
+  }
+
+  /** The nodes add an update's size to the document's. So they must be told if it fits only because it also deletes. */
+  private async appendWithinLimit(log: EditorLog, update: Uint8Array): Promise<Outcome> {
+    try {
+      await this.append(log, update, () => log.append(update, { createRevision: this.createRevision }))
+      return 'appended'
+    } catch (error) {
+      if (!isNitroError(error, 'LimitExceeded')) throw error
+      await this.readLimit(log)
+      if (!this.hasLargeDocuments || !(await this.content.call('fitsByDeleting', update, this.limit))) throw error
+      await this.append(log, update, () => log.appendMeasured(update, this.createRevision))
+      return 'overfull'
+    }
+  }
+
+  private async readLimit(log: EditorLog): Promise<void> {
+    const { documentBytes, hasLargeDocuments } = await log.sizes()
+    this.limit = documentBytes
+    this.hasLargeDocuments = hasLargeDocuments
+  }
+
+  /** If the log's tail is full, or the cluster is and deleted content may take its room, the document is folded first. */
+  private async append(
+    log: UpdateLog,
+    bytes: Uint8Array,
+    append: () => ReturnType<UpdateLog['append']>,
+  ): Promise<void> {
     const { clock, metrics } = this.context
     const startMs = clock.monotonicMs()
-    const append = (): ReturnType<UpdateLog['append']> => log.append(bytes, { createRevision: this.createRevision })
     const appendAfter = (makeRoom: () => Promise<unknown>) => (error: unknown) => {
       const isTailFull = isNitroError(error, 'Overloaded') && error.details['reason'] === 'tail'
-      if (!isTailFull) throw error
+      const mayFreeSpace = isNitroError(error, 'NoSpace') && this.takenBytes > this.foldedBytes
+      if (!isTailFull && !mayFreeSpace) throw error
       return makeRoom().then(append)
     }
     // All editors find the tail full at once, and one fold is enough for them.
@@ -173,6 +211,7 @@ export class Copy {
       this.limit = leastLimit
       throw error
     })
+    if (when === 'now') this.foldedBytes = takenBytes
     if (baseBytes === undefined) return
     this.surplusBytes = takenBytes - baseBytes
     this.limit = leastLimit

@@ -3,11 +3,11 @@
  * the nodes enforce the editors' permissions.
  */
 import { NitroError, emptyBytes, isNitroError, messageOf } from '../../../../base/index.ts'
-import type { StoredUpdates, UpdateLog } from '../../../api/index.ts'
+import type { StoredUpdates } from '../../../api/index.ts'
 import type { Offer } from './content.ts'
 import type { GatewayContext } from './context.ts'
 import { Copy } from './copy.ts'
-import type { Outcome, Reader } from './copy.ts'
+import type { EditorLog, Outcome, Reader } from './copy.ts'
 import type { Editor } from './editor.ts'
 import type { FoldTime } from './folds.ts'
 import { partsOf, sizeOf } from './load.ts'
@@ -15,18 +15,18 @@ import { encodeMessage } from './messages.ts'
 
 /** What a room gets from its login. */
 export interface Access {
-  readonly log: UpdateLog
+  readonly log: EditorLog
   /** Empty while authentication is disabled. */
   readonly user: string
 }
 
 export class Room implements Reader {
   readonly editors = new Set<Editor>()
+  readonly name: string
   /** `copy` and `access` are set before any editor begins. */
   copy!: Copy
   private access!: Access
   private readonly context: GatewayContext
-  private readonly name: string
   private readonly onEnd: (done: Promise<void>) => void
   private readonly ending = new AbortController()
   /** The copy's revision when the room joined it; undefined until then. Editors get updates up to it from the copy, later ones from the watch. */
@@ -40,6 +40,11 @@ export class Room implements Reader {
     this.name = name
     this.onEnd = onEnd
     access.then((granted) => this.follow(granted)).catch((error: unknown) => this.end(error))
+  }
+
+  /** Undefined until the login is accepted, and while authentication is disabled. */
+  get user(): string | undefined {
+    return this.access?.user || undefined
   }
 
   private async follow(access: Access): Promise<never> {
@@ -114,10 +119,17 @@ export class Room implements Reader {
   }
 
   async store(offer: Offer): Promise<Outcome> {
-    const outcome = await this.copy.store(this.access.log, offer)
-    if (outcome === 'appended') {
+    return this.foldAfter(await this.copy.store(this.access.log, offer))
+  }
+
+  async storeDeletions(updates: readonly Uint8Array[]): Promise<void> {
+    this.foldAfter(await this.copy.storeDeletions(this.access.log, updates))
+  }
+
+  private foldAfter(outcome: Outcome): Outcome {
+    if (outcome === 'appended' || outcome === 'overfull') {
       this.hasWritten = true
-      void this.fold('ifDue')
+      void this.fold(outcome === 'overfull' ? 'now' : 'ifDue')
     }
     return outcome
   }

@@ -101,3 +101,17 @@ export function deletionsIn(doc: Y.Doc, update: Uint8Array): Uint8Array {
   }
   return new Uint8Array(writer.view())
 }
+
+/** Whether an update inserts nothing. It begins with the number of clients whose insertions it has. */
+export function onlyDeletes(update: Uint8Array): boolean {
+  return update[0] === 0
+}
+
+/** Whether a checked update carries content that it deletes itself. An editor keeps such content for undoing. */
+export function hasDeletedContent(update: Uint8Array): boolean {
+  const { structs, ds: deleteSet } = Y.decodeUpdate(update)
+  return structs.some(
+    (struct) =>
+      struct instanceof Y.Item && !(struct.content instanceof Y.ContentDeleted) && Y.isDeleted(deleteSet, struct.id),
+  )
+}
