@@ -6,6 +6,7 @@ import type { Value } from '../../base/index.ts'
 import { maxOperations } from '../graph/graph.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
+import type { Anchor } from '../text/anchors.ts'
 import { eachTarget, insertsBeside, markedBy } from '../text/effects.ts'
 import type { RangeSet } from '../text/erasure.ts'
 import { rangesOf } from '../text/erasure.ts'
@@ -44,6 +45,11 @@ class SequenceRebase {
     this.source = place.content as TextContent | ListContent
     const kind = this.source instanceof TextContent ? 'text' : 'list'
     this.into = handleAt(ids.into, target.parent, kind, target.name) as DocText | DocList
+  }
+
+  /** The content of the target, if it is a text. */
+  private get text(): TextContent {
+    return this.target.content as TextContent
   }
 
   redo(ranges: Ranges): void {
@@ -140,7 +146,8 @@ class SequenceRebase {
     if (name !== undefined && (value === null || isUndone)) {
       const there = into.spans().some(({ many }) => many.get(key)?.some((one) => isSame(one.name, ids.of(name))))
       const comes = (value === null) === isUndone
-      if (there && !comes) into.removeMark(ids.of(name))
+      // A mark whose text is deleted is removed too, since it could grow again.
+      if (!comes && this.text.named(ids.of(name)) !== undefined) into.removeMark(ids.of(name))
       const removed = comes && !there ? source.named(name) : undefined
       if (removed !== undefined && !source.isUndone(removed.lv)) this.mark(source, removed)
     } else if (isUndone) {
@@ -152,13 +159,37 @@ class SequenceRebase {
         this.markRange(into, at, next, key, (inside ? span.marks.get(key) : null) ?? null, { expand: 'none' })
         at = next
       }
-    } else {
+    } else if (!this.markBetweenAnchors(source, mark, made)) {
       const before = start.at === 'after' || start.at === 'start'
       const after = end.at === 'before' || end.at === 'end'
       const expand = before ? (after ? 'both' : 'before') : after ? 'after' : 'none'
       const many = name !== undefined
       this.markRange(into, first, last, key, value, { expand, many }, made)
     }
+  }
+
+  /** Repeats a mark with the same ends, so that it grows as in the source. Returns false if the target lacks one of them. */
+  private markBetweenAnchors(source: TextContent, mark: Mark, made: Dot): boolean {
+    const { ids, target, text } = this
+    const [start, end] = [mark.start, mark.end].map((anchor) => this.anchorFor(source, anchor))
+    if (start === undefined || end === undefined) return false
+    if ((text.gapOf(start) as number) >= (text.gapOf(end) as number)) return false
+    ids.recordCreated(made)
+    const lv = ids.into.startEdit(target, text, 1)
+    text.markBetween({ start, end }, mark.key, mark.value, mark.name !== undefined, lv)
+    ids.into.edited(target, text, lv, 1)
+    return true
+  }
+
+  /** Translates an anchor. If its unit is deleted and unknown to the target, the next visible unit takes its place. */
+  private anchorFor(source: TextContent, anchor: Anchor): Anchor | undefined {
+    const known = (one: Anchor): Anchor | undefined => {
+      const there = 'rid' in one ? { at: one.at, ...this.ids.of(one) } : one
+      return this.text.positionOf(there) === undefined ? undefined : there
+    }
+    const gap = source.gapOf(anchor)
+    if (gap === undefined) return undefined
+    return known(anchor) ?? known(source.anchorAt(gap >> 1, gap % 2 === 0 ? 'after' : 'before'))
   }
 
   /** Marks what is left of a range of the source. */

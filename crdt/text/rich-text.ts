@@ -57,14 +57,16 @@ export class RichText extends TextSequence implements MarkedText {
     const { expand = 'after', many = false } = options
     const before = expand === 'before' || expand === 'both'
     const after = expand === 'after' || expand === 'both'
-    const mark: Mark = {
-      lv,
-      key,
-      value,
-      start: before ? this.anchorAt(start, 'after') : this.anchorAt(start, 'before'),
-      end: after ? this.anchorAt(end, 'before') : this.anchorAt(end, 'after'),
-      name: many ? this.graph.dotOf(lv) : undefined,
+    const range = {
+      start: this.anchorAt(start, before ? 'after' : 'before'),
+      end: this.anchorAt(end, after ? 'before' : 'after'),
     }
+    return this.markBetween(range, key, value, many, lv)
+  }
+
+  /** The same as {@link mark} between two anchors of this text, which may be attached to deleted units. It checks nothing. */
+  markBetween(range: Pick<Mark, 'start' | 'end'>, key: string, value: Value, many: boolean, lv: number): Mark {
+    const mark: Mark = { lv, key, value, ...range, name: many ? this.graph.dotOf(lv) : undefined }
     this.marks.push(lv, mark)
     return mark
   }
@@ -200,7 +202,7 @@ export class RichText extends TextSequence implements MarkedText {
   /**
    * The side of a gap to which an anchor is attached, see `snapshot-marks.ts`. New text always goes in front of deleted text.
    */
-  private gapOf(anchor: Anchor): number | undefined {
+  gapOf(anchor: Anchor): number | undefined {
     if (anchor.at === 'start') return 0
     const position = this.positionOf(anchor)
     if (position === undefined || anchor.at !== 'after') return position === undefined ? undefined : 2 * position + 1

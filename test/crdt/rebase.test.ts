@@ -1,6 +1,7 @@
 /** Rebasing the changes of one value one at a time, as after a long time offline. The laws rebase them all at once. */
 import { describe, expect, test } from 'vitest'
 import { Doc, Redoer } from '../../crdt/index.ts'
+import type { DocText, Dot } from '../../crdt/index.ts'
 
 type Step = (doc: Doc) => unknown
 
@@ -127,5 +128,61 @@ describe('what two writers made while a document forgot its history', () => {
     })
     for (const copy of copies) log.merge(copy)
     expect(log.value()).toEqual({ t: 'abc', x: ['a', 'b', 'c'] })
+  })
+})
+
+describe('a mark on a text', () => {
+  const marks = (doc: Doc) =>
+    doc
+      .text('x')
+      .richText()
+      .map((span) => [span.text, ...span.marks.keys(), ...span.many.keys()])
+
+  /** Each step is one change. Returns the writer's text and the rebased one. */
+  function rebased(steps: readonly ((text: DocText) => unknown)[]) {
+    const common = new Doc({ replica: 1 })
+    common.text('x').insert(0, 'abc')
+    const [own, into] = [common.fork(2), common.fork(3)]
+    const ends = steps.map((step) => {
+      step(own.text('x'))
+      own.commit()
+      return own.version().get(2) ?? 0
+    })
+    const redoer = new Redoer(own, into)
+    for (const [i, end] of ends.entries()) {
+      redoer.redo(ends[i - 1] ?? 0, end)
+      into.commit()
+    }
+    return [marks(own), marks(into)]
+  }
+
+  test('covers what is typed in its place, although the same change has deleted its text', () => {
+    const [own, into] = rebased([
+      (text) => [text.mark(2, 3, 'bold', true, { expand: 'both' }), text.delete(2, 1)],
+      (text) => text.insert(2, 'X'),
+    ])
+    expect(own).toEqual([['ab'], ['X', 'bold']])
+    expect(into).toEqual(own)
+  })
+
+  test('ends where it did, if its last character was typed and deleted in the same change', () => {
+    const [own, into] = rebased([
+      (text) => [text.insert(2, 'Y'), text.mark(1, 3, 'link', true, { expand: 'none' }), text.delete(2, 1)],
+      (text) => text.insert(2, 'X'),
+    ])
+    expect(own).toEqual([['a'], ['bX', 'link'], ['c']])
+    expect(into).toEqual(own)
+  })
+
+  test('stays removed, if it was removed while it had no text', () => {
+    let name: Dot
+    const [own, into] = rebased([
+      (text) => (name = text.mark(2, 3, 'comment', 'why?', { expand: 'both', many: true })),
+      (text) => text.delete(2, 1),
+      (text) => text.removeMark(name),
+      (text) => text.insert(2, 'X'),
+    ])
+    expect(own).toEqual([['abX']])
+    expect(into).toEqual(own)
   })
 })
