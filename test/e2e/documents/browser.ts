@@ -45,6 +45,7 @@ export async function browser(report: Report, _cluster: Cluster, directory: stri
     await report.check('it has its changes after a reload without a network', async () => {
       await tabs.order('first', { kind: 'type', text: 'one ' })
       await tabs.order('first', { kind: 'settle', words: ['one'] })
+      await tabs.order('first', { kind: 'stored' })
       relay.stop()
       const before = await tabs.order('first', { kind: 'type', text: 'two ' })
       expect(before.text === 'one two ' && before.open === 1, () => `it has ${JSON.stringify(before)}`)

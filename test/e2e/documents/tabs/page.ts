@@ -3,8 +3,11 @@
  */
 import { connect } from 'nitrostate'
 import type { Client } from 'nitrostate'
+import { resultOf, transact } from '../../../../src/documents/browser/indexed-db.ts'
+import type { IndexedDatabases } from '../../../../src/documents/browser/indexed-db.ts'
 
 declare const location: { readonly search: string; reload(): void }
+declare const indexedDB: IndexedDatabases
 declare const window: { open(address: string): unknown }
 
 export type TabCommand =
@@ -12,6 +15,8 @@ export type TabCommand =
   | { readonly kind: 'type'; readonly text: string }
   /** Report the text once it contains all these words and all changes of this page are committed. */
   | { readonly kind: 'settle'; readonly words: readonly string[] }
+  /** Report once the device has stored that all changes are committed, which it does a second after the last commit. */
+  | { readonly kind: 'stored' }
   | { readonly kind: 'reload' }
   | { readonly kind: 'open'; readonly address: string }
   /** Use the other parts of the client, too. */
@@ -43,6 +48,16 @@ async function use(client: Client): Promise<TabAnswer['used']> {
   return { seen, token, leader: (await client.admin.status()).leader }
 }
 
+const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50))
+
+async function journalsAreEmpty(): Promise<void> {
+  const database = await resultOf(indexedDB.open('notes', 1))
+  const items = (): Promise<unknown[]> =>
+    transact(database, ['items'], ['readonly', 'relaxed'], (store) => resultOf(store.getAllKeys()))
+  while ((await items()).length > 0) await pause()
+  database.close()
+}
+
 async function work(): Promise<never> {
   const client = await connect({ endpoints, storage: 'notes' })
   const note = await client.store.doc('page/note')
@@ -53,9 +68,10 @@ async function work(): Promise<never> {
         note.change((doc) => doc.text('body').insert(body.length, order.text))
         break
       case 'settle':
-        while (note.open > 0 || !order.words.every((word) => body.toString().includes(word))) {
-          await new Promise((resolve) => setTimeout(resolve, 50))
-        }
+        while (note.open > 0 || !order.words.every((word) => body.toString().includes(word))) await pause()
+        break
+      case 'stored':
+        await journalsAreEmpty()
         break
       case 'reload':
         location.reload()
