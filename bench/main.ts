@@ -28,6 +28,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['large-documents', []],
   ['mesh', ['--expose-gc']],
   ['streams', []],
+  ['adapters', []],
   ['draws', []],
   ['modules', heapFlags],
   ['programs', []],

@@ -76,6 +76,7 @@ export async function startJetStream(directory: string, program: string): Promis
     return {
       name: 'JetStream',
       pids: processes.map(({ pid }) => pid),
+      addresses,
       make: (stream) => eventually(timeoutMs, () => leaderOf(stream)),
       remove: async (stream) => void (await streams.delete(stream)),
       async stop() {

@@ -11,6 +11,7 @@ export async function startOurs(directory: string, mainPath: string): Promise<Se
   return {
     name: 'NitroState',
     pids: cluster.processes.map(({ pid }) => pid),
+    addresses: cluster.addresses,
     async make(stream) {
       await eventually(30_000, () => client.streams.set(`default/${stream}`, { retainBytes: 2 ** 40 }))
       return cluster.addresses

@@ -21,6 +21,7 @@ export interface System {
 export interface Servers {
   readonly name: SystemName
   readonly pids: readonly number[]
+  readonly addresses: readonly string[]
   /** Creates a stream, and returns the addresses that its clients connect to. */
   make(stream: string): Promise<readonly string[]>
   remove(stream: string): Promise<void>
