@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test, vi } from 'vitest'
@@ -44,6 +45,8 @@ describe('choosing', () => {
 
   test.each([
     ['nat://a', 'the scheme "nat" is unknown (did you mean nats?); known are nats. Another adapter is named by'],
+    ['127.0.0.1:4222', 'it must begin with a scheme, as in nats://host:port'],
+    ['"nats://a"', 'it begins with a quotation mark'],
     ['constructor://a', 'the scheme "constructor" is unknown'],
     ['nats://a?tokn=sesame', 'the parameter "tokn" is unknown (did you mean token?); known are token'],
     ['x://a?adapter=data:text/javascript,1', 'adapter must be the name of a package'],
@@ -74,6 +77,23 @@ describe("somebody else's adapter", () => {
     expect(calls).toEqual(['make zk root,apps', 'make zk root,apps', 'source closes', 'closes'])
   })
 
+  test.each([
+    ['common', './index.cjs', 'module.exports = "found"'],
+    ['only-import', { import: './index.mjs' }, 'export default "found"'],
+    ['awaits', './index.mjs', 'export default await "found"'],
+  ])('is imported from the working directory if nitrostate is linked: %s', (name, exports, code) => {
+    mkdirSync(join(directory, 'node_modules', name), { recursive: true })
+    moduleWith(`node_modules/${name}/package.json`, JSON.stringify({ name, exports }))
+    for (const file of ['index.cjs', 'index.mjs']) moduleWith(`node_modules/${name}/${file}`, code)
+    // In a process of its own, because Vitest has its own loader.
+    const packages = new URL('../../../src/platform/service/adapters/packages.ts', import.meta.url)
+    const program = `import { importPackage } from '${packages.href}'
+      process.chdir(process.argv[1])
+      console.log((await importPackage('${name}', 'the test')).default)`
+    const args = ['--import=tsx', '--input-type=module', '--eval', program, directory]
+    expect(execFileSync(process.execPath, args, { encoding: 'utf8' })).toBe('found\n')
+  })
+
   test('is not closed if the app was given the object', async () => {
     const close = vi.fn()
     const app = appWith({}, { discovery: { ...fixed({}), close } })
@@ -84,7 +104,12 @@ describe("somebody else's adapter", () => {
 
   test.each([
     ['no-such-adapter', `needs the package "no-such-adapter": run "npm install no-such-adapter"`],
-    [join(directory, 'absent.mjs'), 'failed to load'],
+    ['@no-such/adapters/records', `run "npm install @no-such/adapters" in`],
+    [
+      'adapters/kafka.js',
+      /"adapters\/kafka.js", which is no installed package; for a file, write .\/adapters\/kafka.js$/,
+    ],
+    ['./absent.mjs', `needs the file "${join(process.cwd(), 'absent.mjs')}", which does not exist`],
     [moduleWith('lacking.mjs', 'import "no-such-client"'), /failed to load.*no-such-client/],
     [registry, 'must export a function records(address, context)'],
     [moduleWith('empty.cjs', 'module.exports = { ["rec" + "ords"]: () => ({}) }'), 'without the method table'],

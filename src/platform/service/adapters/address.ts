@@ -8,12 +8,18 @@ import type { AdapterAddress, AdapterHost } from './api.ts'
 const portMax = 0xffff
 const escapeAdvice = 'in a user name or password, write / ? # % as %2F %3F %23 %25'
 
-/** Throws `InvalidArgument`, which names `setting`. */
-export function parseAdapterAddress(text: string, setting: string): AdapterAddress {
+/** Throws `InvalidArgument`, which names `setting`. `schemes` serve as examples there. */
+export function parseAdapterAddress(
+  text: string,
+  setting: string,
+  schemes: readonly string[] = ['scheme'],
+): AdapterAddress {
   const [, scheme, authority = '', path = '', query = ''] =
     /^([a-z][a-z\d+.-]*):\/\/([^/?]*)\/?([^?]*)\??(.*)$/is.exec(text) ?? []
   const wrong = (problem: string): NitroError => wrongAddress({ setting }, problem)
-  if (scheme === undefined) throw wrong('it must begin with a scheme, as in scheme://host:port')
+  if (/^["']/.test(text)) throw wrong('it begins with a quotation mark; leave out both marks')
+  if (scheme === undefined)
+    throw wrong(`it must begin with a scheme, as in ${schemes.map((one) => `${one}://host:port`).join(' or ')}`)
   if (/[\0-\x1f\x7f]/.test(text)) throw wrong('it has a line break or another control character')
   if (/,\s*[a-z]+:$/i.test(authority) && path.startsWith('/'))
     throw wrong('write the scheme and the credentials once, as in scheme://user:password@one,two')

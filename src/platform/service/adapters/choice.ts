@@ -39,19 +39,20 @@ export function chooseAdapter<Adapter>(
   given: Adapter | string | undefined,
   environment: Environment,
 ): Choice<Adapter> | undefined {
-  if (typeof given === 'string') return byAddress(kind, parseAdapterAddress(given.trim(), `the option ${kind.option}`))
+  if (typeof given === 'string') return byAddress(kind, given.trim(), `the option ${kind.option}`)
   if (isAdapter(kind, given)) return { given }
   if (given !== undefined) throw wrongOption(kind.option, given, `an address, or ${kind.objects}`)
   const variable = `NITROSTATE_APP_${kind.option.toUpperCase()}`
   const text = environment[variable]?.trim() ?? ''
-  return text === '' ? undefined : byAddress(kind, parseAdapterAddress(text, variable))
+  return text === '' ? undefined : byAddress(kind, text, variable)
 }
 
 function isAdapter<Adapter>({ method }: AdapterKind<Adapter>, value: unknown): value is Adapter {
   return typeof (Object(value) as Record<string, unknown>)[method] === 'function'
 }
 
-function byAddress<Adapter>(kind: AdapterKind<Adapter>, address: AdapterAddress): Choice<Adapter> {
+function byAddress<Adapter>(kind: AdapterKind<Adapter>, text: string, setting: string): Choice<Adapter> {
+  const address = parseAdapterAddress(text, setting, Object.keys(kind.schemes))
   const name = address.parameters.get(packageParameter)
   if (name !== undefined) return fromPackage(kind, address, name)
   const scheme = Object.hasOwn(kind.schemes, address.scheme) ? kind.schemes[address.scheme] : undefined

@@ -4,20 +4,27 @@ import { pathToFileURL } from 'node:url'
 import { NitroError, messageOf, quoted } from '../../../../base/index.ts'
 
 /**
- * Imports a package, or a file whose path is absolute or begins with a dot. `who` needs it, and `install` is what to
- * give to npm. Throws `InvalidArgument` if it is missing or fails to load.
+ * Imports a package, or a file whose path is absolute or begins with a dot. `who` needs it. Throws `InvalidArgument` if it
+ * is missing or fails to load.
  */
-export async function importPackage<Module>(name: string, who: string, install: string = name): Promise<Module> {
+export async function importPackage<Module>(name: string, who: string): Promise<Module> {
   const target = name.startsWith('.') ? resolve(name) : name
   try {
     return (await load(target)) as Module
   } catch (error) {
-    const message =
-      isAbsolute(target) || !isMissing(error, name)
-        ? `${who} needs ${quoted(name)}, which failed to load: ${messageOf(error)}`
-        : `${who} needs the package ${quoted(name)}: run "npm install ${install}" in the app's project`
-    throw new NitroError('InvalidArgument', message, { cause: error })
+    const what = isMissing(error, target)
+      ? missing(target)
+      : `${quoted(name)}, which failed to load: ${messageOf(error)}`
+    throw new NitroError('InvalidArgument', `${who} needs ${what}`, { cause: error })
   }
+}
+
+function missing(target: string): string {
+  if (isAbsolute(target)) return `the file ${JSON.stringify(target)}, which does not exist`
+  if (/^[^@].*\.[cm]?[jt]s$/.test(target))
+    return `${quoted(target)}, which is no installed package; for a file, write ./${target}`
+  const name = packageOf(target)
+  return `the package ${quoted(name)}: run "npm install ${name}" in the app's project`
 }
 
 /**
@@ -25,19 +32,34 @@ export async function importPackage<Module>(name: string, who: string, install: 
  * ways are hidden from bundlers, so that none looks for the package.
  */
 async function load(target: string): Promise<unknown> {
+  const specifier = isAbsolute(target) ? pathToFileURL(target).href : target
   try {
-    const specifier = isAbsolute(target) ? pathToFileURL(target).href : target
     return await import(/* webpackIgnore: true */ /* @vite-ignore */ specifier)
   } catch (error) {
     // Turbopack replaces such an import with code that throws.
     if (!isMissing(error, target) && !messageOf(error).includes('too dynamic')) throw error
-    return process.getBuiltinModule('node:module').createRequire(resolve('index.js'))(target)
+    return importAs(resolve('index.cjs'), specifier)
   }
 }
 
-/** Whether this package is missing, rather than one that it imports. */
-function isMissing(error: unknown, name: string): boolean {
+/**
+ * Imports as a module at this path would. `createRequire` can't stand in: it gives no `default` for CommonJS, and loads no
+ * package that exports only to `import` or has a top-level `await`. The same feature of `node:vm` prints a warning.
+ */
+function importAs(path: string, specifier: string): Promise<unknown> {
+  const importer = new (process.getBuiltinModule('node:module'))(path)
+  const compiling = importer as unknown as { _compile(code: string, path: string): void }
+  compiling._compile('module.exports = (specifier) => import(specifier)', path)
+  return (importer.exports as (specifier: string) => Promise<unknown>)(specifier)
+}
+
+/** Whether this package or file is missing, rather than one that it imports. */
+function isMissing(error: unknown, target: string): boolean {
   const { code } = Object(error) as { readonly code?: unknown }
-  const own = /^(?:@[^/]+\/)?[^/]+/.exec(name)?.[0] ?? name
-  return String(code).endsWith('MODULE_NOT_FOUND') && [own, name].some((one) => messageOf(error).includes(`'${one}'`))
+  const names = [packageOf(target), target]
+  return String(code).endsWith('MODULE_NOT_FOUND') && names.some((one) => messageOf(error).includes(`'${one}'`))
+}
+
+function packageOf(target: string): string {
+  return /^(?:@[^/]+\/)?[^/]+/.exec(target)?.[0] ?? target
 }
