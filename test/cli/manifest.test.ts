@@ -70,7 +70,7 @@ describe('service manifest', () => {
     })
     expect(written.pod.nodeSelector).toEqual({ ssd: 'true' })
     expect(written.objects.Service.spec.sessionAffinity).toBe('ClientIP')
-    expect(written.err).toContain('secret generic web-shop-settings --from-literal=DB="$DB"')
+    expect(written.err).toContain('secret generic web-shop-settings --from-literal=DB="${DB:?}"')
     expect(written.err).toMatch(/warning: .*shop\.example.*Ingress/)
   })
 
@@ -102,7 +102,20 @@ describe('service manifest', () => {
     const folder = project({ installEnv: { NPM_TOKEN: 'config:npm.token' } }, { 'pnpm-lock.yaml': '' })
     const { read, err } = await manifest(folder)
     expect(read('Dockerfile')).toMatch(/corepack enable.*type=secret,id=NPM_TOKEN,env=NPM_TOKEN/s)
+    expect(read('Dockerfile')).toMatch(/^# syntax=docker\/dockerfile:1\n/)
     expect(err).toContain('docker build --secret id=NPM_TOKEN')
+  })
+
+  test('a missing --image is warned of, because its default names an image of Docker Hub', async () => {
+    expect((await manifest(project({}))).err).toMatch(/warning: .*docker\.io\/library\/web-shop.*--image/)
+    expect((await manifest(project({}), '--image', 'web-shop:1')).err).not.toContain('warning')
+  })
+
+  test('the Secret is not sent to the builder, in whichever folder it is', async () => {
+    const folder = project({})
+    expect((await manifest(folder)).read('Dockerfile.dockerignore')).toContain('\ndeploy/secret.yaml\n')
+    const { read } = await manifest(folder, '--dir', join(folder, 'deploy/test'))
+    expect(read('test/Dockerfile.dockerignore')).toContain('\ndeploy/test/secret.yaml\n')
   })
 
   test('an invite goes into a private file that git ignores, and nowhere else', async () => {

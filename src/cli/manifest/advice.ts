@@ -9,11 +9,21 @@ import type { Deployable } from './container.ts'
 import { secretNames } from './project.ts'
 import type { Project } from './project.ts'
 
-export async function warningsOf(project: Project, invitation: Invitation | undefined): Promise<readonly string[]> {
-  const { spec, wanted, listing, manifest, rules } = project
+export async function warningsOf(
+  service: Project & Deployable,
+  hasImage: boolean,
+  invitation: Invitation | undefined,
+): Promise<readonly string[]> {
+  const { image, spec, wanted, listing, manifest, rules } = service
   const warnings = [...(await folderWarnings({ ...listing, envFiles: [] })), ...workspaceWarnings(manifest, rules)]
+  if (!hasImage)
+    warnings.push(
+      `pods will pull docker.io/library/${image}, which is not yours; name your image with --image and --force`,
+    )
   if (listing.envFiles.includes('.env'))
-    warnings.push('the image leaves out .env; put its variables into "env" of nitrostate.json')
+    warnings.push(
+      'the image leaves out .env; put its variables into "env" of nitrostate.json, secret ones as "config:PATH"',
+    )
   if (wanted.domain !== undefined)
     warnings.push(`the gateway serves websites only from runners; lead ${wanted.domain} to the Service with an Ingress`)
   const script = spec.command === undefined ? (scriptOf(manifest, 'start') ?? '') : ''
@@ -37,7 +47,8 @@ export function stepsOf(service: Deployable, { folder, directory, hasSecret }: P
   const create = (secret: string, values: readonly string[]): string =>
     `kubectl create secret generic ${secret}${values.map((one) => ` --from-literal=${one}`).join('')}`
   const invite = `invite="$(${invocation} invite --service ${namespace}/${name} -o value)"`
-  const settings = secretNames(spec.env).map((one) => `${one}="$${one}"`)
+  // The shell refuses an unset variable. An empty address would silently leave an app's data in the cluster.
+  const settings = secretNames(spec.env).map((one) => `${one}="\${${one}:?}"`)
   const secrets = secretNames(spec.installEnv).map((one) => ` --secret id=${one}`)
   return [
     `docker build${secrets.join('')} ${shellLine(['-f', join(directory, 'Dockerfile'), '-t', image, folder])}`,

@@ -6,8 +6,13 @@ import type { Project } from './project.ts'
 export const imageUser = 10_001
 export const startScript = '/app/start'
 
-/** Keeps what no build needs away from Docker. `service build` leaves out more. */
-export const dockerignore = '**/node_modules\n**/.git\n**/.env\n**/.env.*\n'
+/**
+ * Keeps what no build needs away from Docker. `service build` leaves out more. `secret` is the path of the Secret's file
+ * from the service's folder.
+ */
+export function dockerignoreOf(secret: string): string {
+  return `**/node_modules\n**/.git\n**/.env\n**/.env.*\n${secret.startsWith('../') ? '' : `${secret}\n`}`
+}
 
 export function dockerfileOf({ spec }: Project): string {
   const secrets = secretNames(spec.installEnv).map((name) => `type=secret,id=${name},env=${name},required=true`)
@@ -16,6 +21,8 @@ export function dockerfileOf({ spec }: Project): string {
   const corepack = ['ENV COREPACK_HOME=/usr/local/share/corepack', 'RUN corepack enable']
   const owner = `${imageUser}:${imageUser}`
   const lines = [
+    // BuildKit before 0.16 has no secrets in variables, unless it fetches a newer syntax.
+    ...(secrets.length === 0 ? [] : ['# syntax=docker/dockerfile:1']),
     '# The base is the image of docs/deploy/docker in the package nitrostate.',
     'ARG BASE=nitrostate',
     'FROM $BASE',

@@ -1,6 +1,6 @@
 /** Implements `nitrostate service manifest`: works out all files, and then writes them. */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { NitroError, decodeInvite, encodeInvite, messageOf } from '../../../base/index.ts'
 import { checkServiceId } from '../../platform/runner/deploy/index.ts'
 import { homePath } from '../../server/index.ts'
@@ -9,7 +9,7 @@ import { note, type CliContext } from '../context.ts'
 import { inviteText } from '../identity.ts'
 import { serviceNameFrom } from '../run/settings.ts'
 import { stepsOf, warningsOf } from './advice.ts'
-import { dockerfileOf, dockerignore } from './dockerfile.ts'
+import { dockerfileOf, dockerignoreOf } from './dockerfile.ts'
 import { objectsOf, secretOf } from './kubernetes.ts'
 import { readProject } from './project.ts'
 import { yamlDocuments } from './yaml.ts'
@@ -33,14 +33,14 @@ export async function writeManifests(context: CliContext, folder: string, flags:
   checkServiceId({ namespace: namespace ?? 'default', name })
   const invitation = flags.invite === undefined ? undefined : decodeInvite(await inviteText(context, flags.invite))
   const service = { ...project, name, namespace, image }
+  const directory = flags.dir === undefined ? join(folder, 'deploy') : homePath(flags.dir)
   const files = {
     Dockerfile: dockerfileOf(project),
-    'Dockerfile.dockerignore': dockerignore,
+    'Dockerfile.dockerignore': dockerignoreOf(relative(folder, join(directory, secretFile))),
     'kubernetes.yaml': yamlDocuments(objectsOf(service)),
     ...(invitation && { [secretFile]: yamlDocuments([secretOf(name, encodeInvite(invitation))]) }),
   }
-  const warnings = await warningsOf(project, invitation)
-  const directory = flags.dir === undefined ? join(folder, 'deploy') : homePath(flags.dir)
+  const warnings = await warningsOf(service, flags.image !== undefined, invitation)
   try {
     if (flags.force !== true) await refuseChanges(directory, files)
     await writeAll(directory, files)

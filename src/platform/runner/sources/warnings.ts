@@ -27,7 +27,7 @@ export async function folderWarnings({ root, entries, envFiles }: Listing): Prom
     if (!credential.test(textOf(await readFile(join(root, path))))) continue
     warnings.push(
       `${path} has a token or password, which everybody who may read the release can see; write \${NPM_TOKEN} in its place, ` +
-        'keep it in a secret setting, and add --install-env NPM_TOKEN=config:npm.token',
+        'keep it in a secret setting, and add "installEnv": { "NPM_TOKEN": "config:npm.token" } to nitrostate.json',
     )
   }
   return warnings
