@@ -92,6 +92,7 @@ export const rangeCases: readonly RecordCase[] = [
         [{ range: new Map() }, /^range must be an object/],
         [{ range: { b: { gt: 1 } } }, /^range: b has no index/],
         [{ range: { a: 5 } }, /^range\.a is 5; it must be an object such as/],
+        [{ range: { a: { gt: null } } }, /^range\.a\.gt is null;/],
         [{ range: { a: { $gt: 1 } } }, /^\$gt: range\.a has no such option/],
         [{ range: { a: { gt: undefined } } }, /^range\.a has no bound/],
         [{ range: { a: { gt: 1, gte: 1 } } }, /^range\.a has both gt and gte/],

@@ -141,6 +141,8 @@ describe('of several servers', () => {
     [new Error('timeout exceeded when trying to connect'), 'All connections are busy'],
     [failure('53300', 'too many clients already'), 'Lower pool-size'],
     [failure('08P01', 'unsupported startup parameter: statement_timeout'), 'add statement-timeout=false'],
+    [failure('08P01', 'no such database: shpo'), 'Add the database to PgBouncer'],
+    [failure('08P01', 'SASL authentication failed'), 'Check the user and password'],
   ])('one that refuses with %s has advice of its own', async (refusal, advice) => {
     await expect(new FailoverPool([serverOf('a', { refusal })], origin).query('one')).rejects.toThrow(advice)
   })

@@ -6,6 +6,9 @@ const aborted: ReadonlySet<string> = new Set(['40001', '40P01'])
 /** The server can't be reached, takes no connections or is read-only, or lacks the database. */
 const notRun: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', '57P03', '53300', '25006', '3D000'])
 
+const privileges =
+  "Grant the app's user CREATE on the schema for the first call, and SELECT, INSERT, UPDATE and DELETE on nitrostate_records and nitrostate_entries"
+
 /** Allows a statement to change a table twice. That is safe for ours, which never changes one row twice. */
 export const cockroachSetting = 'enable_multiple_modifications_of_table'
 
@@ -25,7 +28,8 @@ export function toNitroError(error: unknown, executed: 'no' | 'maybe'): NitroErr
   const state = stateOf(error)
   const message = `PostgreSQL: ${reasonOf(error)}`
   if (aborted.has(state)) return new NitroError('Conflict', message, { cause: error })
-  if (state === '42501' || state.startsWith('28')) return new NitroError('PermissionDenied', message, { cause: error })
+  if (state === '42501') return new NitroError('PermissionDenied', `${message}. ${privileges}`, { cause: error })
+  if (state.startsWith('28')) return new NitroError('PermissionDenied', message, { cause: error })
   if (message.includes('multiple mutations of the same table')) {
     const advice = `CockroachDB needs a setting for records: run "ALTER ROLE name SET ${cockroachSetting} = true" for the app's user, and restart the app`
     return new NitroError('Unavailable', advice, { retryable: false, cause: error })
