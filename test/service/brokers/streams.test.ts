@@ -234,6 +234,59 @@ describe('a group on an adapter', () => {
   )
 })
 
+describe('a group whose broker has lost or gained data', () => {
+  test.each([
+    ['before the stream has grown', 0],
+    ['while the stream ends before its offsets', 3],
+    ['after the stream has passed its offsets', 40],
+  ])('handles every event that follows a restore, if it starts %s', async (_, early) => {
+    const { start, time, broker, log } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    const append = async (values: number[], key?: string) => {
+      for (const value of values) await time.until(orders.append(value, { key }))
+    }
+    const first = consume()
+    await append(upTo(10))
+    const backup = structuredClone(broker.logs)
+    // Most partitions move on without an event of their own.
+    await append(upTo(20), 'a')
+    await time.pass(15_000)
+    await time.until(first.close())
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    handled.length = 0
+    const values = upTo(50).map((at) => 100 + at)
+    await append(values.slice(0, early))
+    const second = consume()
+    await time.pass(2_000)
+    await append(values.slice(early))
+    await time.pass(2_000)
+    await time.until(second.close())
+    consume()
+    await time.pass(2_000)
+    expect(handled.sort((a, b) => a - b)).toEqual(values)
+    expect(log.join()).toMatch(/a group goes back/)
+  })
+
+  test('handles the events that follow a restore to before its beginning', async () => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), { from: 'latest' })
+    await time.until(orders.append(1))
+    const backup = structuredClone(broker.logs)
+    await time.until(orders.append(2))
+    const first = consume()
+    await time.until(first.ready().then(() => first.close()))
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    await time.until(orders.append(3))
+    consume()
+    await time.pass(2_000)
+    expect(handled).toEqual([3])
+  })
+})
+
 describe('delayed events on an adapter', () => {
   test('enter in the order of their due times, also those that fell due while no app ran', async () => {
     const { start, until, time, random } = setUp()

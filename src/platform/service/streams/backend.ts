@@ -54,6 +54,8 @@ export interface PartitionGrant extends Pick<OwnedItem, 'token' | 'signal' | 'th
   /** Undefined if offsets are not stored beside the keys. */
   readonly transactions: OffsetTransactions | undefined
   waitingKeys(signal: AbortSignal): Promise<StreamWaitingKeys | undefined>
+  /** Is told the last event of each page, before the offset moves into that page. */
+  noteRead?(event: StreamEvent): void
   /** May also move the consumer's other partitions. */
   move(moves: readonly StreamMove[], signal: AbortSignal): Promise<unknown>
   bury(event: StreamEvent, why: Parameters<EventStreams['bury']>[3], signal: AbortSignal): Promise<unknown>

@@ -212,6 +212,8 @@ export class Partition {
     }
     const page = await retrier.run(signal, () => streams.read(stream, options))
     this.end = page.next
+    const last = page.events.at(-1)
+    if (last !== undefined) this.owned.noteRead?.(last)
     if (page.hasGap) {
       this.runner.reportGap(partition, from, page.first)
       this.moveTo(page.first)

@@ -28,8 +28,9 @@ import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
 import type { GroupState } from './group-state.ts'
+import { checkedOffset, markAt } from './history.ts'
 import type { AppendAttempts } from './keyed-appender.ts'
-import { Logs, checkSize, numberOf } from './logs.ts'
+import { Logs, checkSize, numberOf, recentMs } from './logs.ts'
 import type { LoggedEvent } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
@@ -137,7 +138,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   begin(name: string, group: string, from: number | 'end', options: StreamGroupOptions = {}): Promise<boolean> {
-    return this.request(options, async () => {
+    return this.request(options, async (signal) => {
       const stream = await this.logs.existing(name, options.number)
       await this.groupNames(stream).update((names = []) => {
         if (names.includes(group)) return undefined
@@ -145,7 +146,8 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         const details = { name: 'groups', limit: streamLimits.groups }
         throw new NitroError('LimitExceeded', `a stream can have at most ${details.limit} groups`, { details })
       })
-      const first = newGroup(stream.partitions, from === 'end' ? stream.next : Math.max(1, from))
+      const next = from === 'end' ? stream.next : Math.max(1, from)
+      const first = newGroup(stream.partitions, next, await markAt(this.logs, stream, next - 1, signal))
       return (
         (await this.groupState(stream, group).update((state) => (state === undefined ? first : undefined))) !==
         undefined
@@ -154,13 +156,14 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   rewind(name: string, group: string, to: number | 'end', options: RequestOptions = {}): Promise<number> {
-    return this.request(options, async () => {
+    return this.request(options, async (signal) => {
       const stream = await this.logs.existing(name, undefined)
       const from = to === 'end' ? stream.next : Math.max(stream.first, to)
       if (from > stream.next) throw new NitroError('InvalidArgument', `the stream ${name} ends before ${from}`)
+      const mark = await markAt(this.logs, stream, from - 1, signal)
       await this.groupState(stream, group).update((state) => {
         if (state === undefined) throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
-        return rewound(state, from)
+        return rewound(state, from, mark)
       })
       return from
     })
@@ -213,6 +216,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       claim,
       siblings,
       shared: this.checkpoint(stream, group, claim.partition),
+      checkedOffset: (checkpoint) => this.checkedOffset(stream, group, claim, checkpoint),
       appendDead: ({ sequence, key, value, traceContext }, burial, signal) => {
         const id = `dead/${stream.id}/${claim.state.rewoundAt}/${sequence}`
         return this.request({ signal }, () =>
@@ -220,6 +224,21 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         )
       },
     })
+  }
+
+  private async checkedOffset(
+    stream: StoredStream,
+    group: string,
+    { partition, state, signal }: Claim,
+    { next, mark }: Checkpoint,
+  ): Promise<number> {
+    const current = await this.logs.existing(stream.name, numberOf(stream), recentMs)
+    const offset = await checkedOffset(this.logs, current, { partition, from: state.from, next, mark }, signal)
+    if (offset < next) {
+      const fields = { stream: stream.name, group, partition, from: next, to: offset }
+      this.ports.logger.warn(fields, 'a group goes back, because its stream has lost events and reuses their sequences')
+    }
+    return offset
   }
 
   /** Returns the function that makes one attempt. All attempts have the same id, so at most one takes effect. */

@@ -1,12 +1,15 @@
 /** A group's progress in one partition, as an adapter stores it. Moves change it by the rules of the cluster. */
 import type { StreamMove, StreamPlace, StreamWaitingKey } from '../../../../api/index.ts'
 import type { GroupState } from './group-state.ts'
+import type { Mark } from './history.ts'
 
 export interface Checkpoint extends StreamPlace {
   /** The fencing token of the last owner. */
   readonly token: number
   /** Set while the partition has an owner, and after a crash. */
   readonly isRaised: boolean
+  /** The last event that was read. */
+  readonly mark?: Mark | undefined
   /** Each is behind `next`. */
   readonly keys: readonly (readonly [
     id: number,
@@ -20,9 +23,15 @@ export interface Checkpoint extends StreamPlace {
 }
 
 /** A stored checkpoint counts only if it was made after the last rewind. */
-export function effective(stored: Checkpoint | undefined, { from, rewoundAt }: GroupState): Checkpoint {
+export function effective(stored: Checkpoint | undefined, { from, mark, rewoundAt }: GroupState): Checkpoint {
   if (stored !== undefined && stored.token > rewoundAt) return stored
-  return { token: 0, isRaised: false, next: from, attempts: 0, keys: [] }
+  return { token: 0, isRaised: false, next: from, attempts: 0, mark, keys: [] }
+}
+
+/** Goes back to an earlier offset, and forgets the keys that wait from there on. */
+export function setBack(checkpoint: Checkpoint, next: number): Checkpoint {
+  if (next === checkpoint.next) return checkpoint
+  return { ...checkpoint, next, attempts: 0, keys: checkpoint.keys.filter((key) => key[1] < next) }
 }
 
 export function waitingKeysOf({ keys }: Checkpoint): StreamWaitingKey[] {

@@ -143,9 +143,7 @@ export class Delays {
   private async enter(stream: StoredStream, due: readonly Due[], signal: AbortSignal): Promise<void> {
     const { logs, append } = this.ports
     const pages = await Promise.all(
-      due.map(({ sequence: from }) =>
-        this.persist(signal, () => logs.adapter.read(stream, { from, partition: 0, maxBytes: 1, waitMs: 0, signal })),
-      ),
+      due.map(({ sequence: from }) => this.persist(signal, () => logs.readOne(stream, from, 0, signal))),
     )
     const latest = new Map<string | number, Promise<void>>()
     for (const [at, { sequence, id }] of due.entries()) {

@@ -8,8 +8,10 @@ import type { StreamBurial, StreamEvent, StreamMove, StreamWaitingKeys } from '.
 import { unlessAborted } from '../../../../waiting/index.ts'
 import { adapterError } from '../../adapter-requests.ts'
 import type { PartitionGrant } from '../backend.ts'
-import { effective, moved, waitingKeysOf } from './checkpoint.ts'
+import { effective, moved, setBack, waitingKeysOf } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
+import { markOf } from './history.ts'
+import type { Mark } from './history.ts'
 import type { Claim } from './member.ts'
 import type { SharedValue } from './shared-value.ts'
 
@@ -18,6 +20,8 @@ export interface GrantPorts {
   readonly shared: SharedValue<Checkpoint>
   /** The grants of the same consumer, by partition. */
   readonly siblings: ReadonlyMap<number, AdapterGrant>
+  /** Returns the checkpoint's offset, or a lower one if the stream has lost events before it. */
+  readonly checkedOffset: (checkpoint: Checkpoint) => Promise<number>
   /** Appends a dead letter. Repeating this appends no second one. */
   readonly appendDead: (event: StreamEvent, burial: StreamBurial, signal: AbortSignal) => Promise<unknown>
 }
@@ -41,6 +45,7 @@ export class AdapterGrant implements PartitionGrant {
   private saved: Checkpoint | undefined
   /** Undefined while it is not known. */
   private version: number | undefined
+  private mark: Mark | undefined
   private wasLifted = true
   private writing: Promise<unknown> = Promise.resolve()
 
@@ -62,6 +67,10 @@ export class AdapterGrant implements PartitionGrant {
     )
     const { next, attempts } = checkpoint
     return { next, attempts, limit: streamLimits.waitingKeys, keys: waitingKeysOf(checkpoint) }
+  }
+
+  noteRead(event: StreamEvent): void {
+    this.mark = markOf(event)
   }
 
   async move(moves: readonly StreamMove[], signal: AbortSignal): Promise<void> {
@@ -101,8 +110,9 @@ export class AdapterGrant implements PartitionGrant {
     for (let conflicts = 0; conflicts < 3; conflicts++) {
       this.throwIfLost()
       const version = this.version ?? (await this.reload())
-      const wanted = (this.wanted = change(this.wanted as Checkpoint))
-      if (wanted === this.saved) return wanted
+      const changed = change(this.wanted as Checkpoint)
+      if (changed === this.saved) return changed
+      const wanted = (this.wanted = { ...changed, mark: this.mark ?? changed.mark })
       this.version = undefined
       this.version = await this.ports.shared.save(wanted, version)
       if (this.version !== undefined) return (this.saved = wanted)
@@ -112,13 +122,13 @@ export class AdapterGrant implements PartitionGrant {
 
   /** Learns the stored version, at first and after a write that has failed or whose answer was lost. */
   private async reload(): Promise<number> {
-    const { shared, claim } = this.ports
+    const { shared, claim, checkedOffset } = this.ports
     const { value, version } = await shared.load()
     if ((value?.token ?? 0) > this.token) claim.lose('another consumer has taken over')
     claim.throwIfLost()
     if (value?.token !== this.token && this.saved === undefined) {
       const found = effective(value, claim.state)
-      this.wanted = { ...found, token: this.token }
+      this.wanted = { ...setBack(found, await checkedOffset(found)), token: this.token }
       this.wasLifted = !found.isRaised
     }
     return version

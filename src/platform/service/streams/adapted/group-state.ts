@@ -2,6 +2,7 @@
  * The state that the consumers of a group share: who is a member, and who owns which partition. Each member changes only
  * its own part, except that it removes members whose heartbeats have stopped.
  */
+import type { Mark } from './history.ts'
 
 export interface Membership {
   readonly id: string
@@ -17,6 +18,8 @@ export interface GroupState {
   readonly revision: number
   /** Where a partition begins that has no checkpoint, or one whose token is at most `rewoundAt`. */
   readonly from: number
+  /** The event before `from`, if the stream had it. */
+  readonly mark?: Mark | undefined
   readonly rewoundAt: number
   readonly members: readonly Membership[]
   /** For each partition, the id of its owner, or an empty text. */
@@ -41,14 +44,14 @@ export interface Plan {
   readonly share: number
 }
 
-export function newGroup(partitions: number, from: number): GroupState {
-  return { revision: 0, from, rewoundAt: 0, members: [], owners: Array.from({ length: partitions }, () => '') }
+export function newGroup(partitions: number, from: number, mark?: Mark): GroupState {
+  return { revision: 0, from, mark, rewoundAt: 0, members: [], owners: Array.from({ length: partitions }, () => '') }
 }
 
 /** Owners keep their partitions, so that no event is handled twice at a time. They rejoin when they see the rewind. */
-export function rewound(state: GroupState, from: number): GroupState {
+export function rewound(state: GroupState, from: number, mark: Mark | undefined): GroupState {
   const revision = state.revision + 1
-  return { ...state, revision, from, rewoundAt: revision }
+  return { ...state, revision, from, mark, rewoundAt: revision }
 }
 
 export function plan(before: GroupState, { id, ttlMs, isLeaving, held, expired }: Turn): Plan {

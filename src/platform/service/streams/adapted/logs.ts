@@ -3,14 +3,14 @@ import { NitroError, hash128, hex, utf8 } from '../../../../../base/index.ts'
 import type { Clock, Random } from '../../../../../base/index.ts'
 import { partitionOf } from '../../../../../execution/format/stream-query-codec.ts'
 import type { StreamPage, StreamReadOptions, StreamSettings } from '../../../../api/index.ts'
-import type { StoredStream, StreamAdapter } from '../adapter.ts'
+import type { StoredPage, StoredStream, StreamAdapter } from '../adapter.ts'
 import { headersOf, streamEventOf } from './headers.ts'
 import type { EventFields } from './headers.ts'
 
 /** The same as in the cluster. */
 const defaultSettings: StreamSettings = { partitions: 8, retainBytes: 64 << 20, retainMs: 7 * 86_400_000 }
 /** How old a description may be from which a reader learns of retention and removal. */
-const recentMs = 200
+export const recentMs = 200
 
 export interface LoggedEvent extends EventFields {
   readonly value: Uint8Array
@@ -95,7 +95,9 @@ export class Logs {
       return { number: 0, partitions: 0, first: 1, next: 1, upTo: 1, hasGap: false, events: [] }
     const before = await this.existing(name, number, recentMs)
     const from =
-      typeof options.from === 'number' ? Math.max(1, options.from) : await this.firstAt(before, options.from, signal)
+      typeof options.from === 'number'
+        ? Math.max(1, options.from)
+        : await this.firstAt(before, options.from.getTime(), signal)
     const range = { from, maxBytes, waitMs, signal }
     const pages = await Promise.all(
       (partitions ?? [undefined]).map((partition) => this.adapter.read(before, { ...range, partition })),
@@ -121,12 +123,17 @@ export class Logs {
     }
   }
 
-  /** Finds the sequence from which on events are not older than `time`, by bisection. */
-  private async firstAt(stream: StoredStream, time: Date, signal: AbortSignal): Promise<number> {
+  /** Reads the first event at or after a sequence. */
+  readOne(stream: StoredStream, from: number, partition: number | undefined, signal: AbortSignal): Promise<StoredPage> {
+    return this.adapter.read(stream, { from, partition, maxBytes: 1, waitMs: 0, signal })
+  }
+
+  /** Finds the sequence from which on events are not older than `timeMs`, by bisection. */
+  async firstAt(stream: StoredStream, timeMs: number, signal: AbortSignal): Promise<number> {
     for (let { first: low, next: high } = stream; ;) {
       const from = low + Math.floor((high - low) / 2)
-      const { events } = await this.adapter.read(stream, { from, partition: undefined, maxBytes: 1, waitMs: 0, signal })
-      if (events[0] === undefined || events[0].atMs >= time.getTime()) {
+      const { events } = await this.readOne(stream, from, undefined, signal)
+      if (events[0] === undefined || events[0].atMs >= timeMs) {
         if (from === low) return low
         high = from
       } else {
