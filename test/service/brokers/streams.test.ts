@@ -285,6 +285,27 @@ describe('a group whose broker has lost or gained data', () => {
     await time.pass(2_000)
     expect(handled).toEqual([3])
   })
+
+  test.each([0, 600_000])('goes on at its offsets when only its members are lost, after %i ms', async (ageMs) => {
+    const { start, until, time, broker, log } = setUp()
+    const orders = start().app.stream<number>('orders', { partitions: 1 })
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    if (ageMs > 0) {
+      const old = consume()
+      await time.pass(ageMs)
+      await time.until(old.close())
+    }
+    const consumer = consume()
+    await time.until(orders.append(1))
+    await until(() => handled.length === 1)
+    await time.until(consumer.close())
+    broker.values.delete([...broker.values.keys()].find((key) => key.endsWith('.members')))
+    consume()
+    await time.until(orders.append(2))
+    await time.pass(2_000)
+    expect({ handled, log }).toEqual({ handled: [1, 2], log: [] })
+  })
 })
 
 describe('delayed events on an adapter', () => {

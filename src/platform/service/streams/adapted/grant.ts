@@ -124,9 +124,9 @@ export class AdapterGrant implements PartitionGrant {
   private async reload(): Promise<number> {
     const { shared, claim, checkedOffset } = this.ports
     const { value, version } = await shared.load()
-    if ((value?.token ?? 0) > this.token) claim.lose('another consumer has taken over')
+    if (value !== undefined && value.token > this.token) claim.yieldTo(value.token)
     claim.throwIfLost()
-    if (value?.token !== this.token && this.saved === undefined) {
+    if (this.wanted === undefined || (value?.token !== this.token && this.saved === undefined)) {
       const found = effective(value, claim.state)
       this.wanted = { ...setBack(found, await checkedOffset(found)), token: this.token }
       this.wasLifted = !found.isRaised

@@ -39,6 +39,8 @@ export class Claim {
   readonly partition: number
   /** The group's state with this claim. Its revision is the fencing token. */
   readonly state: GroupState
+  /** The token of a later owner, if the partition's checkpoint has one. */
+  laterToken = 0
   private readonly ending = new AbortController()
   private readonly checkLease: () => void
   private loss: NitroError | undefined
@@ -67,6 +69,11 @@ export class Claim {
     this.ending.abort(new NitroError('NotHeld', `partition ${this.partition} goes to another consumer`))
   }
 
+  yieldTo(token: number): void {
+    this.laterToken = token
+    this.lose('another consumer has taken over')
+  }
+
   lose(why: string): void {
     this.loss ??= new NitroError('NotHeld', `partition ${this.partition} is lost: ${why}`)
     this.ending.abort(this.loss)
@@ -84,6 +91,8 @@ export class Member {
   private seen = new Map<string, { readonly heartbeat: number; readonly atMs: number }>()
   /** When the last successful write was sent. */
   private renewedMs = -Infinity
+  /** The highest token in a checkpoint. The group's revision is lower if its state was lost or restored. */
+  private tokenMax = 0
   private leaseTimer: Timer | undefined
   private isLeaving = false
   private isOver = false
@@ -141,7 +150,8 @@ export class Member {
     for (const [partition, claim] of claims)
       if (before.owners[partition] !== id) claim.lose('another consumer has taken over')
     const held = new Set(claims.keys())
-    const { state, isChanged, claimed, share } = plan(before, {
+    const caughtUp = { ...before, revision: Math.max(before.revision, this.tokenMax) }
+    const { state, isChanged, claimed, share } = plan(caughtUp, {
       id,
       ttlMs,
       isLeaving,
@@ -197,6 +207,7 @@ export class Member {
       .catch((error: unknown) => (claim.signal.aborted ? undefined : this.terms.onError(error)))
       .then(() => {
         claim.lose('it was released')
+        this.tokenMax = Math.max(this.tokenMax, claim.laterToken)
         this.claims.delete(claim.partition)
         this.working.delete(working)
         this.wakeup.notify()
