@@ -1,6 +1,6 @@
 /** Streams of apps on an adapter: what is refused, and what holds while requests fail and processes die. */
 import { describe, expect, test } from 'vitest'
-import { NitroError, below, silentLogger } from '../../../base/index.ts'
+import { NitroError, below, silentLogger, utf8 } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { AppOptions, Stream, StreamAdapter } from '../../../src/platform/service/index.ts'
@@ -305,6 +305,18 @@ describe('a group whose broker has lost or gained data', () => {
     await time.until(orders.append(2))
     await time.pass(2_000)
     expect({ handled, log }).toEqual({ handled: [1, 2], log: [] })
+  })
+
+  test('does not count towards the limit once it is removed', async () => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const consume = (group: string) => time.until(orders.consume(group, () => {}, earliest).ready())
+    await consume('billing')
+    const [key, { version }] = [...broker.values].find(([name]) => name.endsWith(' groups'))
+    const names = ['billing', ...upTo(999).map((at) => `removed-${at}`)]
+    broker.values.set(key, { value: utf8(JSON.stringify({ format: 1, value: names })), version })
+    await consume('shipping')
+    expect((await time.until(orders.status())).groups.map(({ name }) => name)).toEqual(['billing', 'shipping'])
   })
 })
 

@@ -140,12 +140,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   begin(name: string, group: string, from: number | 'end', options: StreamGroupOptions = {}): Promise<boolean> {
     return this.request(options, async (signal) => {
       const stream = await this.logs.existing(name, options.number)
-      await this.groupNames(stream).update((names = []) => {
-        if (names.includes(group)) return undefined
-        if (names.length < streamLimits.groups) return [...names, group].sort()
-        const details = { name: 'groups', limit: streamLimits.groups }
-        throw new NitroError('LimitExceeded', `a stream can have at most ${details.limit} groups`, { details })
-      })
+      await this.addGroupName(stream, group)
       const next = from === 'end' ? stream.next : Math.max(1, from)
       const first = newGroup(stream.partitions, next, await markAt(this.logs, stream, next - 1, signal))
       return (
@@ -274,6 +269,24 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       this.delays.set(name, new Delays(name, { ...this.ports, logs: this.logs, append }))
     }
     return this.delays.get(name)
+  }
+
+  /** Operators remove a group's values in the adapter's system, so its name stays until the room is needed. */
+  private async addGroupName(stream: StoredStream, group: string): Promise<void> {
+    const limit = streamLimits.groups
+    const { value: listed = [] } = await this.groupNames(stream).load()
+    const removed = new Set<string>()
+    if (listed.length >= limit && !listed.includes(group)) {
+      const states = await Promise.all(listed.map((one) => this.groupState(stream, one).load()))
+      for (const [at, one] of listed.entries()) if (states[at]?.value === undefined) removed.add(one)
+    }
+    await this.groupNames(stream).update((names = []) => {
+      if (names.includes(group)) return undefined
+      const kept = names.filter((one) => !removed.has(one))
+      if (kept.length < limit) return [...kept, group].sort()
+      const details = { name: 'groups', limit }
+      throw new NitroError('LimitExceeded', `a stream can have at most ${limit} groups`, { details })
+    })
   }
 
   private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<BackendStatus['groups']> {
