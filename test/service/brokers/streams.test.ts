@@ -318,6 +318,20 @@ describe('a group whose broker has lost or gained data', () => {
     await consume('shipping')
     expect((await time.until(orders.status())).groups.map(({ name }) => name)).toEqual(['billing', 'shipping'])
   })
+
+  test("makes a dead letter of another program's message that is too large to copy", async () => {
+    const { start, until, time, broker, read } = setUp()
+    const { app } = start()
+    const orders = app.stream<number>('orders', { partitions: 1 })
+    await time.until(Promise.all([1, 2].map((value) => orders.append(value, { key: 'a' }))))
+    Object.assign(broker.logs.get('default/orders').events[0], { value: new Uint8Array(100_001) })
+    const handled: number[] = []
+    orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    await until(() => handled.includes(2))
+    expect(await read(app.stream('orders.dead.billing'))).toMatchObject([
+      { value: null, burial: { sequence: 1, reason: expect.stringMatching(/too large to copy/) } },
+    ])
+  })
 })
 
 describe('delayed events on an adapter', () => {

@@ -4,6 +4,8 @@ import { streamLimits } from '../../../../../execution/codec.ts'
 import type {
   NewStreamEvent,
   RequestOptions,
+  StreamBurial,
+  StreamEvent,
   StreamGroupOptions,
   StreamPage,
   StreamReadOptions,
@@ -11,6 +13,7 @@ import type {
 } from '../../../../api/index.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { repeated, repeatedWithin } from '../../adapter-requests.ts'
+import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
 import type {
@@ -212,11 +215,12 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       siblings,
       shared: this.checkpoint(stream, group, claim.partition),
       checkedOffset: (checkpoint) => this.checkedOffset(stream, group, claim, checkpoint),
-      appendDead: ({ sequence, key, value, traceContext }, burial, signal) => {
-        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${sequence}`
-        return this.request({ signal }, () =>
-          this.store(deadName, id, { key: key && text(key), value, traceContext, burial }),
-        )
+      appendDead: (event, burial, signal) => {
+        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}`
+        return this.request({ signal }, async () => {
+          const current = await this.logs.existing(stream.name, undefined, recentMs)
+          return this.store(deadName, id, deadLetterOf(current, event, burial))
+        })
       },
     })
   }
@@ -315,6 +319,15 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     const { signal, timeoutMs = this.ports.timeoutMs } = options
     return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, attempt)
   }
+}
+
+/** Leaves out what exceeds the limits of an append, as a message of another program may. */
+function deadLetterOf(stream: StoredStream, event: StreamEvent, burial: StreamBurial): LoggedEvent {
+  const key = event.key && text(event.key.subarray(0, streamLimits.keyBytes))
+  const traceContext = event.traceContext?.slice(0, streamLimits.traceBytes)
+  if (event.value.length <= stream.valueBytesMax) return { key, value: event.value, traceContext, burial }
+  const reason = `the value is too large to copy, and is only in ${stream.name}: ${burial.reason}`
+  return { key, value: encodeMsgpack(null), traceContext, burial: { ...burial, reason } }
 }
 
 function listRefusal(): NitroError {
