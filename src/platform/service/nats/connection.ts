@@ -13,6 +13,7 @@ import type { HeaderList } from './headers.ts'
 const redialMs = 1_000
 /** A server that is not the leader does not answer at all, so requests are repeated after this time. */
 const answerMs = 2_500
+const unreadableHeaders = -1
 
 export interface Message {
   readonly data: Uint8Array
@@ -21,7 +22,7 @@ export interface Message {
 
 export interface Received extends Message {
   readonly subject: string
-  /** The code of a message that the server has made, such as 503 if nobody subscribes; otherwise 0. */
+  /** The code of a message that the server has made, such as 503 if nobody subscribes; -1 if the headers can't be read; otherwise 0. */
   readonly status: number
 }
 
@@ -260,7 +261,14 @@ export class Connection {
   }
 }
 
-function receivedOf({ subject, data, headers }: Msg): Received {
-  const list = [...(headers ?? [])].flatMap(([name, values]) => values.map((value) => [name, value] as const))
-  return { subject, data: plainBytes(data), headers: list, status: headers?.code ?? 0 }
+function receivedOf(message: Msg): Received {
+  const body = { subject: message.subject, data: plainBytes(message.data) }
+  try {
+    const { headers } = message
+    const list = [...(headers ?? [])].flatMap(([name, values]) => values.map((value) => [name, value] as const))
+    return { ...body, headers: list, status: headers?.code ?? 0 }
+  } catch {
+    // The server passes on headers that the client refuses. An error here would end the client's reading.
+    return { ...body, headers: [], status: unreadableHeaders }
+  }
 }

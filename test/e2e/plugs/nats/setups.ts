@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { connect, nkeys } from '@nats-io/transport-node'
+import { MsgHdrsImpl, connect, nkeys } from '@nats-io/transport-node'
 import { silentLogger } from '../../../../base/index.ts'
 import type { NitroError } from '../../../../base/index.ts'
 import { createApp } from '../../../../src/platform/service/index.ts'
@@ -173,6 +173,22 @@ export async function checkSetups({ report, directory }: PartContext) {
     await app.broadcast('order.paid', { id: 8 }, { contentType: 'application/json' })
     await until('the other program has heard', () => heard.length > 1)
     assert.deepEqual(heard, [{ id: 7 }, { id: 8 }])
+  })
+
+  await check('a message with a header that the client refuses does not cost the connection', '', async (host) => {
+    const warnings: string[] = []
+    const logger = { ...silentLogger, warn: (_, message) => void warnings.push(message), child: () => logger }
+    await using app = appAt(`nats://${host}`, logger)
+    await using client = await connect({ servers: host })
+    const seen = new Set()
+    app.subscribe('notices', (message) => seen.add(message))
+    app.stream('orders', { partitions: 1 }).consume('billing', ({ value }) => seen.add(value), { from: 'earliest' })
+    await app.start()
+    const headers = MsgHdrsImpl.fromRecord({ 'my name': ['ada'] })
+    client.publish('nitrostate.topics.default.notices', '1', { headers })
+    client.publish('nitrostate.events.default.orders.1.0', Uint8Array.of(2), { headers })
+    await until('both arrive', () => seen.has(1) && seen.has(2))
+    assert.deepEqual(warnings, [])
   })
 
   await report.check('without the client package, an app says what to install', () => {
