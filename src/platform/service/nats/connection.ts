@@ -9,6 +9,7 @@ import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { dial } from './dial.ts'
 import type { NatsModule } from './dial.ts'
 import type { HeaderList } from './headers.ts'
+import { ClientSockets } from './sockets.ts'
 
 const redialMs = 1_000
 /** A server that is not the leader does not answer at all, so requests are repeated after this time. */
@@ -49,6 +50,7 @@ export class Connection {
   /** By their reply subjects. */
   private readonly exchanges = new Map<string, Exchange>()
   private readonly closing = new AbortController()
+  private readonly sockets = new ClientSockets()
   private client: NatsConnection | undefined
   private dialing: Promise<void> | undefined
   private isConnected = false
@@ -127,6 +129,7 @@ export class Connection {
   async close(): Promise<void> {
     this.closing.abort(new NitroError('Closed', 'the app was closed'))
     this.failAll(new NitroError('Closed', 'the app was closed', { executed: 'maybe' }))
+    this.sockets.close()
     await this.client?.close()
   }
 
@@ -179,13 +182,14 @@ export class Connection {
   private attach(subscriber: Subscriber): void {
     const { subject, queue, receive } = subscriber
     // Refusals also come as the client's status.
-    const callback = (error: unknown, message: Msg): void => (error === null ? receive(receivedOf(message)) : undefined)
+    const callback = (error: unknown, message: Msg): void =>
+      error === null ? this.sockets.apart(() => receive(receivedOf(message))) : undefined
     if (this.client !== undefined)
       subscriber.subscription = this.client.subscribe(subject, { callback, ...(queue !== undefined && { queue }) })
   }
 
   private async open(): Promise<void> {
-    const client = await dial(this.nats, this.address, this.context)
+    const client = await this.sockets.during(() => dial(this.nats, this.address, this.context))
     if (this.closing.signal.aborted) return client.close()
     this.client = client
     this.isConnected = true

@@ -191,6 +191,16 @@ export async function checkSetups({ report, directory }: PartContext) {
     assert.deepEqual(warnings, [])
   })
 
+  await check('a process exits once its app is closed, although the server is frozen', '', (host, server) => {
+    server.signal(0, 'SIGSTOP')
+    const program = `import { createApp } from 'nitrostate/service'
+      const app = createApp({ streams: 'nats://${host}', timeoutMs: 7_000 })
+      await app.start().catch(() => app.close())`
+    const options = { cwd: root, env: {}, timeout: 60_000, killSignal: 'SIGKILL' } as const
+    assert.equal(spawnSync(process.execPath, ['--input-type=module', '-e', program], options).status, 0)
+    return Promise.resolve()
+  })
+
   await report.check('without the client package, an app says what to install', () => {
     const project = join(directory, 'project')
     for (const name of ['package.json', 'dist'])
