@@ -14,6 +14,8 @@ import type { JetStream, StoredMessage, StreamInfo } from './jetstream.ts'
 import type { Names } from './names.ts'
 import { Notices } from './notices.ts'
 import { readSingly } from './single-reads.ts'
+import { windowsByName } from './window.ts'
+import type { Window } from './window.ts'
 
 /** A waiting read looks again after this time, in case a notice was lost. */
 const lookEveryMs = 2_000
@@ -35,11 +37,13 @@ export interface ReaderPorts {
 export class Reader {
   private readonly ports: ReaderPorts
   private readonly notices: Notices
+  private readonly windowOf: (name: string) => Window
   private avoidsReplicasUntilMs = -Infinity
 
   constructor(ports: ReaderPorts) {
     this.ports = ports
     this.notices = new Notices(ports.connection, ports)
+    this.windowOf = windowsByName(ports.clock)
   }
 
   async read(stream: StoredStream, range: StoredRange): Promise<StoredPage> {
@@ -65,8 +69,10 @@ export class Reader {
 
   /** Reads a batch, or else several single events. */
   private async fetch(stream: StoredStream, range: StoredRange): Promise<readonly StoredEvent[]> {
-    const ask = async (asked: StoredRange): Promise<Found> =>
+    const send = async (asked: StoredRange): Promise<Found> =>
       (await this.fromReplica(stream, asked)) ?? this.fromLeader(stream, asked)
+    const ask = (asked: StoredRange): Promise<Found> =>
+      this.windowOf(stream.name).read(range.signal, () => send(asked), sizeOf)
     const first = await ask(range)
     if (Array.isArray(first)) return first
     // After a failure, the page ends with what it has.
@@ -129,6 +135,10 @@ export class Reader {
     if (info?.config.metadata?.['nitrostate.id'] === id) return info
     throw new NitroError('NotFound', `the stream ${name} was removed`)
   }
+}
+
+function sizeOf(found: Found): number {
+  return [found].flat().reduce((sum, { value }) => sum + value.length, 0)
 }
 
 /** Whether more replies follow. A batch ends with the status 204. */

@@ -22,6 +22,8 @@ import { JetStream, apiErrors, isApiError, unless } from './jetstream.ts'
 import type { StreamConfig } from './jetstream.ts'
 import { Names, digestOf } from './names.ts'
 import { Reader } from './reader.ts'
+import { windowsByName } from './window.ts'
+import type { Window } from './window.ts'
 
 /** Room for 10 KiB of headers, each byte of which may be escaped as three. */
 const headerBytesMax = 32 * 1024
@@ -48,6 +50,7 @@ class NatsStreams implements StreamAdapter {
   private readonly names: Names
   private readonly reader: Reader
   private readonly random: Random
+  private readonly windowOf: (name: string) => Window
 
   constructor(connection: Connection, { clock, scheduler, random }: AdapterContext) {
     const { address } = connection
@@ -58,6 +61,7 @@ class NatsStreams implements StreamAdapter {
     this.names = new Names(address)
     this.reader = new Reader({ clock, scheduler, connection, jetStream: this.jetStream, names: this.names })
     this.random = random
+    this.windowOf = windowsByName(clock)
   }
 
   connect(): Promise<void> {
@@ -127,7 +131,9 @@ class NatsStreams implements StreamAdapter {
     const escaped = escapeHeader(id)
     const messageId = escaped.length > idLengthMax ? `sha256:${digestOf(id)}` : escaped
     const all = [['Nats-Msg-Id', messageId] as const, ...escapeHeaders(headers)]
-    return this.jetStream.publish(this.names.events(stream, partition), { data: value, headers: all })
+    return this.windowOf(stream.name).write(value.length, () =>
+      this.jetStream.publish(this.names.events(stream, partition), { data: value, headers: all }),
+    )
   }
 
   read(stream: StoredStream, range: StoredRange): Promise<StoredPage> {
