@@ -269,6 +269,28 @@ describe('a group whose broker has lost or gained data', () => {
     expect(log.join()).toMatch(/a group goes back/)
   })
 
+  test.each([2, 20])('handles all %i events that follow a loss in an outage shorter than its ttlMs', async (count) => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    let isAway = false
+    const { orders: consumed } = start(() => (isAway ? 'refused' : undefined))
+    consumed.consume('billing', ({ value }) => handled.push(value), earliest)
+    await time.until(orders.append(0))
+    const backup = structuredClone(broker.logs)
+    for (const value of upTo(10)) await time.until(orders.append(value, { key: 'a' }))
+    await time.pass(2_000)
+    isAway = true
+    await time.pass(1_000)
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    handled.length = 0
+    isAway = false
+    const values = upTo(count).map((at) => 100 + at)
+    for (const value of values) await time.until(orders.append(value, { key: 'a' }))
+    await time.pass(3_000)
+    expect(handled).toEqual(values)
+  })
+
   test('handles the events that follow a restore to before its beginning', async () => {
     const { start, time, broker } = setUp()
     const { orders } = start()

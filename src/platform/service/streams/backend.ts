@@ -54,8 +54,8 @@ export interface PartitionGrant extends Pick<OwnedItem, 'token' | 'signal' | 'th
   /** Undefined if offsets are not stored beside the keys. */
   readonly transactions: OffsetTransactions | undefined
   waitingKeys(signal: AbortSignal): Promise<StreamWaitingKeys | undefined>
-  /** Is told the last event of each page, before the offset moves into that page. */
-  noteRead?(event: StreamEvent): void
+  /** Is told the last event of each page. The page may be handled once this has resolved. */
+  noteRead?(event: StreamEvent): Promise<void>
   /** May also move the consumer's other partitions. */
   move(moves: readonly StreamMove[], signal: AbortSignal): Promise<unknown>
   bury(event: StreamEvent, why: Parameters<EventStreams['bury']>[3], signal: AbortSignal): Promise<unknown>

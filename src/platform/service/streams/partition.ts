@@ -213,7 +213,8 @@ export class Partition {
     const page = await retrier.run(signal, () => streams.read(stream, options))
     this.end = page.next
     const last = page.events.at(-1)
-    if (last !== undefined) this.owned.noteRead?.(last)
+    if (last !== undefined && this.owned.noteRead !== undefined)
+      await retrier.run(signal, async () => this.owned.noteRead?.(last))
     if (page.hasGap) {
       this.runner.reportGap(partition, from, page.first)
       this.moveTo(page.first)

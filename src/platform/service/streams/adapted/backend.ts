@@ -176,6 +176,12 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         ttlMs,
         onError,
         shared: this.groupState(stream, group),
+        onTurn(isAnswered) {
+          for (const grant of siblings.values()) {
+            if (isAnswered) grant.settleDoubt()
+            else grant.doubt()
+          }
+        },
         own: (claim) => {
           const grant = this.grantOf(stream, group, claim, siblings)
           siblings.set(claim.partition, grant)
@@ -228,11 +234,12 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   private async checkedOffset(
     stream: StoredStream,
     group: string,
-    { partition, state, signal }: Claim,
+    { partition, state }: Claim,
     { next, mark }: Checkpoint,
   ): Promise<number> {
     const current = await this.logs.existing(stream.name, numberOf(stream), recentMs)
-    const offset = await checkedOffset(this.logs, current, { partition, from: state.from, next, mark }, signal)
+    const progress = { partition, from: state.from, next, mark }
+    const offset = await checkedOffset(this.logs, current, progress, this.closing.signal)
     if (offset < next) {
       const fields = { stream: stream.name, group, partition, from: next, to: offset }
       this.ports.logger.warn(fields, 'a group goes back, because its stream has lost events and reuses their sequences')

@@ -46,6 +46,8 @@ export class AdapterGrant implements PartitionGrant {
   /** Undefined while it is not known. */
   private version: number | undefined
   private mark: Mark | undefined
+  /** Whether the stream may have lost events since the offset was checked. */
+  private isInDoubt = false
   private wasLifted = true
   private writing: Promise<unknown> = Promise.resolve()
 
@@ -69,8 +71,19 @@ export class AdapterGrant implements PartitionGrant {
     return { next, attempts, limit: streamLimits.waitingKeys, keys: waitingKeysOf(checkpoint) }
   }
 
-  noteRead(event: StreamEvent): void {
+  async noteRead(event: StreamEvent): Promise<void> {
+    if (this.isInDoubt) await this.write((same) => same)
     this.mark = markOf(event)
+  }
+
+  /** No page is handled and no offset written until the offset has been checked against the stream again. */
+  doubt(): void {
+    this.isInDoubt = this.wanted !== undefined
+  }
+
+  /** Does that check also in an idle partition. */
+  settleDoubt(): void {
+    if (this.isInDoubt) this.write((same) => same).catch(() => undefined)
   }
 
   async move(moves: readonly StreamMove[], signal: AbortSignal): Promise<void> {
@@ -107,6 +120,7 @@ export class AdapterGrant implements PartitionGrant {
   }
 
   private async save(change: (checkpoint: Checkpoint) => Checkpoint): Promise<Checkpoint> {
+    if (this.isInDoubt) await this.checkOffset()
     for (let conflicts = 0; conflicts < 3; conflicts++) {
       this.throwIfLost()
       const version = this.version ?? (await this.reload())
@@ -118,6 +132,18 @@ export class AdapterGrant implements PartitionGrant {
       if (this.version !== undefined) return (this.saved = wanted)
     }
     throw new NitroError('Conflict', `the checkpoint of partition ${this.partition} keeps changing`)
+  }
+
+  /** The next owner finds the same, and goes back. */
+  private async checkOffset(): Promise<void> {
+    const { claim, checkedOffset } = this.ports
+    const wanted = this.wanted as Checkpoint
+    const mark = this.mark ?? wanted.mark
+    // The page that is being handled counts as passed.
+    const next = Math.max(wanted.next, (this.mark?.[0] ?? 0) + 1)
+    claim.throwIfLost()
+    if ((await checkedOffset({ ...wanted, mark, next })) < next) claim.lose('its stream has lost events')
+    this.isInDoubt = false
   }
 
   /** Learns the stored version, at first and after a write that has failed or whose answer was lost. */

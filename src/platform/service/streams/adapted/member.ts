@@ -32,6 +32,8 @@ export interface MemberTerms {
   /** Works on a partition, which is released when this resolves. */
   readonly own: (claim: Claim) => Promise<void>
   readonly onError: (error: unknown) => void
+  /** Is told after each turn whether the adapter has answered. */
+  readonly onTurn?: (isAnswered: boolean) => void
 }
 
 /** A member's ownership of one partition. */
@@ -129,7 +131,9 @@ export class Member {
       let pauseMs = pollMs
       try {
         if (!(await this.takeTurn())) pauseMs = conflictPauseMs
+        this.terms.onTurn?.(true)
       } catch (error) {
+        this.terms.onTurn?.(false)
         if (!this.isOver) this.terms.onError(adapterError(error))
         if (isNitroError(error, 'Closed') || isNitroError(error, 'NotFound')) this.end()
       }
