@@ -308,6 +308,19 @@ describe('a group whose broker has lost or gained data', () => {
     expect(handled).toEqual([3])
   })
 
+  test('makes a dead letter of an event that has the sequence of a lost one', async () => {
+    const { start, time, broker, read } = setUp()
+    const { app, orders } = start()
+    for (const value of [1, 2]) {
+      await time.until(orders.append(value, { key: 'a' }))
+      const consumer = orders.consume('billing', () => Promise.reject(new Error('no')), { ...earliest, attempts: 1 })
+      await time.pass(2_000)
+      await time.until(consumer.close())
+      Object.assign(broker.logs.get('default/orders'), { next: 1, events: [] })
+    }
+    expect((await read(app.stream('orders.dead.billing'))).map(({ value }) => value)).toEqual([1, 2])
+  })
+
   test.each([0, 600_000])('goes on at its offsets when only its members are lost, after %i ms', async (ageMs) => {
     const { start, until, time, broker, log } = setUp()
     const orders = start().app.stream<number>('orders', { partitions: 1 })

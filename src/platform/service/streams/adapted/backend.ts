@@ -222,7 +222,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       shared: this.checkpoint(stream, group, claim.partition),
       checkedOffset: (checkpoint) => this.checkedOffset(stream, group, claim, checkpoint),
       appendDead: (event, burial, signal) => {
-        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}`
+        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
         return this.request({ signal }, async () => {
           const current = await this.logs.existing(stream.name, undefined, recentMs)
           return this.store(deadName, id, deadLetterOf(current, event, burial))
