@@ -1,6 +1,6 @@
 /** Streams of apps on an adapter: what is refused, and what holds while requests fail and processes die. */
 import { describe, expect, test } from 'vitest'
-import { NitroError, below, silentLogger } from '../../../base/index.ts'
+import { NitroError, below, silentLogger, utf8 } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { AppOptions, Stream, StreamAdapter } from '../../../src/platform/service/index.ts'
@@ -232,6 +232,141 @@ describe('a group on an adapter', () => {
       expect((await read(orders)).map(({ value }) => value).sort(byKey)).toEqual(upTo(240).sort(byKey))
     },
   )
+})
+
+describe('a group whose broker has lost or gained data', () => {
+  test.each([
+    ['before the stream has grown', 0],
+    ['while the stream ends before its offsets', 3],
+    ['after the stream has passed its offsets', 40],
+  ])('handles every event that follows a restore, if it starts %s', async (_, early) => {
+    const { start, time, broker, log } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    const append = async (values: number[], key?: string) => {
+      for (const value of values) await time.until(orders.append(value, { key }))
+    }
+    const first = consume()
+    await append(upTo(10))
+    const backup = structuredClone(broker.logs)
+    // Most partitions move on without an event of their own.
+    await append(upTo(20), 'a')
+    await time.pass(15_000)
+    await time.until(first.close())
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    handled.length = 0
+    const values = upTo(50).map((at) => 100 + at)
+    await append(values.slice(0, early))
+    const second = consume()
+    await time.pass(2_000)
+    await append(values.slice(early))
+    await time.pass(2_000)
+    await time.until(second.close())
+    consume()
+    await time.pass(2_000)
+    expect(handled.sort((a, b) => a - b)).toEqual(values)
+    expect(log.join()).toMatch(/a group goes back/)
+  })
+
+  test.each([2, 20])('handles all %i events that follow a loss in an outage shorter than its ttlMs', async (count) => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    let isAway = false
+    const { orders: consumed } = start(() => (isAway ? 'refused' : undefined))
+    consumed.consume('billing', ({ value }) => handled.push(value), earliest)
+    await time.until(orders.append(0))
+    const backup = structuredClone(broker.logs)
+    for (const value of upTo(10)) await time.until(orders.append(value, { key: 'a' }))
+    await time.pass(2_000)
+    isAway = true
+    await time.pass(1_000)
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    handled.length = 0
+    isAway = false
+    const values = upTo(count).map((at) => 100 + at)
+    for (const value of values) await time.until(orders.append(value, { key: 'a' }))
+    await time.pass(3_000)
+    expect(handled).toEqual(values)
+  })
+
+  test('handles the events that follow a restore to before its beginning', async () => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), { from: 'latest' })
+    await time.until(orders.append(1))
+    const backup = structuredClone(broker.logs)
+    await time.until(orders.append(2))
+    const first = consume()
+    await time.until(first.ready().then(() => first.close()))
+    for (const [name, stored] of backup) broker.logs.set(name, stored)
+    await time.until(orders.append(3))
+    consume()
+    await time.pass(2_000)
+    expect(handled).toEqual([3])
+  })
+
+  test('makes a dead letter of an event that has the sequence of a lost one', async () => {
+    const { start, time, broker, read } = setUp()
+    const { app, orders } = start()
+    for (const value of [1, 2]) {
+      await time.until(orders.append(value, { key: 'a' }))
+      const consumer = orders.consume('billing', () => Promise.reject(new Error('no')), { ...earliest, attempts: 1 })
+      await time.pass(2_000)
+      await time.until(consumer.close())
+      Object.assign(broker.logs.get('default/orders'), { next: 1, events: [] })
+    }
+    expect((await read(app.stream('orders.dead.billing'))).map(({ value }) => value)).toEqual([1, 2])
+  })
+
+  test.each([0, 600_000])('goes on at its offsets when only its members are lost, after %i ms', async (ageMs) => {
+    const { start, until, time, broker, log } = setUp()
+    const orders = start().app.stream<number>('orders', { partitions: 1 })
+    const handled: number[] = []
+    const consume = () => orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    if (ageMs > 0) {
+      const old = consume()
+      await time.pass(ageMs)
+      await time.until(old.close())
+    }
+    const consumer = consume()
+    await time.until(orders.append(1))
+    await until(() => handled.length === 1)
+    await time.until(consumer.close())
+    broker.values.delete([...broker.values.keys()].find((key) => key.endsWith('.members')))
+    consume()
+    await time.until(orders.append(2))
+    await time.pass(2_000)
+    expect({ handled, log }).toEqual({ handled: [1, 2], log: [] })
+  })
+
+  test('does not count towards the limit once it is removed', async () => {
+    const { start, time, broker } = setUp()
+    const { orders } = start()
+    const consume = (group: string) => time.until(orders.consume(group, () => {}, earliest).ready())
+    await consume('billing')
+    const [key, { version }] = [...broker.values].find(([name]) => name.endsWith(' groups'))
+    const names = ['billing', ...upTo(999).map((at) => `removed-${at}`)]
+    broker.values.set(key, { value: utf8(JSON.stringify({ format: 1, value: names })), version })
+    await consume('shipping')
+    expect((await time.until(orders.status())).groups.map(({ name }) => name)).toEqual(['billing', 'shipping'])
+  })
+
+  test("makes a dead letter of another program's message that is too large to copy", async () => {
+    const { start, until, time, broker, read } = setUp()
+    const { app } = start()
+    const orders = app.stream<number>('orders', { partitions: 1 })
+    await time.until(Promise.all([1, 2].map((value) => orders.append(value, { key: 'a' }))))
+    Object.assign(broker.logs.get('default/orders').events[0], { value: new Uint8Array(100_001) })
+    const handled: number[] = []
+    orders.consume('billing', ({ value }) => handled.push(value), earliest)
+    await until(() => handled.includes(2))
+    expect(await read(app.stream('orders.dead.billing'))).toMatchObject([
+      { value: null, burial: { sequence: 1, reason: expect.stringMatching(/too large to copy/) } },
+    ])
+  })
 })
 
 describe('delayed events on an adapter', () => {

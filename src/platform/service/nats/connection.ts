@@ -9,10 +9,12 @@ import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { dial } from './dial.ts'
 import type { NatsModule } from './dial.ts'
 import type { HeaderList } from './headers.ts'
+import { ClientSockets } from './sockets.ts'
 
 const redialMs = 1_000
 /** A server that is not the leader does not answer at all, so requests are repeated after this time. */
 const answerMs = 2_500
+const unreadableHeaders = -1
 
 export interface Message {
   readonly data: Uint8Array
@@ -21,7 +23,7 @@ export interface Message {
 
 export interface Received extends Message {
   readonly subject: string
-  /** The code of a message that the server has made, such as 503 if nobody subscribes; otherwise 0. */
+  /** The code of a message that the server has made, such as 503 if nobody subscribes; -1 if the headers can't be read; otherwise 0. */
   readonly status: number
 }
 
@@ -48,6 +50,7 @@ export class Connection {
   /** By their reply subjects. */
   private readonly exchanges = new Map<string, Exchange>()
   private readonly closing = new AbortController()
+  private readonly sockets = new ClientSockets()
   private client: NatsConnection | undefined
   private dialing: Promise<void> | undefined
   private isConnected = false
@@ -126,6 +129,7 @@ export class Connection {
   async close(): Promise<void> {
     this.closing.abort(new NitroError('Closed', 'the app was closed'))
     this.failAll(new NitroError('Closed', 'the app was closed', { executed: 'maybe' }))
+    this.sockets.close()
     await this.client?.close()
   }
 
@@ -178,13 +182,14 @@ export class Connection {
   private attach(subscriber: Subscriber): void {
     const { subject, queue, receive } = subscriber
     // Refusals also come as the client's status.
-    const callback = (error: unknown, message: Msg): void => (error === null ? receive(receivedOf(message)) : undefined)
+    const callback = (error: unknown, message: Msg): void =>
+      error === null ? this.sockets.apart(() => receive(receivedOf(message))) : undefined
     if (this.client !== undefined)
       subscriber.subscription = this.client.subscribe(subject, { callback, ...(queue !== undefined && { queue }) })
   }
 
   private async open(): Promise<void> {
-    const client = await dial(this.nats, this.address, this.context)
+    const client = await this.sockets.during(() => dial(this.nats, this.address, this.context))
     if (this.closing.signal.aborted) return client.close()
     this.client = client
     this.isConnected = true
@@ -260,7 +265,14 @@ export class Connection {
   }
 }
 
-function receivedOf({ subject, data, headers }: Msg): Received {
-  const list = [...(headers ?? [])].flatMap(([name, values]) => values.map((value) => [name, value] as const))
-  return { subject, data: plainBytes(data), headers: list, status: headers?.code ?? 0 }
+function receivedOf(message: Msg): Received {
+  const body = { subject: message.subject, data: plainBytes(message.data) }
+  try {
+    const { headers } = message
+    const list = [...(headers ?? [])].flatMap(([name, values]) => values.map((value) => [name, value] as const))
+    return { ...body, headers: list, status: headers?.code ?? 0 }
+  } catch {
+    // The server passes on headers that the client refuses. An error here would end the client's reading.
+    return { ...body, headers: [], status: unreadableHeaders }
+  }
 }

@@ -4,6 +4,8 @@ import { streamLimits } from '../../../../../execution/codec.ts'
 import type {
   NewStreamEvent,
   RequestOptions,
+  StreamBurial,
+  StreamEvent,
   StreamGroupOptions,
   StreamPage,
   StreamReadOptions,
@@ -11,6 +13,7 @@ import type {
 } from '../../../../api/index.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { repeated, repeatedWithin } from '../../adapter-requests.ts'
+import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
 import type {
@@ -28,8 +31,9 @@ import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
 import type { GroupState } from './group-state.ts'
+import { checkedOffset, markAt } from './history.ts'
 import type { AppendAttempts } from './keyed-appender.ts'
-import { Logs, checkSize, numberOf } from './logs.ts'
+import { Logs, checkSize, numberOf, recentMs } from './logs.ts'
 import type { LoggedEvent } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
@@ -137,15 +141,11 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   begin(name: string, group: string, from: number | 'end', options: StreamGroupOptions = {}): Promise<boolean> {
-    return this.request(options, async () => {
+    return this.request(options, async (signal) => {
       const stream = await this.logs.existing(name, options.number)
-      await this.groupNames(stream).update((names = []) => {
-        if (names.includes(group)) return undefined
-        if (names.length < streamLimits.groups) return [...names, group].sort()
-        const details = { name: 'groups', limit: streamLimits.groups }
-        throw new NitroError('LimitExceeded', `a stream can have at most ${details.limit} groups`, { details })
-      })
-      const first = newGroup(stream.partitions, from === 'end' ? stream.next : Math.max(1, from))
+      await this.addGroupName(stream, group)
+      const next = from === 'end' ? stream.next : Math.max(1, from)
+      const first = newGroup(stream.partitions, next, await markAt(this.logs, stream, next - 1, signal))
       return (
         (await this.groupState(stream, group).update((state) => (state === undefined ? first : undefined))) !==
         undefined
@@ -154,13 +154,14 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   rewind(name: string, group: string, to: number | 'end', options: RequestOptions = {}): Promise<number> {
-    return this.request(options, async () => {
+    return this.request(options, async (signal) => {
       const stream = await this.logs.existing(name, undefined)
       const from = to === 'end' ? stream.next : Math.max(stream.first, to)
       if (from > stream.next) throw new NitroError('InvalidArgument', `the stream ${name} ends before ${from}`)
+      const mark = await markAt(this.logs, stream, from - 1, signal)
       await this.groupState(stream, group).update((state) => {
         if (state === undefined) throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
-        return rewound(state, from)
+        return rewound(state, from, mark)
       })
       return from
     })
@@ -175,6 +176,12 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         ttlMs,
         onError,
         shared: this.groupState(stream, group),
+        onTurn(isAnswered) {
+          for (const grant of siblings.values()) {
+            if (isAnswered) grant.settleDoubt()
+            else grant.doubt()
+          }
+        },
         own: (claim) => {
           const grant = this.grantOf(stream, group, claim, siblings)
           siblings.set(claim.partition, grant)
@@ -213,13 +220,31 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       claim,
       siblings,
       shared: this.checkpoint(stream, group, claim.partition),
-      appendDead: ({ sequence, key, value, traceContext }, burial, signal) => {
-        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${sequence}`
-        return this.request({ signal }, () =>
-          this.store(deadName, id, { key: key && text(key), value, traceContext, burial }),
-        )
+      checkedOffset: (checkpoint) => this.checkedOffset(stream, group, claim, checkpoint),
+      appendDead: (event, burial, signal) => {
+        const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
+        return this.request({ signal }, async () => {
+          const current = await this.logs.existing(stream.name, undefined, recentMs)
+          return this.store(deadName, id, deadLetterOf(current, event, burial))
+        })
       },
     })
+  }
+
+  private async checkedOffset(
+    stream: StoredStream,
+    group: string,
+    { partition, state }: Claim,
+    { next, mark }: Checkpoint,
+  ): Promise<number> {
+    const current = await this.logs.existing(stream.name, numberOf(stream), recentMs)
+    const progress = { partition, from: state.from, next, mark }
+    const offset = await checkedOffset(this.logs, current, progress, this.closing.signal)
+    if (offset < next) {
+      const fields = { stream: stream.name, group, partition, from: next, to: offset }
+      this.ports.logger.warn(fields, 'a group goes back, because its stream has lost events and reuses their sequences')
+    }
+    return offset
   }
 
   /** Returns the function that makes one attempt. All attempts have the same id, so at most one takes effect. */
@@ -257,6 +282,24 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     return this.delays.get(name)
   }
 
+  /** Operators remove a group's values in the adapter's system, so its name stays until the room is needed. */
+  private async addGroupName(stream: StoredStream, group: string): Promise<void> {
+    const limit = streamLimits.groups
+    const { value: listed = [] } = await this.groupNames(stream).load()
+    const removed = new Set<string>()
+    if (listed.length >= limit && !listed.includes(group)) {
+      const states = await Promise.all(listed.map((one) => this.groupState(stream, one).load()))
+      for (const [at, one] of listed.entries()) if (states[at]?.value === undefined) removed.add(one)
+    }
+    await this.groupNames(stream).update((names = []) => {
+      if (names.includes(group)) return undefined
+      const kept = names.filter((one) => !removed.has(one))
+      if (kept.length < limit) return [...kept, group].sort()
+      const details = { name: 'groups', limit }
+      throw new NitroError('LimitExceeded', `a stream can have at most ${limit} groups`, { details })
+    })
+  }
+
   private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<BackendStatus['groups']> {
     const { value: state } = await this.groupState(stream, name).load()
     if (state === undefined) return []
@@ -283,6 +326,15 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     const { signal, timeoutMs = this.ports.timeoutMs } = options
     return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, attempt)
   }
+}
+
+/** Leaves out what exceeds the limits of an append, as a message of another program may. */
+function deadLetterOf(stream: StoredStream, event: StreamEvent, burial: StreamBurial): LoggedEvent {
+  const key = event.key && text(event.key.subarray(0, streamLimits.keyBytes))
+  const traceContext = event.traceContext?.slice(0, streamLimits.traceBytes)
+  if (event.value.length <= stream.valueBytesMax) return { key, value: event.value, traceContext, burial }
+  const reason = `the value is too large to copy, and is only in ${stream.name}: ${burial.reason}`
+  return { key, value: encodeMsgpack(null), traceContext, burial: { ...burial, reason } }
 }
 
 function listRefusal(): NitroError {

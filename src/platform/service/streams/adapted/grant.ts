@@ -8,8 +8,10 @@ import type { StreamBurial, StreamEvent, StreamMove, StreamWaitingKeys } from '.
 import { unlessAborted } from '../../../../waiting/index.ts'
 import { adapterError } from '../../adapter-requests.ts'
 import type { PartitionGrant } from '../backend.ts'
-import { effective, moved, waitingKeysOf } from './checkpoint.ts'
+import { effective, moved, setBack, waitingKeysOf } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
+import { markOf } from './history.ts'
+import type { Mark } from './history.ts'
 import type { Claim } from './member.ts'
 import type { SharedValue } from './shared-value.ts'
 
@@ -18,6 +20,8 @@ export interface GrantPorts {
   readonly shared: SharedValue<Checkpoint>
   /** The grants of the same consumer, by partition. */
   readonly siblings: ReadonlyMap<number, AdapterGrant>
+  /** Returns the checkpoint's offset, or a lower one if the stream has lost events before it. */
+  readonly checkedOffset: (checkpoint: Checkpoint) => Promise<number>
   /** Appends a dead letter. Repeating this appends no second one. */
   readonly appendDead: (event: StreamEvent, burial: StreamBurial, signal: AbortSignal) => Promise<unknown>
 }
@@ -41,6 +45,9 @@ export class AdapterGrant implements PartitionGrant {
   private saved: Checkpoint | undefined
   /** Undefined while it is not known. */
   private version: number | undefined
+  private mark: Mark | undefined
+  /** Whether the stream may have lost events since the offset was checked. */
+  private isInDoubt = false
   private wasLifted = true
   private writing: Promise<unknown> = Promise.resolve()
 
@@ -62,6 +69,21 @@ export class AdapterGrant implements PartitionGrant {
     )
     const { next, attempts } = checkpoint
     return { next, attempts, limit: streamLimits.waitingKeys, keys: waitingKeysOf(checkpoint) }
+  }
+
+  async noteRead(event: StreamEvent): Promise<void> {
+    if (this.isInDoubt) await this.write((same) => same)
+    this.mark = markOf(event)
+  }
+
+  /** No page is handled and no offset written until the offset has been checked against the stream again. */
+  doubt(): void {
+    this.isInDoubt = this.wanted !== undefined
+  }
+
+  /** Does that check also in an idle partition. */
+  settleDoubt(): void {
+    if (this.isInDoubt) this.write((same) => same).catch(() => undefined)
   }
 
   async move(moves: readonly StreamMove[], signal: AbortSignal): Promise<void> {
@@ -98,11 +120,13 @@ export class AdapterGrant implements PartitionGrant {
   }
 
   private async save(change: (checkpoint: Checkpoint) => Checkpoint): Promise<Checkpoint> {
+    if (this.isInDoubt) await this.checkOffset()
     for (let conflicts = 0; conflicts < 3; conflicts++) {
       this.throwIfLost()
       const version = this.version ?? (await this.reload())
-      const wanted = (this.wanted = change(this.wanted as Checkpoint))
-      if (wanted === this.saved) return wanted
+      const changed = change(this.wanted as Checkpoint)
+      if (changed === this.saved) return changed
+      const wanted = (this.wanted = { ...changed, mark: this.mark ?? changed.mark })
       this.version = undefined
       this.version = await this.ports.shared.save(wanted, version)
       if (this.version !== undefined) return (this.saved = wanted)
@@ -110,15 +134,27 @@ export class AdapterGrant implements PartitionGrant {
     throw new NitroError('Conflict', `the checkpoint of partition ${this.partition} keeps changing`)
   }
 
+  /** The next owner finds the same, and goes back. */
+  private async checkOffset(): Promise<void> {
+    const { claim, checkedOffset } = this.ports
+    const wanted = this.wanted as Checkpoint
+    const mark = this.mark ?? wanted.mark
+    // The page that is being handled counts as passed.
+    const next = Math.max(wanted.next, (this.mark?.[0] ?? 0) + 1)
+    claim.throwIfLost()
+    if ((await checkedOffset({ ...wanted, mark, next })) < next) claim.lose('its stream has lost events')
+    this.isInDoubt = false
+  }
+
   /** Learns the stored version, at first and after a write that has failed or whose answer was lost. */
   private async reload(): Promise<number> {
-    const { shared, claim } = this.ports
+    const { shared, claim, checkedOffset } = this.ports
     const { value, version } = await shared.load()
-    if ((value?.token ?? 0) > this.token) claim.lose('another consumer has taken over')
+    if (value !== undefined && value.token > this.token) claim.yieldTo(value.token)
     claim.throwIfLost()
-    if (value?.token !== this.token && this.saved === undefined) {
+    if (this.wanted === undefined || (value?.token !== this.token && this.saved === undefined)) {
       const found = effective(value, claim.state)
-      this.wanted = { ...found, token: this.token }
+      this.wanted = { ...setBack(found, await checkedOffset(found)), token: this.token }
       this.wasLifted = !found.isRaised
     }
     return version
