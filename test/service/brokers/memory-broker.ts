@@ -107,6 +107,7 @@ export class MemoryBroker {
       next,
       count: events.length,
       bytes: sizeOf(events),
+      retainBytes: settings.retainBytes,
       valueBytesMax: 100_000,
     }
   }

@@ -4,6 +4,7 @@ import { NitroError, below, silentLogger, utf8 } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { AppOptions, Stream, StreamAdapter } from '../../../src/platform/service/index.ts'
+import { pause } from '../../../src/waiting/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { MemoryBroker } from './memory-broker.ts'
 import type { Fault } from './memory-broker.ts'
@@ -387,6 +388,68 @@ describe('delayed events on an adapter', () => {
     start().orders.consume('billing', ({ value }) => handled.push(value[0]), earliest)
     await until(() => handled.length === 300)
     expect(handled).toEqual(upTo(300).sort((a, b) => delays[a] - delays[b]))
+  })
+
+  describe('that fall due together and exceed retainBytes', () => {
+    async function schedule() {
+      const world = setUp()
+      const open = () => {
+        const { app, kill } = world.start()
+        return { kill, jobs: app.stream<[number, Uint8Array]>('jobs', { retainBytes: 100_000 }) }
+      }
+      const { jobs } = open()
+      const appends = upTo(200).map((at) => jobs.append([[at, new Uint8Array(5_000)]], { delayMs: 30_000 }))
+      await world.time.until(Promise.all(appends))
+      const handled: number[] = []
+      const consume = (waitMs: (job: number) => number) =>
+        open().jobs.consume(
+          'billing',
+          async ({ value }) => {
+            await pause(world.time, waitMs(value[0]))
+            handled.push(value[0])
+          },
+          earliest,
+        )
+      return { ...world, open, handled, consume }
+    }
+
+    test('all reach a slow group, also one that hangs for a while', async () => {
+      const { handled, consume, until, log } = await schedule()
+      consume((job) => (job === 50 ? 200_000 : 500))
+      await until(() => handled.length === 200, 600_000)
+      expect(handled.toSorted((a, b) => a - b)).toEqual(upTo(200))
+      expect(log).toEqual([expect.stringMatching(/^due events wait until a group has read/)])
+    })
+
+    test.each([
+      ['closed', 35_000],
+      ['killed', 100_000],
+    ])('are not held up for long by a group whose consumer was %s', async (how, limitMs) => {
+      const { handled, consume, until, open, time } = await schedule()
+      const { jobs, kill } = open()
+      const old = jobs.consume('old', () => {}, earliest)
+      await time.pass(2_000)
+      if (how === 'killed') void kill()
+      else await time.until(old.close())
+      consume(() => 1)
+      await until(() => handled.length === 200, limitMs)
+      expect(handled.toSorted((a, b) => a - b)).toEqual(upTo(200))
+    })
+  })
+
+  test('enter when they are due, although they have the sequences of events that a short outage has lost', async () => {
+    const { start, time, broker, read } = setUp()
+    let isAway = false
+    const { orders } = start(() => (isAway ? 'refused' : undefined))
+    for (const value of [1, 2, 3]) await time.until(orders.append(value, { delayMs: 3_600_000 }))
+    await time.pass(2_000)
+    isAway = true
+    Object.assign(broker.logs.get('default/orders+delayed'), { next: 1, events: [] })
+    await time.pass(2_000)
+    isAway = false
+    await time.until(orders.append(4, { delayMs: 1_000 }))
+    await time.pass(12_000)
+    expect((await read(orders)).map(({ value }) => value)).toEqual([4])
   })
 
   test('keep their ids for as long as they wait', async () => {

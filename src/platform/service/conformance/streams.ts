@@ -191,6 +191,7 @@ const logCases: Cases<StreamAdapter> = {
   async 'retention drops the oldest events, by size and by age'(trial) {
     const log = await Log.open(trial)
     await trial.ask(() => log.adapter.retain(log.stream, { retainBytes: 200_000 }))
+    await trial.until('the limit of the stream', async () => (await log.describe()).retainBytes, 200_000)
     const sequences: number[] = []
     for (const _ of upTo(20)) sequences.push(await log.append({ value: new Uint8Array(50_000) }))
     await trial.until('old events are dropped', async () => (await log.describe()).first > (sequences[5] as number))

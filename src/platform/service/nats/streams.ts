@@ -85,8 +85,9 @@ class NatsStreams implements StreamAdapter {
     }
     const { messages: count, bytes, first_seq: first, last_seq: last } = info.state
     const { max_payload: payloadMax } = await this.connection.server()
+    const retainBytes = info.config.max_bytes > 0 ? info.config.max_bytes : Infinity
     // NATS would acknowledge a message that is larger than the whole stream, and drop it.
-    const messageMax = info.config.max_bytes > 0 ? Math.min(info.config.max_bytes, payloadMax) : payloadMax
+    const messageMax = Math.min(retainBytes, payloadMax)
     const valueBytesMax = Math.max(messageMax - headerBytesMax, Math.floor(messageMax / 2))
     return {
       name,
@@ -96,6 +97,7 @@ class NatsStreams implements StreamAdapter {
       next: last + 1,
       count,
       bytes,
+      retainBytes,
       valueBytesMax,
     }
   }

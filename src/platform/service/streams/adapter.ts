@@ -18,6 +18,8 @@ export interface StoredStream {
   /** How many events are retained, and their size. */
   readonly count: number
   readonly bytes: number
+  /** The size beyond which the oldest events are dropped, or `Infinity`. */
+  readonly retainBytes: number
   /** The size of the largest value that can be appended together with 10 KiB of headers. */
   readonly valueBytesMax: number
 }

@@ -30,14 +30,13 @@ import type { Checkpoint } from './checkpoint.ts'
 import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
-import type { GroupState } from './group-state.ts'
+import { groupCheckpoint, groupNames, groupState } from './group-values.ts'
 import { checkedOffset, markAt } from './history.ts'
 import type { AppendAttempts } from './keyed-appender.ts'
 import { Logs, checkSize, numberOf, recentMs } from './logs.ts'
 import type { LoggedEvent } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
-import { SharedValue } from './shared-value.ts'
 
 /** How often a reader that follows asks for a stream that does not exist yet. */
 const absentPauseMs = 250
@@ -124,7 +123,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         group === undefined ? this.logs.describe(delayedName(name)) : undefined,
       ])
       if (stream === undefined) return undefined
-      const names = group === undefined ? ((await this.groupNames(stream).load()).value ?? []) : [group]
+      const names = group === undefined ? ((await groupNames(this.adapter, stream).load()).value ?? []) : [group]
       const groups = await Promise.all(names.map((one) => this.groupStatus(stream, one, group === undefined)))
       const { first, next, bytes, partitions } = stream
       return {
@@ -147,7 +146,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       const next = from === 'end' ? stream.next : Math.max(1, from)
       const first = newGroup(stream.partitions, next, await markAt(this.logs, stream, next - 1, signal))
       return (
-        (await this.groupState(stream, group).update((state) => (state === undefined ? first : undefined))) !==
+        (await groupState(this.adapter, stream, group).update((state) => (state === undefined ? first : undefined))) !==
         undefined
       )
     })
@@ -159,7 +158,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       const from = to === 'end' ? stream.next : Math.max(stream.first, to)
       if (from > stream.next) throw new NitroError('InvalidArgument', `the stream ${name} ends before ${from}`)
       const mark = await markAt(this.logs, stream, from - 1, signal)
-      await this.groupState(stream, group).update((state) => {
+      await groupState(this.adapter, stream, group).update((state) => {
         if (state === undefined) throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
         return rewound(state, from, mark)
       })
@@ -175,7 +174,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       new Member(this.ports, {
         ttlMs,
         onError,
-        shared: this.groupState(stream, group),
+        shared: groupState(this.adapter, stream, group),
         onTurn(isAnswered) {
           for (const grant of siblings.values()) {
             if (isAnswered) grant.settleDoubt()
@@ -219,7 +218,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     return new AdapterGrant({
       claim,
       siblings,
-      shared: this.checkpoint(stream, group, claim.partition),
+      shared: groupCheckpoint(this.adapter, stream, group, claim.partition),
       checkedOffset: (checkpoint) => this.checkedOffset(stream, group, claim, checkpoint),
       appendDead: (event, burial, signal) => {
         const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
@@ -285,13 +284,13 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   /** Operators remove a group's values in the adapter's system, so its name stays until the room is needed. */
   private async addGroupName(stream: StoredStream, group: string): Promise<void> {
     const limit = streamLimits.groups
-    const { value: listed = [] } = await this.groupNames(stream).load()
+    const { value: listed = [] } = await groupNames(this.adapter, stream).load()
     const removed = new Set<string>()
     if (listed.length >= limit && !listed.includes(group)) {
-      const states = await Promise.all(listed.map((one) => this.groupState(stream, one).load()))
+      const states = await Promise.all(listed.map((one) => groupState(this.adapter, stream, one).load()))
       for (const [at, one] of listed.entries()) if (states[at]?.value === undefined) removed.add(one)
     }
-    await this.groupNames(stream).update((names = []) => {
+    await groupNames(this.adapter, stream).update((names = []) => {
       if (names.includes(group)) return undefined
       const kept = names.filter((one) => !removed.has(one))
       if (kept.length < limit) return [...kept, group].sort()
@@ -301,25 +300,13 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<BackendStatus['groups']> {
-    const { value: state } = await this.groupState(stream, name).load()
+    const { value: state } = await groupState(this.adapter, stream, name).load()
     if (state === undefined) return []
     const places = state.owners.map(async (_, partition) => {
-      const stored = isExact ? await this.checkpoint(stream, name, partition).load() : undefined
+      const stored = isExact ? await groupCheckpoint(this.adapter, stream, name, partition).load() : undefined
       return lowestOf(effective(stored?.value, state))
     })
     return [{ name, places: await Promise.all(places), rewoundAt: state.rewoundAt }]
-  }
-
-  private groupNames(stream: StoredStream): SharedValue<readonly string[]> {
-    return new SharedValue(this.adapter, stream, 'groups')
-  }
-
-  private groupState(stream: StoredStream, group: string): SharedValue<GroupState> {
-    return new SharedValue(this.adapter, stream, `group.${group}.members`)
-  }
-
-  private checkpoint(stream: StoredStream, group: string, partition: number): SharedValue<Checkpoint> {
-    return new SharedValue(this.adapter, stream, `group.${group}.${partition}`)
   }
 
   private request<T>(options: RequestOptions, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -14,10 +14,13 @@ import type { Due } from './due-queue.ts'
 import { newGroup } from './group-state.ts'
 import type { GroupState } from './group-state.ts'
 import { fieldsOf } from './headers.ts'
+import { markAt, markOf } from './history.ts'
+import type { Mark } from './history.ts'
 import { numberOf } from './logs.ts'
 import type { LoggedEvent, Logs } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
+import { ReleasePace } from './release-pace.ts'
 import { SharedValue } from './shared-value.ts'
 
 /** No user's stream has a plus sign in its name. */
@@ -47,14 +50,20 @@ export const givenId = (id: string): string => `id/${id}`
 export class Delays {
   /** To be notified when the stream of delayed events may have been created. */
   readonly wakeup: Wakeup
+  /** The stream of the delayed events. */
   private readonly name: string
+  /** The stream that they enter. */
+  private readonly target: string
   private readonly ports: DelayPorts
   private readonly retrier: Retrier
   private readonly closing = new AbortController()
   private member: Member | undefined
+  /** Whether the adapter has been away since the index was checked, and so may have lost events. */
+  private isInDoubt = false
 
   constructor(name: string, ports: DelayPorts) {
     this.name = delayedName(name)
+    this.target = name
     this.ports = ports
     this.wakeup = new Wakeup(ports.scheduler)
     this.retrier = new Retrier({ ...ports, logger: ports.logger.child({ stream: this.name }) })
@@ -102,16 +111,29 @@ export class Delays {
         over.abort()
       }
     }
-    this.member = new Member(this.ports, { shared, ttlMs, onError, own })
+    const onTurn = (isAnswered: boolean): void => void (this.isInDoubt ||= !isAnswered)
+    this.member = new Member(this.ports, { shared, ttlMs, onError, onTurn, own })
     await Promise.race([whenAborted(gone.signal), whenAborted(this.closing.signal)])
     await this.member.leave()
   }
 
   /** `signal` ends the loop, and `over` also the events that are being appended. */
   private async release(stream: StoredStream, signal: AbortSignal, over: AbortSignal): Promise<void> {
+    const pace = new ReleasePace(this.target, { ...this.ports, persist: (request) => this.persist(signal, request) })
+    for (;;) await this.releaseByIndex(stream, pace, signal, over)
+  }
+
+  /** Returns when the index must be built anew, because the stream may have lost events and reused their sequences. */
+  private async releaseByIndex(
+    stream: StoredStream,
+    pace: ReleasePace,
+    signal: AbortSignal,
+    over: AbortSignal,
+  ): Promise<void> {
     const { clock, logs } = this.ports
     const queue = new DueQueue()
     const ids = new Set<string>()
+    let last: Mark | undefined
     for (let from = 1; ;) {
       const restMs = Math.ceil((queue.first?.dueMs ?? Infinity) - clock.wallMs())
       const range = {
@@ -123,7 +145,14 @@ export class Delays {
       }
       const recent = await this.persist(signal, () => logs.existing(this.name, numberOf(stream), describedMs))
       const { events, upTo } = await this.persist(signal, () => logs.adapter.read(recent, range))
+      if (this.isInDoubt && from > 1) {
+        this.isInDoubt = false
+        const [sequence = 0, atMs] = last ?? []
+        const found = await this.persist(signal, () => markAt(logs, recent, sequence, signal))
+        if (found === undefined || found[1] !== atMs) return
+      }
       for (const event of events) {
+        last = markOf(event)
         const { dueMs = 0, id } = fieldsOf(event)
         // An id counts for as long as its event waits, which may be longer than the adapter remembers it.
         if (id !== undefined && ids.has(id)) await this.remove(stream, event.sequence, signal)
@@ -134,13 +163,18 @@ export class Delays {
       // An event that is not indexed yet may be due first.
       if (events.length > 0 && from < recent.next) continue
       const due = queue.take(clock.wallMs(), releasedAtOnce)
-      await this.enter(stream, due, over)
+      await this.enter(stream, due, pace, over)
       for (const { id } of due) if (id !== undefined) ids.delete(id)
     }
   }
 
   /** Appends the events of each key one after the other. */
-  private async enter(stream: StoredStream, due: readonly Due[], signal: AbortSignal): Promise<void> {
+  private async enter(
+    stream: StoredStream,
+    due: readonly Due[],
+    pace: ReleasePace,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { logs, append } = this.ports
     const pages = await Promise.all(
       due.map(({ sequence: from }) => this.persist(signal, () => logs.readOne(stream, from, 0, signal))),
@@ -149,6 +183,11 @@ export class Delays {
     for (const [at, { sequence, id }] of due.entries()) {
       const event = pages[at]?.events[0]
       if (event?.sequence !== sequence) continue
+      if (pace.isBatchFull) {
+        await Promise.all(latest.values())
+        await pace.beginBatch(signal)
+      }
+      pace.add(event)
       const { key, traceContext } = fieldsOf(event)
       const enter = async (): Promise<void> => {
         const ownId = id === undefined ? `delayed/${stream.id}/${sequence}` : givenId(id)
