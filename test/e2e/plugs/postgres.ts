@@ -1,12 +1,12 @@
 /** Records on a PostgreSQL primary with TLS, passwords and a synchronous standby. */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { testRecords } from '../../../src/platform/service/conformance/index.ts'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
-import { expect, freePorts, until } from '../harness/index.ts'
+import { expect, freePorts, root, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { findPostgres, startPostgres } from '../streams/postgres.ts'
 import type { Postgres } from '../streams/postgres.ts'
@@ -106,6 +106,16 @@ async function addresses({ report, directory, examples }: PartContext, primary: 
       assert.doesNotMatch(told, /ses(?:@|%40)me/)
     })
   }
+  await report.check('a process exits after a start that has failed for want of a password', () => {
+    const program = `import { createApp } from 'nitrostate/service'
+      const app = createApp({ records: 'postgres://shop@${host}/shop?${ca}' })
+      await app.start().catch((error) => (console.log(error.code), app.close()))`
+    // After a minute, the server would end the login itself.
+    const options = { cwd: root, env: {}, timeout: 45_000, encoding: 'utf8' } as const
+    const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options)
+    assert.deepEqual([status, stdout], [0, 'PermissionDenied\n'])
+    return Promise.resolve()
+  })
   await report.check('without the package pg, the error says how to install it', async () => {
     // Node looks for this one package in a directory that has none.
     const hooks = `export const resolve = (name, context, next) =>

@@ -142,7 +142,7 @@ describe('of several servers', () => {
     [failure('53300', 'too many clients already'), 'Lower pool-size'],
     [failure('08P01', 'unsupported startup parameter: statement_timeout'), 'add statement-timeout=false'],
     [failure('08P01', 'no such database: shpo'), 'Add the database to PgBouncer'],
-    [failure('08P01', 'SASL authentication failed'), 'Check the user and password'],
+    [failure('08P01', 'SASL authentication failed'), 'refused the login'],
   ])('one that refuses with %s has advice of its own', async (refusal, advice) => {
     await expect(new FailoverPool([serverOf('a', { refusal })], origin).query('one')).rejects.toThrow(advice)
   })

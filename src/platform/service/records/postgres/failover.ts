@@ -102,9 +102,9 @@ interface Failure {
   readonly error: unknown
 }
 
-/** The second form is the driver's own, if the server asks for a password and there is none. */
+/** The driver has a message of its own if there is no password, and PgBouncer gives all its refusals the same SQLSTATE. */
 function isRefusedLogin({ error }: Failure): boolean {
-  return /^(?:28...|42501)$/.test(stateOf(error)) || reasonOf(error).includes('password must be')
+  return /^(?:28...|42501)$/.test(stateOf(error)) || /password must be|authentication failed/.test(reasonOf(error))
 }
 
 function noServer({ shown, setting }: Origin, failures: readonly Failure[]): NitroError {
@@ -123,9 +123,7 @@ function noServer({ shown, setting }: Origin, failures: readonly Failure[]): Nit
 function adviceOn(failures: readonly Failure[], reasons: string, setting: string): string {
   const states = new Set(failures.map(({ error }) => stateOf(error)))
   if (states.has('3D000')) return `Create the database, or correct its name in ${setting}`
-  // PgBouncer gives all its refusals the same SQLSTATE.
   if (reasons.includes('no such database')) return `Add the database to PgBouncer, or correct its name in ${setting}`
-  if (reasons.includes('authentication failed')) return `Check the user and password in ${setting}`
   if (states.has('53300')) return `Lower pool-size in ${setting}, or raise the server's max_connections`
   if (reasons.includes('timeout exceeded when trying to connect'))
     return `All connections are busy: send fewer requests at once, or raise pool-size or timeout-ms in ${setting}`

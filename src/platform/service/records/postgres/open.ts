@@ -16,7 +16,24 @@ const answerMarginMs = 5_000
 
 /** Older versions of `pg` have only a default export. */
 interface Driver {
-  readonly default: { readonly Pool: new (config: object) => DriverPool }
+  readonly default: { readonly Pool: new (config: object) => DriverPool; readonly Client: DriverClientClass }
+}
+
+type DriverClientClass = new (config: object) => {
+  connect(done: (error?: unknown) => void): void
+  end(): Promise<void>
+}
+
+/** `pg` leaves the socket open if it gives up a login itself, as without a password. That would keep the process from exiting. */
+function endingAfterFailedLogin(Client: DriverClientClass): DriverClientClass {
+  return class extends Client {
+    override connect(done: (error?: unknown) => void): void {
+      super.connect((error) => {
+        if (error) void this.end()
+        done(error)
+      })
+    }
+  }
 }
 
 /** Connects once, so that a wrong address or a refused login stops the start. */
@@ -24,10 +41,11 @@ export async function openPostgres(address: AdapterAddress, context: AdapterCont
   if (address.hosts.length === 0)
     throw wrongAddress(address, 'it needs a host, as in postgres://user:password@host:5432/database')
   const config = await poolConfigOf(address, context)
-  const { Pool } = (await importPackage<Driver>('pg', `${address.scheme}://`)).default
+  const driver = (await importPackage<Driver>('pg', `${address.scheme}://`)).default
+  const Client = endingAfterFailedLogin(driver.Client)
   const servers = address.hosts.map((one) => ({
     name: hostAndPort(one, defaultPort),
-    pool: new Pool({ ...config, host: one.host, port: one.port ?? defaultPort }),
+    pool: new driver.Pool({ ...config, Client, host: one.host, port: one.port ?? defaultPort }),
   }))
   const pool = new FailoverPool(servers, address)
   try {
