@@ -168,28 +168,28 @@ class SequenceRebase {
     }
   }
 
-  /** Repeats a mark with the same ends, so that it grows as in the source. Returns false if the target lacks one of them. */
+  /**
+   * Repeats a mark with the same ends, so that it grows as in the source. Returns false if the target lacks one of them.
+   * The ends are attached to visible units, because compaction drops those that were deleted before the mark was made.
+   */
   private markBetweenAnchors(source: TextContent, mark: Mark, made: Dot): boolean {
     const { ids, target, text } = this
-    const [start, end] = [mark.start, mark.end].map((anchor) => this.anchorFor(source, anchor))
-    if (start === undefined || end === undefined) return false
-    if ((text.gapOf(start) as number) >= (text.gapOf(end) as number)) return false
+    const [start, end] = [mark.start, mark.end].map((anchor) => this.gapFor(source, anchor))
+    if (start === undefined || end === undefined || start >= end) return false
+    const range = { start: text.anchorInGap(start), end: text.anchorInGap(end) }
     ids.recordCreated(made)
     const lv = ids.into.startEdit(target, text, 1)
-    text.markBetween({ start, end }, mark.key, mark.value, mark.name !== undefined, lv)
+    text.markBetween(range, mark.key, mark.value, mark.name !== undefined, lv)
     ids.into.edited(target, text, lv, 1)
     return true
   }
 
-  /** Translates an anchor. If its unit is deleted and unknown to the target, the next visible unit takes its place. */
-  private anchorFor(source: TextContent, anchor: Anchor): Anchor | undefined {
-    const known = (one: Anchor): Anchor | undefined => {
-      const there = 'rid' in one ? { at: one.at, ...this.ids.of(one) } : one
-      return this.text.positionOf(there) === undefined ? undefined : there
-    }
+  /** Finds an anchor in the target. If its unit is deleted and unknown there, the next visible unit takes its place. */
+  private gapFor(source: TextContent, anchor: Anchor): number | undefined {
+    const find = (one: Anchor): number | undefined =>
+      this.text.gapOf('rid' in one ? { at: one.at, ...this.ids.of(one) } : one)
     const gap = source.gapOf(anchor)
-    if (gap === undefined) return undefined
-    return known(anchor) ?? known(source.anchorAt(gap >> 1, gap % 2 === 0 ? 'after' : 'before'))
+    return gap === undefined ? undefined : (find(anchor) ?? find(source.anchorInGap(gap)))
   }
 
   /** Marks what is left of a range of the source. */

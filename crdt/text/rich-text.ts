@@ -64,7 +64,7 @@ export class RichText extends TextSequence implements MarkedText {
     return this.markBetween(range, key, value, many, lv)
   }
 
-  /** The same as {@link mark} between two anchors of this text, which may be attached to deleted units. It checks nothing. */
+  /** The same as {@link mark} between two anchors at visible units, with or without text between them. It checks nothing. */
   markBetween(range: Pick<Mark, 'start' | 'end'>, key: string, value: Value, many: boolean, lv: number): Mark {
     const mark: Mark = { lv, key, value, ...range, name: many ? this.graph.dotOf(lv) : undefined }
     this.marks.push(lv, mark)
@@ -208,6 +208,11 @@ export class RichText extends TextSequence implements MarkedText {
     if (position === undefined || anchor.at !== 'after') return position === undefined ? undefined : 2 * position + 1
     const lv = this.graph.itemOf(anchor.rid, anchor.seq)
     return this.visibleRanges(lv, lv + 1).length > 0 ? 2 * position : 2 * position + 1
+  }
+
+  /** The anchor for a side of a gap, at a visible unit or an end of the text. */
+  anchorInGap(gap: number): Anchor {
+    return this.anchorAt(gap >> 1, gap % 2 === 0 ? 'after' : 'before')
   }
 
   override hasOperations(start: number, end: number): boolean {

@@ -144,6 +144,10 @@ const likeAMerge = (kind: DocKind, seed: number): void => {
   const before = show(loose(kind, log))
   const old = log.fork(8)
   redo(own, common.version(), log)
+  // The new changes must not refer to anything that was deleted before them, since compaction drops that.
+  const compacted = log.fork(7)
+  compacted.settle(old.version())
+  same(shown(kind, compacted), shown(kind, log), 'changes made again, after their past was compacted')
   // If another writer set the same register, that writer's value wins.
   if (kind.root === 'register' || kind.root === 'multiValue') {
     if (show(loose(kind, log)) !== before)
