@@ -14,8 +14,13 @@ import type { Life } from '../runtime/process.ts'
 /** `createApp` checks the other options when the app starts. */
 const simulatedRules = new OptionRules<Pick<SimulatedAppOptions, 'setUp'>>({ setUp: 'function' })
 
+type AdapterOption = 'discovery' | 'records' | 'broadcasts' | 'streams'
+
+/** Adapters are objects here, because an address would lead out of the simulation. */
+type AdapterObjects = { readonly [Name in AdapterOption]?: Exclude<AppOptions[Name], string> }
+
 /** Options of an app in a virtual cluster, which gives it its connection and its ports. */
-export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports'> {
+export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports' | AdapterOption>, AdapterObjects {
   /**
    * Registers the app's handlers each time its process starts: `(app) => app.handle({ ... })`. Time is virtual, so
    * handlers must take their timers and their clock from `life`.
