@@ -112,6 +112,24 @@ describe('services in Consul', () => {
     expect(http.warnings).toEqual([expect.stringContaining('Consul has lost a service')])
   })
 
+  test('an app registers with the next agent if one refuses its token', async () => {
+    const { http, source } = await setUp('consul://a,b')
+    const registering = source.register([greeter])
+    ;(await http.next()).reply('Permission denied', 403)
+    const second = await http.next()
+    expect(second.request).toMatchObject({ host: 'b:8500', path: '/v1/agent/service/register' })
+    second.reply()
+    await registering
+  })
+
+  test('a refusal is reported although the next agent is away', async () => {
+    const { http, source } = await setUp('consul://a,b')
+    const registering = source.register([greeter])
+    ;(await http.next()).reply('Permission denied', 403)
+    ;(await http.next()).fail('ECONNREFUSED')
+    await expect(registering).rejects.toMatchObject({ code: 'PermissionDenied' })
+  })
+
   test('an app whose second service is refused removes the first', async () => {
     const { http, source } = await setUp()
     const registering = source.register([greeter, { ...greeter, service: 'billing' }])

@@ -70,6 +70,7 @@ export class JsonClient {
     isExpected: (value: unknown) => boolean = () => true,
   ): Promise<JsonAnswer<T>> {
     let failure: unknown
+    let refusal: NitroError | undefined
     for (const host of request.host === undefined ? this.hosts : [request.host]) {
       try {
         let headers: HttpResponse['headers'] = {}
@@ -78,11 +79,13 @@ export class JsonClient {
         if (!isExpected(value)) throw this.foreign(host, 'its answer has another form')
         return { host, headers, value: value as T }
       } catch (error) {
-        if (!isNitroError(error) || !error.retryable) throw error
-        failure = error
+        // An agent of Consul that was asked before it had found its servers refuses a valid token for a while.
+        if (isNitroError(error, 'PermissionDenied') || isNitroError(error, 'AuthFailed')) refusal ??= error
+        else if (isNitroError(error) && error.retryable) failure = error
+        else throw error
       }
     }
-    throw failure
+    throw refusal ?? failure
   }
 
   /** Yields the values of a response that has one in each line. */
