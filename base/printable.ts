@@ -32,9 +32,19 @@ export function truncated(text: string, charsMax: number): string {
 /** A text in which each `data:` URL of more than `charsMax` characters, such as a pasted image, has only its start and its length. */
 export function withShortDataUrls(text: string, charsMax: number): string {
   if (text.length <= charsMax) return text
-  return text.replace(/\bdata:\w+\/[^\s"'<>()]+/g, (url) =>
-    url.length > charsMax ? `${truncated(url, dataUrlStartChars)} (${url.length} characters)` : url,
-  )
+  // Once a process has compiled many expressions, V8 stops optimizing them, and one for a URL of megabytes overflows its stack.
+  const [starts, ends] = [/\bdata:\w{1,64}\//g, /[\s"'<>()]|$/g]
+  let shown = ''
+  let done = 0
+  for (let start = starts.exec(text); start !== null; start = starts.exec(text)) {
+    ends.lastIndex = starts.lastIndex
+    starts.lastIndex = ends.exec(text)?.index ?? text.length
+    const url = text.slice(start.index, starts.lastIndex)
+    if (url.length <= charsMax) continue
+    shown += `${text.slice(done, start.index)}${truncated(url, dataUrlStartChars)} (${url.length} characters)`
+    done = starts.lastIndex
+  }
+  return shown + text.slice(done)
 }
 
 /** A key or name for a message: truncated, escaped and in double quotes. Bytes that are not UTF-8 are shown in hexadecimal. */

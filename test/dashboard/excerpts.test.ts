@@ -1,5 +1,6 @@
 /** The part of a document's value that the dashboard shows. */
 import { expect, test } from 'vitest'
+import { withShortDataUrls } from '../../base/index.ts'
 import { excerptOf } from '../../src/platform/dashboard/data/excerpts.ts'
 
 const url = `data:image/png;base64,${'A'.repeat(7_000_000)}`
@@ -15,4 +16,12 @@ test('an image hides nothing that follows it', () => {
 
 test('a long text is cut off', () => {
   expect(excerptOf('x'.repeat(3_000))).toBe(`${'x'.repeat(2_000)}…`)
+})
+
+test('images as large as a document can hold are shortened, each by itself', () => {
+  const image = (length: number) => `data:image/png;base64,${'A'.repeat(length)}`
+  const shown = withShortDataUrls(`ä (${image(30 << 20)}) ${image(3)} "${image(500)}" ${image(500)}`, 200)
+  expect(shown.replaceAll(/A{4,}[^ ]* \([^)]*\)/g, '*')).toBe(
+    'ä (data:image/png;base64,*) data:image/png;base64,AAA "data:image/png;base64,*" data:image/png;base64,*',
+  )
 })
