@@ -124,6 +124,23 @@ test.each<[string, string, Breaking<StreamAdapter>]>([
     (sound) => ({ read: (stream, range) => sound.read(stream, { ...range, waitMs: 0 }) }),
   ],
   ['has no retention', 'retention drops', () => ({ retain: async () => {} })],
+  ['only pretends to trim', 'retention drops', () => ({ trim: async () => {} })],
+  [
+    'trims one event too many',
+    'retention drops',
+    (sound) => ({ trim: (stream, before) => sound.trim(stream, before + 1) }),
+  ],
+  [
+    'limits the size by itself',
+    'retainBytes spares',
+    (sound) => ({
+      async append(stream, event) {
+        const sequence = await sound.append(stream, event)
+        await sound.trim(stream, sequence - 5)
+        return sequence
+      },
+    }),
+  ],
   ['only pretends to remove', 'an event that is removed', () => ({ remove: async () => {} })],
   [
     'ignores versions',

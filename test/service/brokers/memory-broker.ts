@@ -34,6 +34,10 @@ export class MemoryBroker {
           this.logs.set(name, { id: `id${++this.count}`, next: 1, settings, events: [], ids: new Map() })
       },
       retain: async (stream, limits) => void Object.assign(this.logOf(stream).settings, limits),
+      trim: async (stream, before) => {
+        const log = this.logOf(stream)
+        log.events = log.events.filter((event) => event.sequence >= before)
+      },
       append: async (stream, { id, ...event }) => {
         const log = this.logOf(stream)
         if (!log.ids.has(id)) {
@@ -117,8 +121,7 @@ export class MemoryBroker {
     const log = this.logs.get(name)
     if (log === undefined) throw new NitroError('NotFound', `there is no stream ${name}`)
     const { events, settings } = log
-    while (sizeOf(events) > settings.retainBytes || events[0]?.atMs < this.time.wallMs() - settings.retainMs)
-      events.shift()
+    while (events[0]?.atMs < this.time.wallMs() - settings.retainMs) events.shift()
     return log
   }
 

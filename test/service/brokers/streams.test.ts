@@ -1,50 +1,9 @@
 /** Streams of apps on an adapter: what is refused, and what holds while requests fail and processes die. */
 import { describe, expect, test } from 'vitest'
-import { NitroError, below, silentLogger, utf8 } from '../../../base/index.ts'
+import { NitroError, below, utf8 } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
-import { createApp } from '../../../src/platform/service/index.ts'
-import type { AppOptions, Stream, StreamAdapter } from '../../../src/platform/service/index.ts'
 import { pause } from '../../../src/waiting/index.ts'
-import { seededRandom } from '../../net/schedulers.ts'
-import { MemoryBroker } from './memory-broker.ts'
-import type { Fault } from './memory-broker.ts'
-
-const earliest = { from: 'earliest' } as const
-const never = () => new Promise<never>(() => {})
-
-function setUp(seed = 1) {
-  const broker = new MemoryBroker()
-  const { time } = broker
-  const random = seededRandom(seed)
-  const log: string[] = []
-  const tell = (fields, message) => void log.push(`${message}: ${fields.reason}`)
-  const logger = { ...silentLogger, warn: tell, error: tell, child: () => logger }
-  /** A killed app's timers and requests never end. */
-  const start = (fault?: Fault, changes: Partial<StreamAdapter> = {}, options: AppOptions = {}) => {
-    let isDead = false
-    const after = (ms, run) => time.after(ms, () => isDead || run())
-    const methods = Object.entries(broker.streams(fault)).map(([name, method]) => [
-      name,
-      (...given) => (isDead ? never() : method(...given).finally(() => isDead && never())),
-    ])
-    const ports = { clock: time, scheduler: { after, endOfTurn: (run) => void after(0, run) }, random }
-    const app = createApp({ streams: { ...Object.fromEntries(methods), ...changes }, logger, ports, ...options })
-    return { app, orders: app.stream<number>('orders'), kill: () => ((isDead = true), never()) }
-  }
-  const until = async (isSo: () => unknown, limitMs = 120_000) => {
-    for (const endMs = time.monotonicMs() + limitMs; !isSo(); await time.pass(100))
-      if (time.monotonicMs() > endMs) throw new Error(`seed ${seed}: not so: ${String(isSo)}\n${log.join('\n')}`)
-  }
-  const read = (stream: Stream<number>) => {
-    const all = async () => {
-      const events = []
-      for await (const event of stream.read(earliest)) events.push(event)
-      return events
-    }
-    return time.until(all())
-  }
-  return { broker, time, random, log, start, until, read }
-}
+import { earliest, setUp } from './apps.ts'
 
 describe('what an adapter cannot promise', () => {
   test('a handler that uses context.txn() is refused before any event, as is appended()', () => {
@@ -388,53 +347,6 @@ describe('delayed events on an adapter', () => {
     start().orders.consume('billing', ({ value }) => handled.push(value[0]), earliest)
     await until(() => handled.length === 300)
     expect(handled).toEqual(upTo(300).sort((a, b) => delays[a] - delays[b]))
-  })
-
-  describe('that fall due together and exceed retainBytes', () => {
-    async function schedule() {
-      const world = setUp()
-      const open = () => {
-        const { app, kill } = world.start()
-        return { kill, jobs: app.stream<[number, Uint8Array]>('jobs', { retainBytes: 100_000 }) }
-      }
-      const { jobs } = open()
-      const appends = upTo(200).map((at) => jobs.append([[at, new Uint8Array(5_000)]], { delayMs: 30_000 }))
-      await world.time.until(Promise.all(appends))
-      const handled: number[] = []
-      const consume = (waitMs: (job: number) => number) =>
-        open().jobs.consume(
-          'billing',
-          async ({ value }) => {
-            await pause(world.time, waitMs(value[0]))
-            handled.push(value[0])
-          },
-          earliest,
-        )
-      return { ...world, open, handled, consume }
-    }
-
-    test('all reach a slow group, also one that hangs for a while', async () => {
-      const { handled, consume, until, log } = await schedule()
-      consume((job) => (job === 50 ? 200_000 : 500))
-      await until(() => handled.length === 200, 600_000)
-      expect(handled.toSorted((a, b) => a - b)).toEqual(upTo(200))
-      expect(log).toEqual([expect.stringMatching(/^due events wait until a group has read/)])
-    })
-
-    test.each([
-      ['closed', 35_000],
-      ['killed', 100_000],
-    ])('are not held up for long by a group whose consumer was %s', async (how, limitMs) => {
-      const { handled, consume, until, open, time } = await schedule()
-      const { jobs, kill } = open()
-      const old = jobs.consume('old', () => {}, earliest)
-      await time.pass(2_000)
-      if (how === 'killed') void kill()
-      else await time.until(old.close())
-      consume(() => 1)
-      await until(() => handled.length === 200, limitMs)
-      expect(handled.toSorted((a, b) => a - b)).toEqual(upTo(200))
-    })
   })
 
   test('enter when they are due, although they have the sequences of events that a short outage has lost', async () => {

@@ -105,6 +105,23 @@ export const streamAppCases: Cases<StreamAdapter> = {
     await trial.until('all events', () => [...new Set(handled)], [1, 3, 0, 2])
   },
 
+  async 'retainBytes spares an event that waits for a retry, until it is handled'(trial) {
+    const app = await trial.app('streams')
+    const stream = app.stream<string>('orders', { partitions: 1, retainBytes: 100_000 })
+    const options = { from: 'earliest', order: 'key', retryForMs: 3_600_000, backoff: { maxMs: 200 } } as const
+    const handled = new Set<string | undefined>()
+    const first = stream.consume('billing', ({ key }) => (key === 'a' ? assert.fail() : handled.add(key)), options)
+    const { sequence } = await stream.append('fails', { key: 'a' })
+    const appendOther = (): Promise<unknown> => stream.append('x'.repeat(20_000), { key: 'b' })
+    await appendOther()
+    await trial.until('the other key is handled', () => handled.has('b'))
+    await first.close()
+    for (const _ of upTo(40)) await appendOther()
+    stream.consume('billing', ({ key }) => handled.add(key), options)
+    await trial.until('the event that has waited is handled', () => handled.has('a'))
+    await trial.until('it is dropped', () => appendOther().then(async () => (await stream.status()).first > sequence))
+  },
+
   async 'delayed events outlive their app and enter when they are due, unless the adapter refuses them'(trial) {
     const app = await trial.app('streams')
     const producer = app.stream<number>('orders')

@@ -188,18 +188,19 @@ const logCases: Cases<StreamAdapter> = {
     assert.ok(trial.clock.monotonicMs() - beganMs < 50_000, 'the read has waited until the end')
   },
 
-  async 'retention drops the oldest events, by size and by age'(trial) {
+  async 'retention drops the oldest events when they are trimmed or too old, and never by size'(trial) {
     const log = await Log.open(trial)
     await trial.ask(() => log.adapter.retain(log.stream, { retainBytes: 200_000 }))
     await trial.until('the limit of the stream', async () => (await log.describe()).retainBytes, 200_000)
     const sequences: number[] = []
     for (const _ of upTo(20)) sequences.push(await log.append({ value: new Uint8Array(50_000) }))
-    await trial.until('old events are dropped', async () => (await log.describe()).first > (sequences[5] as number))
-    await trial.until(
-      'reading begins at the oldest',
-      async () => (await log.sequences())[0] === (await log.describe()).first,
-    )
-    assert.equal((await log.sequences()).at(-1), sequences.at(-1))
+    assert.deepEqual(await log.sequences(), sequences, 'events were dropped that a group may need')
+    const { bytes } = await log.describe()
+    for (const at of [0, 15, 15, 3]) await trial.ask(() => log.adapter.trim(log.stream, sequences[at] as number))
+    await trial.until('the events after trimming', () => log.sequences(), sequences.slice(15))
+    const trimmed = await log.describe()
+    assert.deepEqual([trimmed.first, trimmed.count], [sequences[15], 5])
+    assert.ok(trimmed.bytes < bytes, 'bytes must follow the trimming')
     await trial.ask(() => log.adapter.retain(log.stream, { retainMs: 1_000 }))
     await trial.until('all events are dropped', () =>
       log.describe().then(({ first, next, count }) => first === next && count === 0),

@@ -28,6 +28,7 @@ import type { Window } from './window.ts'
 /** Room for 10 KiB of headers, each byte of which may be escaped as three. */
 const headerBytesMax = 32 * 1024
 const idLengthMax = 256
+const retainBytesKey = 'nitrostate.retain-bytes'
 const nsPerMs = 1e6
 /** How long ids are remembered. This is the default of NATS, which keeps them in memory. */
 const duplicateWindowNs = 120_000 * nsPerMs
@@ -75,7 +76,11 @@ class NatsStreams implements StreamAdapter {
   async describe(name: string): Promise<StoredStream | undefined> {
     const info = await this.jetStream.info(this.names.stream(name))
     if (info === undefined) return undefined
-    const { 'nitrostate.id': id, 'nitrostate.partitions': partitions } = info.config.metadata ?? {}
+    const {
+      'nitrostate.id': id,
+      'nitrostate.partitions': partitions,
+      [retainBytesKey]: retainBytes,
+    } = info.config.metadata ?? {}
     if (id === undefined || partitions === undefined) {
       const advice = 'restore its metadata, remove it, or choose another ?prefix'
       throw new NitroError(
@@ -85,9 +90,8 @@ class NatsStreams implements StreamAdapter {
     }
     const { messages: count, bytes, first_seq: first, last_seq: last } = info.state
     const { max_payload: payloadMax } = await this.connection.server()
-    const retainBytes = info.config.max_bytes > 0 ? info.config.max_bytes : Infinity
-    // NATS would acknowledge a message that is larger than the whole stream, and drop it.
-    const messageMax = Math.min(retainBytes, payloadMax)
+    // If an operator has limited the stream, NATS would acknowledge a larger message, and drop it.
+    const messageMax = Math.min(info.config.max_bytes > 0 ? info.config.max_bytes : Infinity, payloadMax)
     const valueBytesMax = Math.max(messageMax - headerBytesMax, Math.floor(messageMax / 2))
     return {
       name,
@@ -97,7 +101,7 @@ class NatsStreams implements StreamAdapter {
       next: last + 1,
       count,
       bytes,
-      retainBytes,
+      retainBytes: Number(retainBytes) > 0 ? Number(retainBytes) : Infinity,
       valueBytesMax,
     }
   }
@@ -105,18 +109,18 @@ class NatsStreams implements StreamAdapter {
   async create(name: string, { partitions, ...limits }: StreamSettings): Promise<void> {
     const { names } = this
     const subjects = names.events({ name, partitions }, '*')
+    const metadata = { 'nitrostate.id': hex(this.random.bytes(8)), 'nitrostate.partitions': String(partitions) }
     await this.createValues(name)
     await this.createStream({
       name: names.stream(name),
       subjects: [subjects],
-      ...retentionOf(limits, { max_bytes: -1, max_age: 0, duplicate_window: duplicateWindowNs }),
+      ...retentionOf(limits, { metadata, max_age: 0, duplicate_window: duplicateWindowNs }),
       allow_direct: true,
       republish: {
         src: subjects.replace(/\*$/, '>'),
         dest: names.notices({ name, partitions }, '*').replace(/\*$/, '>'),
         headers_only: true,
       },
-      metadata: { 'nitrostate.id': hex(this.random.bytes(8)), 'nitrostate.partitions': String(partitions) },
     })
   }
 
@@ -125,8 +129,16 @@ class NatsStreams implements StreamAdapter {
     const config = (await this.jetStream.info(this.names.stream(name)))?.config
     if (config === undefined) throw new NitroError('NotFound', `the stream ${name} was removed`)
     const wanted = retentionOf(limits, config)
-    if (wanted.max_bytes === config.max_bytes && wanted.max_age === config.max_age) return
+    if (wanted.metadata[retainBytesKey] === config.metadata?.[retainBytesKey] && wanted.max_age === config.max_age)
+      return
     await this.jetStream.api(`STREAM.UPDATE.${config.name}`, { ...config, ...wanted })
+  }
+
+  async trim(stream: StoredStream, before: number): Promise<void> {
+    // A purge knows only the name, which a later stream may have taken.
+    const current = await this.describe(stream.name)
+    if (current?.id !== stream.id || before <= current.first || before > current.next) return
+    await this.jetStream.api(`STREAM.PURGE.${this.names.stream(stream.name)}`, { seq: before })
   }
 
   append(stream: StoredStream, { partition, id, value, headers }: EventToStore): Promise<number> {
@@ -190,15 +202,15 @@ class NatsStreams implements StreamAdapter {
   }
 }
 
-type Retention = Pick<StreamConfig, 'max_bytes' | 'max_age' | 'duplicate_window'>
+type Retention = Pick<StreamConfig, 'metadata' | 'max_age' | 'duplicate_window'>
 
 /** NATS takes no age below 100 ms, and no window for duplicates that is longer than the age. */
-function retentionOf({ retainBytes, retainMs }: Partial<StreamSettings>, before: Retention): Retention {
+function retentionOf({ retainBytes, retainMs }: Partial<StreamSettings>, before: Retention): Required<Retention> {
   const maxAge = retainMs === undefined ? before.max_age : retainMs > ageMsMax ? 0 : Math.max(100, retainMs) * nsPerMs
   const window =
     before.duplicate_window === before.max_age ? Math.max(duplicateWindowNs, before.max_age) : before.duplicate_window
   return {
-    max_bytes: retainBytes === Infinity ? -1 : (retainBytes ?? before.max_bytes),
+    metadata: { ...before.metadata, ...(retainBytes !== undefined && { [retainBytesKey]: String(retainBytes) }) },
     max_age: maxAge,
     duplicate_window: Math.min(window, maxAge || Infinity),
   }

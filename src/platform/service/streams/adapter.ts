@@ -1,6 +1,7 @@
 /**
  * The interface through which streams are kept in another system. An adapter stores two things: partitioned logs, and
- * small values with compare-and-set. Consumer groups, retries, delays and dead letters are built on top of them.
+ * small values with compare-and-set. Consumer groups, retries, delays, dead letters and retention by size are built
+ * on top of them.
  */
 import type { StreamSettings } from '../../../api/index.ts'
 
@@ -15,10 +16,10 @@ export interface StoredStream {
   readonly first: number
   /** Higher than the sequence of every event so far, and not higher than that of any later one. 1 in a new stream. */
   readonly next: number
-  /** How many events are retained, and their size. */
+  /** How many events are retained, and their size, at the same moment as `first` and `next`. */
   readonly count: number
   readonly bytes: number
-  /** The size beyond which the oldest events are dropped, or `Infinity`. */
+  /** As `create` or `retain` has set it. The adapter only remembers it: apps apply it by `trim`, and spare unfinished jobs. */
   readonly retainBytes: number
   /** The size of the largest value that can be appended together with 10 KiB of headers. */
   readonly valueBytesMax: number
@@ -82,8 +83,10 @@ export interface StreamAdapter {
   describe(name: string): Promise<StoredStream | undefined>
   /** Creates a stream, and does nothing if it exists. The limits of retention may be `Infinity`. */
   create(name: string, settings: StreamSettings): Promise<void>
-  /** Changes the given limits, beyond which the oldest events are dropped. */
+  /** Changes the given limits. The system itself drops the events that are older than `retainMs`. */
   retain(stream: StoredStream, limits: Partial<Omit<StreamSettings, 'partitions'>>): Promise<void>
+  /** Drops the events whose sequences are lower than `before`, if there are any. */
+  trim(stream: StoredStream, before: number): Promise<void>
   /** Stores an event, and returns its sequence, which is higher than that of every earlier event in any partition. */
   append(stream: StoredStream, event: EventToStore): Promise<number>
   read(stream: StoredStream, range: StoredRange): Promise<StoredPage>

@@ -154,12 +154,27 @@ export async function checkSetups({ report, directory }: PartContext) {
     const large = new Uint8Array(300_000)
     await assert.rejects(app.broadcast('notices', large), { code: 'RequestTooLarge', message: /raise its max_payload/ })
     await assert.rejects(app.stream('orders').append(large), { code: 'ValueTooLarge', executed: 'no' })
-    await assert.rejects(app.stream('huge', { retainBytes: 2 ** 40 }).append(1), {
-      code: 'NoSpace',
-      message: /smaller retainBytes/,
-    })
     assert.deepEqual(await app.broadcast('notices', 1), { delivered: 0, failed: 0 })
     assert.deepEqual(await app.stream('orders').append([1, 2]), { sequence: 2 })
+  })
+
+  const smallAccount = 'accounts { small { jetstream { max_file: 2MB }, users: [{ user: ada, password: secret }] } }'
+  await check('a full storage refuses appends, until the backlog of jobs is handled', smallAccount, async (host) => {
+    await using app = appAt(`nats://ada:secret@${host}`)
+    const jobs = app.stream('jobs', { retainBytes: 200_000 })
+    const append = () => jobs.append(new Uint8Array(50_000))
+    const stopped = jobs.consume('working', () => {}, { from: 'earliest' })
+    await stopped.ready()
+    await stopped.close()
+    await jobs.append(0, { delayMs: 3_600_000 })
+    const unhandled = new Set<number>()
+    const fill = async () => {
+      while (unhandled.size < 100) unhandled.add((await append()).sequence)
+    }
+    await assert.rejects(fill, { code: 'NoSpace', message: /more storage/ })
+    jobs.consume('working', ({ sequence }) => unhandled.delete(sequence), { from: 'earliest' })
+    await until('every job is handled', () => unhandled.size === 0)
+    await until('appends succeed again', append)
   })
 
   await check('other programs exchange JSON with the subscribers of a topic', '', async (host) => {

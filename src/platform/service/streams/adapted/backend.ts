@@ -30,13 +30,14 @@ import type { Checkpoint } from './checkpoint.ts'
 import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
-import { groupCheckpoint, groupNames, groupState } from './group-values.ts'
+import { groupCheckpoint, groupNames, groupState, loadCheckpoints } from './group-values.ts'
 import { checkedOffset, markAt } from './history.ts'
 import type { AppendAttempts } from './keyed-appender.ts'
 import { Logs, checkSize, numberOf, recentMs } from './logs.ts'
 import type { LoggedEvent } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
+import { Retention } from './retention.ts'
 
 /** How often a reader that follows asks for a stream that does not exist yet. */
 const absentPauseMs = 250
@@ -54,6 +55,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   /** What this app has asked for, in case it must create a stream again. */
   private readonly settings = new Map<string, Partial<StreamSettings>>()
   private readonly delays = new Map<string, Delays>()
+  private readonly retentions = new Map<string, Retention>()
   private readonly closing = new AbortController()
 
   constructor(adapter: StreamAdapter, namespace: string, ports: AdapterBackendPorts) {
@@ -69,7 +71,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
 
   async close(): Promise<void> {
     this.closing.abort(new NitroError('Closed', 'the app was closed'))
-    await Promise.all([...this.delays.values()].map((one) => one.close()))
+    await Promise.all([...this.delays.values(), ...this.retentions.values()].map((one) => one.close()))
   }
 
   /** Stores the events of one append in order, and returns the last sequence, or 0 if they are delayed. */
@@ -175,7 +177,8 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         ttlMs,
         onError,
         shared: groupState(this.adapter, stream, group),
-        onTurn(isAnswered) {
+        onTurn: (isAnswered) => {
+          if (isAnswered) this.retentionOf(name)?.applyIfDue()
           for (const grant of siblings.values()) {
             if (isAnswered) grant.settleDoubt()
             else grant.doubt()
@@ -268,8 +271,19 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     }
   }
 
-  private store(name: string, id: string, event: LoggedEvent): Promise<number> {
-    return this.logs.append(name, this.settings.get(name) ?? {}, id, event)
+  private async store(name: string, id: string, event: LoggedEvent): Promise<number> {
+    try {
+      return await this.logs.append(name, this.settings.get(name) ?? {}, id, event)
+    } finally {
+      // A refused append counts too, or a broker that is full would stay so.
+      this.retentionOf(name)?.noteAppend(event.value)
+    }
+  }
+
+  private retentionOf(name: string): Retention | undefined {
+    if (this.closing.signal.aborted) return undefined
+    if (!this.retentions.has(name)) this.retentions.set(name, new Retention(name, { ...this.ports, logs: this.logs }))
+    return this.retentions.get(name)
   }
 
   /** Makes this app one of those that release the delayed events of a stream. */
@@ -302,11 +316,10 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<BackendStatus['groups']> {
     const { value: state } = await groupState(this.adapter, stream, name).load()
     if (state === undefined) return []
-    const places = state.owners.map(async (_, partition) => {
-      const stored = isExact ? await groupCheckpoint(this.adapter, stream, name, partition).load() : undefined
-      return lowestOf(effective(stored?.value, state))
-    })
-    return [{ name, places: await Promise.all(places), rewoundAt: state.rewoundAt }]
+    const checkpoints = isExact
+      ? await loadCheckpoints(this.adapter, stream, name, state)
+      : state.owners.map(() => effective(undefined, state))
+    return [{ name, places: checkpoints.map(lowestOf), rewoundAt: state.rewoundAt }]
   }
 
   private request<T>(options: RequestOptions, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -20,7 +20,6 @@ import { numberOf } from './logs.ts'
 import type { LoggedEvent, Logs } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
-import { ReleasePace } from './release-pace.ts'
 import { SharedValue } from './shared-value.ts'
 
 /** No user's stream has a plus sign in its name. */
@@ -52,8 +51,6 @@ export class Delays {
   readonly wakeup: Wakeup
   /** The stream of the delayed events. */
   private readonly name: string
-  /** The stream that they enter. */
-  private readonly target: string
   private readonly ports: DelayPorts
   private readonly retrier: Retrier
   private readonly closing = new AbortController()
@@ -63,7 +60,6 @@ export class Delays {
 
   constructor(name: string, ports: DelayPorts) {
     this.name = delayedName(name)
-    this.target = name
     this.ports = ports
     this.wakeup = new Wakeup(ports.scheduler)
     this.retrier = new Retrier({ ...ports, logger: ports.logger.child({ stream: this.name }) })
@@ -119,17 +115,11 @@ export class Delays {
 
   /** `signal` ends the loop, and `over` also the events that are being appended. */
   private async release(stream: StoredStream, signal: AbortSignal, over: AbortSignal): Promise<void> {
-    const pace = new ReleasePace(this.target, { ...this.ports, persist: (request) => this.persist(signal, request) })
-    for (;;) await this.releaseByIndex(stream, pace, signal, over)
+    for (;;) await this.releaseByIndex(stream, signal, over)
   }
 
   /** Returns when the index must be built anew, because the stream may have lost events and reused their sequences. */
-  private async releaseByIndex(
-    stream: StoredStream,
-    pace: ReleasePace,
-    signal: AbortSignal,
-    over: AbortSignal,
-  ): Promise<void> {
+  private async releaseByIndex(stream: StoredStream, signal: AbortSignal, over: AbortSignal): Promise<void> {
     const { clock, logs } = this.ports
     const queue = new DueQueue()
     const ids = new Set<string>()
@@ -163,18 +153,13 @@ export class Delays {
       // An event that is not indexed yet may be due first.
       if (events.length > 0 && from < recent.next) continue
       const due = queue.take(clock.wallMs(), releasedAtOnce)
-      await this.enter(stream, due, pace, over)
+      await this.enter(stream, due, over)
       for (const { id } of due) if (id !== undefined) ids.delete(id)
     }
   }
 
   /** Appends the events of each key one after the other. */
-  private async enter(
-    stream: StoredStream,
-    due: readonly Due[],
-    pace: ReleasePace,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async enter(stream: StoredStream, due: readonly Due[], signal: AbortSignal): Promise<void> {
     const { logs, append } = this.ports
     const pages = await Promise.all(
       due.map(({ sequence: from }) => this.persist(signal, () => logs.readOne(stream, from, 0, signal))),
@@ -183,11 +168,6 @@ export class Delays {
     for (const [at, { sequence, id }] of due.entries()) {
       const event = pages[at]?.events[0]
       if (event?.sequence !== sequence) continue
-      if (pace.isBatchFull) {
-        await Promise.all(latest.values())
-        await pace.beginBatch(signal)
-      }
-      pace.add(event)
       const { key, traceContext } = fieldsOf(event)
       const enter = async (): Promise<void> => {
         const ownId = id === undefined ? `delayed/${stream.id}/${sequence}` : givenId(id)

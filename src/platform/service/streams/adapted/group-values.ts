@@ -1,5 +1,6 @@
 /** The values under which an adapter keeps the groups of a stream. */
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
+import { effective } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import type { GroupState } from './group-state.ts'
 import { SharedValue } from './shared-value.ts'
@@ -19,4 +20,16 @@ export function groupCheckpoint(
   partition: number,
 ): SharedValue<Checkpoint> {
   return new SharedValue(adapter, stream, `group.${group}.${partition}`)
+}
+
+/** Reads the progress of a group in each partition. */
+export function loadCheckpoints(
+  adapter: StreamAdapter,
+  stream: StoredStream,
+  group: string,
+  state: GroupState,
+): Promise<Checkpoint[]> {
+  const load = async (partition: number): Promise<Checkpoint> =>
+    effective((await groupCheckpoint(adapter, stream, group, partition).load()).value, state)
+  return Promise.all([...state.owners.keys()].map(load))
 }

@@ -102,11 +102,12 @@ export class Logs {
     const pages = await Promise.all(
       (partitions ?? [undefined]).map((partition) => this.adapter.read(before, { ...range, partition })),
     )
-    // Retention or a removal may have happened while the read waited.
-    const stream = await this.existing(name, numberOf(before), recentMs)
+    // Retention or a removal may have happened during the read. A reader that lags in a well-filled stream asks anew.
+    const mayBeOvertaken = from < before.next && before.bytes > before.retainBytes / 2
+    const stream = await this.existing(name, numberOf(before), mayBeOvertaken ? undefined : recentMs)
     const sinceMs = typeof options.from === 'number' ? -Infinity : options.from.getTime()
     const filled = pages.filter(({ events }) => events.length > 0)
-    const upTo = Math.min(...(filled.length > 0 ? filled : pages).map((page) => page.upTo))
+    const upTo = Math.min(...(filled.length > 0 ? filled : pages).map((page) => unbrokenUpTo(page, stream)))
     const events = filled
       .flatMap((page) => page.events)
       .filter(({ sequence, atMs }) => sequence < upTo && atMs >= sinceMs)
@@ -143,6 +144,12 @@ export class Logs {
       }
     }
   }
+}
+
+/** If retention has overtaken a read, its page may lack events in the middle. It ends there, and the next read finds the gap. */
+function unbrokenUpTo({ events, upTo }: StoredPage, { first }: StoredStream): number {
+  const dropped = events.findLast(({ sequence }) => sequence < first)
+  return dropped === undefined ? upTo : dropped.sequence + 1
 }
 
 /** Throws `ValueTooLarge`. */

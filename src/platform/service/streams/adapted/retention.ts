@@ -1,0 +1,110 @@
+/**
+ * Applies `retainBytes` to one stream of an adapter. A broker knows nothing of our groups, so its own limit would drop
+ * events that wait for a retry, or that have fallen due together. Every app that appends or consumes does this now and
+ * then. They need no election, because dropping the same events twice is harmless.
+ */
+import { messageOf, untraced } from '../../../../../base/index.ts'
+import { atMost } from '../../../../waiting/index.ts'
+import type { StoredStream } from '../adapter.ts'
+import type { StreamPorts } from '../backend.ts'
+import { lowestOf } from './checkpoint.ts'
+import { delayedName } from './delays.ts'
+import { groupNames, groupState, loadCheckpoints } from './group-values.ts'
+import { numberOf } from './logs.ts'
+import type { Logs } from './logs.ts'
+import { measured, retainedFrom, segmentShare } from './segments.ts'
+import type { Sizes } from './segments.ts'
+import { SharedValue } from './shared-value.ts'
+
+const applyEveryMs = 5_000
+const warnEveryMs = 600_000
+/** How long an app that closes waits for a pass, so that short-lived producers do their part too. */
+const finishMs = 2_000
+/** About what a broker stores for an event beside its value. */
+const overheadBytes = 128
+
+export interface RetentionPorts extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'> {
+  readonly logs: Logs
+}
+
+export class Retention {
+  private readonly name: string
+  private readonly ports: RetentionPorts
+  private pass: Promise<void> | undefined
+  /** As the last pass has seen it. */
+  private stream: StoredStream | undefined
+  /** When the last pass began, and what this app has appended since. */
+  private appliedMs = -Infinity
+  private appendedBytes = 0
+  private warnedMs = -Infinity
+
+  constructor(name: string, ports: RetentionPorts) {
+    this.name = name
+    this.ports = ports
+  }
+
+  noteAppend(value: Uint8Array): void {
+    this.appendedBytes += value.length + overheadBytes
+    this.applyIfDue()
+  }
+
+  /** Starts a pass in the background. One that fails is made up for by the next. */
+  applyIfDue(): void {
+    const nowMs = this.ports.clock.monotonicMs()
+    const hasGrown = this.appendedBytes >= segmentShare * (this.stream?.retainBytes ?? Infinity)
+    if (this.pass !== undefined || (!hasGrown && nowMs - this.appliedMs < applyEveryMs)) return
+    this.appliedMs = nowMs
+    this.appendedBytes = 0
+    this.pass = untraced(() => this.apply())
+      .catch((error: unknown) => this.warnIfLarge(`its old events can't be dropped: ${messageOf(error)}`))
+      .finally(() => (this.pass = undefined))
+  }
+
+  async close(): Promise<void> {
+    if (this.pass !== undefined) await atMost(this.ports.scheduler, finishMs, this.pass)
+  }
+
+  private async apply(): Promise<void> {
+    const { logs } = this.ports
+    const known = await logs.existing(this.name, undefined, Infinity)
+    const describe = async (): Promise<StoredStream> => (this.stream = await logs.existing(this.name, numberOf(known)))
+    const shared = new SharedValue<Sizes>(logs.adapter, known, 'sizes')
+    const { value: stored, version } = await shared.load()
+    const stream = await describe()
+    let sizes = measured(stored, stream)
+    const { from, group } = await this.neededFrom(stream, retainedFrom(sizes, stream.retainBytes))
+    if (from > stream.first) {
+      await logs.adapter.trim(stream, from)
+      sizes = measured(sizes, await describe())
+    } else if (group !== undefined) {
+      this.warnIfLarge(`the group ${group} has not handled its oldest jobs: let it catch up, or remove it`)
+    }
+    // This comes last, because a broker that is full refuses it.
+    if (sizes.next !== stored?.next || sizes.first !== stored.first) await shared.save(sizes, version)
+  }
+
+  /** Lowers `from` to the oldest event that a group needs for a retry, or that it has not handled in a stream with delays. */
+  private async neededFrom(stream: StoredStream, from: number): Promise<{ from: number; group?: string }> {
+    let needed: { from: number; group?: string } = { from }
+    if (from <= stream.first) return needed
+    const { logs } = this.ports
+    const hasDelays = (await logs.describe(delayedName(this.name))) !== undefined
+    for (const group of (await groupNames(logs.adapter, stream).load()).value ?? []) {
+      const { value: state } = await groupState(logs.adapter, stream, group).load()
+      if (state === undefined) continue
+      for (const checkpoint of await loadCheckpoints(logs.adapter, stream, group, state)) {
+        const { next } = lowestOf(checkpoint)
+        if ((hasDelays || checkpoint.keys.length > 0) && next < needed.from) needed = { from: next, group }
+      }
+    }
+    return needed
+  }
+
+  private warnIfLarge(reason: string): void {
+    const { bytes = 0, retainBytes = Infinity } = this.stream ?? {}
+    const nowMs = this.ports.clock.monotonicMs()
+    if (bytes <= 2 * retainBytes || nowMs - this.warnedMs < warnEveryMs) return
+    this.warnedMs = nowMs
+    this.ports.logger.warn({ stream: this.name, bytes, reason }, 'a stream has more than twice its retainBytes')
+  }
+}
