@@ -28,7 +28,7 @@ const row = (retryable: boolean, executed: Executed, summary: string): CodeRow =
   summary,
 })
 
-/** Every error code there is, with its defaults. `docs/reference/errors.md` is tested against this table. */
+/** All error codes, with their defaults. They are explained in docs/reference/errors.md. */
 export const errorCodes = {
   // the caller's input
   InvalidArgument: row(false, 'no', 'An option or argument is missing, malformed or out of range.'),
@@ -187,7 +187,9 @@ export class NitroError extends Error {
   }
 
   readonly code: ErrorCode
+  /** Whether the same request can succeed when it is repeated. */
   readonly retryable: boolean
+  /** Whether the request was executed. After `maybe`, repeating it may apply it twice. */
   readonly executed: Executed
   readonly details: ErrorDetails
 

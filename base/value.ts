@@ -26,7 +26,7 @@ import { compareBytes, utf8 } from './bytes.ts'
 import { NitroError, isNitroError } from './errors.ts'
 import { RefusedValue } from './value-path.ts'
 
-/** Any value that has a canonical form. */
+/** A canonical value: plain data that has exactly one encoding, so that all nodes store and hash it alike. */
 export type Value = null | boolean | number | bigint | string | Uint8Array | readonly Value[] | ValueMap
 
 /** A map with string keys, as a plain object. The order of its fields has no meaning. */

@@ -1,6 +1,6 @@
 /**
  * The entry point of the deterministic state machine, which applies log entries and produces results, stored state and
- * a state hash. It also re-exports `codec.ts`.
+ * a state hash. It also exports the codecs of commands and results.
  */
 export * from './codec.ts'
 export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'

@@ -1,5 +1,8 @@
 /// <reference types="node" preserve="true" />
-/** Entry point of the network layer in Node: all exports of `index.ts`, plus the socket transports. */
+/**
+ * The entry point of the network layer: transports over sockets and in memory, the handshake, sessions and
+ * reconnection.
+ */
 export * from './index.ts'
 export { acceptOver, dialOver } from './sockets/over-socket.ts'
 export { socketTransport } from './sockets/sockets.ts'

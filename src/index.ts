@@ -1,9 +1,10 @@
 /// <reference types="node" preserve="true" />
 /**
- * NitroState: a consensus-backed distributed state engine. This is the package's entry point for Node.
+ * The main entry point, which embeds a node or connects to a cluster, for keys, locks, documents and programs.
  *
- * `openNode` embeds a node, and `connect` connects to a cluster as a client. Both provide the same `store`, `leases`,
- * `session` and `programs`. Functions such as `key` and `put` build the conditions and operations of transactions.
+ * {@link openNode} returns a {@link Node}, and {@link connect} returns a {@link Client}. Both have a {@link Store} for
+ * keys and documents, {@link Sync} for locks and elections, {@link Leases}, {@link Programs} and {@link Admin}.
+ * Functions such as {@link key} and {@link put} build the conditions and operations of transactions.
  */
 export * from './shared-exports.ts'
 export { connect } from './client/environment/index.ts'

@@ -1,5 +1,6 @@
 /** The port for structured logging. As in pino, the fields come first and then the message. */
 
+/** The named values of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>
 
 /** Writes log lines; never throws, never blocks. */

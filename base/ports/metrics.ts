@@ -301,6 +301,7 @@ export const metricTable = {
   nitrostate_event_loop_lateness_seconds: ['histogram', 'Event loop lag: how late ticks ran.'],
 } as const satisfies Record<string, Row>
 
+/** The name of a metric. They are listed in docs/reference/metrics.md. */
 export type MetricName = keyof typeof metricTable
 
 /** Records measurements; never throws. */

@@ -16,7 +16,7 @@ export interface QuietMoment {
 }
 
 /**
- * The last quiet moment within the first `events` events of a document, in the order in which they are kept here; undefined for none.
+ * The last {@link QuietMoment} within the first `events` events of a document, in the order in which they are kept here; undefined for none.
  * Events that are forgotten do not count.
  */
 export function quietMoment(doc: Doc, events: number): QuietMoment | undefined {

@@ -32,7 +32,9 @@ export interface ReadView {
   readonly index: number
   /** In a query the revision of the state; in a transaction the revision that it takes if it changes a key. */
   readonly revision: number
+  /** Returns the value of a key; undefined if the key does not exist. */
   get(key: KeyInput): Uint8Array | undefined
+  /** Like `get`, but returns the whole record with its revisions. */
   getRecord(key: KeyInput): KvEntry | undefined
   /** The records of a range in key order, within the machine's range limits: `recordsOf` gives the records beyond them, too. */
   range(range: RangeInput): KvEntry[]
@@ -82,15 +84,18 @@ export interface PutOptions {
 /** The state as a method changes it. The method sees its own changes; they take effect together, or not at all. */
 export interface Transaction extends ReadView {
   readonly leases: LeaseTransaction
-  /** Throws `KeyTooLarge`, `ValueTooLarge`, `LimitExceeded`, `RequestTooLarge` or `LeaseNotFound`. */
+  /** Writes a key. Throws `KeyTooLarge`, `ValueTooLarge`, `LimitExceeded`, `RequestTooLarge` or `LeaseNotFound`. */
   put(key: KeyInput, value: string | Uint8Array, options?: PutOptions): void
-  /** Whether the key was there. */
+  /** Deletes a key, and returns whether it existed. */
   delete(key: KeyInput): boolean
   /** Emits an event for the watchers of the key; the event is never the key's value. Throws as {@link put} does. */
   emit(key: KeyInput, value: string | Uint8Array): void
   /** A number from 0 (included) to 1 (excluded): the same on every node, so it is no secret. */
   random(): number
-  /** Random bytes, with the same caveat; 65,536 at most. Throws `InvalidArgument`. */
+  /**
+   * Returns up to 65,536 random bytes. They are the same on every node, so they are no secret. Throws
+   * `InvalidArgument`.
+   */
   randomBytes(length: number): Uint8Array
 }
 
@@ -132,7 +137,7 @@ export interface OutcomeStore {
 /** Reads the state; runs on one node, outside the log. */
 export type Query = (view: ReadView, args: Value) => Value | void
 
-/** A user's program. */
+/** A program: named methods and queries that run inside the state machine, like stored procedures. */
 export interface Program {
   /** Latin1, 1 to 64 chars; not `kv`, `session`, `lease`, `sync`, `system`, `auth`, `call`, `query` or `then`. */
   readonly name: string

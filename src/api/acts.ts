@@ -1,8 +1,8 @@
 /** Types for acts (audit events), which record changes to users, permissions, invites, members and encryption. */
 
 /**
- * How a caller was authenticated: by a certificate, a token or the owner's proof, or because the gateway vouched for
- * it. `process` is the node's own process, and `nothing` an anonymous caller.
+ * How a caller was authenticated: by a certificate, a token, a signature or the owner's proof, or because the gateway
+ * vouched for it. `process` is the node's own process, and `nothing` an anonymous caller.
  */
 export type KnownBy = 'certificate' | 'token' | 'signature' | 'owner' | 'gateway' | 'process' | 'nothing'
 

@@ -58,7 +58,7 @@ export type DrawsStatus = {
    */
   readonly holders: readonly string[]
   readonly threshold: number
-  /** Why this node can't hold a share, such as a missing package; empty if it can, or has not tried yet. */
+  /** Why this node can't hold a share; empty if it can, or has not tried yet. */
   readonly unable: string
 }
 
@@ -298,6 +298,7 @@ export interface NodeCard {
 export interface Admin extends Deployments, SettingsAdmin {
   /** Returns the status of the answering node. */
   status(options?: RequestOptions): Promise<NodeStatus>
+  /** Lists the members of the cluster. */
   members(options?: RequestOptions): Promise<readonly MemberInfo[]>
   /** Returns the details of the answering node that a signed membership change must contain. */
   card(options?: RequestOptions): Promise<NodeCard>
@@ -348,6 +349,7 @@ export interface Admin extends Deployments, SettingsAdmin {
    * Throws `NotFound` if the answering node does not wait at that call, and `Unavailable` if no quorum does.
    */
   skipCall(index: number, position: number, options?: RequestOptions): Promise<boolean>
+  /** Returns the hash of the answering node's state, with the log index that it belongs to. */
   hash(options?: RequestOptions): Promise<HashInfo>
   /**
    * Lists the open watches of the answering node. Requires root, and works without a majority. Older releases throw

@@ -173,7 +173,7 @@ export interface KeptDocuments {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** The document methods of a store. Nodes and clients pass the same conformance suite. */
+/** The methods of a store for collaborative documents. */
 export interface DocumentStore {
   /**
    * Opens a document. A document that does not exist opens empty and is created by its first change. With `storage`, a

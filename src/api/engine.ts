@@ -35,6 +35,7 @@ export interface WaitOptions {
 
 /** Options of every read. */
 export interface ReadOptions extends RequestOptions {
+  /** Default `linearizable`. */
   readonly consistency?: Consistency | undefined
 }
 

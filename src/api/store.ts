@@ -157,7 +157,9 @@ export interface RangeQuery extends KeyRange {
   readonly maxModRevision?: number | undefined
   readonly minCreateRevision?: number | undefined
   readonly maxCreateRevision?: number | undefined
+  /** Returns the records with empty values. */
   readonly keysOnly?: boolean | undefined
+  /** Returns only `count`, and no records. */
   readonly countOnly?: boolean | undefined
 }
 
@@ -206,7 +208,7 @@ export interface KeyHistory {
   readonly versions: readonly EntryVersion[]
 }
 
-/** The versioned key-value store. Nodes and clients pass the same conformance suite. */
+/** The versioned key-value store. It behaves the same on a node and on a client. */
 export interface Store extends DocumentStore {
   /**
    * Returns the keys under a prefix as typed JSON values: `collection('users/', { schema })` or `collection<User>('users/')`. The call

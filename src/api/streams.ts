@@ -169,7 +169,10 @@ export interface StreamSettings {
   readonly partitions: number
   /** The retention limit in bytes. Default 64 MiB. Appends drop the oldest events, about 64 KiB at a time. */
   readonly retainBytes: number
-  /** The retention period in ms. Default 7 days. Events are dropped in the same way as for `retainBytes`. */
+  /**
+   * The retention period in ms. Default 7 days. Events are dropped as for `retainBytes`, and with flag 13 also while
+   * the stream is idle.
+   */
   readonly retainMs: number
 }
 

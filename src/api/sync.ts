@@ -315,6 +315,7 @@ export interface SyncListed {
  * After any of these errors the caller neither holds the resource nor waits for it.
  */
 export interface Sync {
+  /** Waits for an exclusive lock. It is renewed automatically until it is unlocked or lost. */
   lock(name: BytesLike, options?: AcquireOptions): Promise<Lock>
   /** Resolves with the lock if it is free and nobody waits for it, else with undefined. */
   tryLock(name: BytesLike, options?: TryOptions): Promise<Lock | undefined>
@@ -329,12 +330,15 @@ export interface Sync {
   observe(name: BytesLike, options?: ObserveOptions): AsyncIterableIterator<LeaderView | undefined>
   /** Acquires the lock together with other readers. Readers that come after a waiting writer wait behind it. */
   readLock(name: BytesLike, options?: AcquireOptions): Promise<Lock>
+  /** Acquires a read-write lock exclusively, so that no reader and no other writer holds it. */
   writeLock(name: BytesLike, options?: AcquireOptions): Promise<Lock>
   /** Acquires a permit of a semaphore. */
   semaphore(name: BytesLike, options: SemaphoreOptions): Promise<Lock>
+  /** Returns a handle to the barrier of this name. */
   barrier(name: BytesLike, options?: NameOptions): Barrier
   /** Enters a double barrier. Resolves when `count` participants have entered. */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
+  /** Returns a handle to the countdown latch of this name. */
   latch(name: BytesLike, options: LatchOptions): Latch
   /** Runs `job` by a schedule: once in the whole cluster for each scheduled time, never twice. */
   once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob
@@ -343,7 +347,9 @@ export interface Sync {
    * group changes.
    */
   assign(options: AssignOptions, work: (item: OwnedItem) => unknown): Assignment
+  /** Returns the holders and waiters of one resource. */
   inspect(name: BytesLike, options?: InspectOptions): Promise<Inspection>
+  /** Lists the resources that have holders or waiters. */
   list(options?: SyncListOptions): Promise<readonly SyncListed[]>
 }
 
@@ -395,5 +401,6 @@ export interface PlainSync {
   lock(id: string, options?: PlainLockOptions): Promise<number>
   /** Unlocks an `id` that this object has locked. Throws `NotHeld` for everything that this object does not hold. */
   unlock(id: string, options?: PlainUnlockOptions): Promise<void>
+  /** Campaigns in the election `id`, and resolves when this candidate becomes the leader. */
   leader(id: string, options?: PlainLockOptions): Promise<PlainLeader>
 }

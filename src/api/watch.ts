@@ -118,7 +118,7 @@ export interface WatchListener {
   ended(error: Error): void
 }
 
-/** The owner's end of a watch. */
+/** Controls a watch that was opened with {@link Engine.watch}. */
 export interface WatchHandle {
   /** Reports that this many delivered bytes have been consumed, which allows as many new bytes to be sent. */
   consumed(bytes: number): void

@@ -55,6 +55,7 @@ import type { Verifier } from './verify/verifier.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
 export interface Client<List extends readonly Program[] = readonly []> {
+  /** Keys, transactions, watches and documents. */
   readonly store: Store
   readonly leases: Leases
   /** Streams: ordered logs of events with limited retention. */
@@ -70,11 +71,13 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly sync: Sync
   /** Calls programs by name, and programs of `defineProgram` through typed functions. */
   readonly programs: ProgramsOf<List>
+  /** Status, membership, settings, backups and deployed programs. */
   readonly admin: Admin
   /** Users, roles and permissions. */
   readonly auth: Auth
   /** Invites, revocations and encryption. */
   readonly trust: Trust
+  /** The low-level interface for encoded commands, queries and watches. */
   readonly engine: Engine
   /** The client's identity, for its own servers and connections; undefined if it has none. */
   readonly identity: ClientIdentity | undefined

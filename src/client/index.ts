@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** Entry point of the client library in Node. */
+/** The entry point of the client library alone, without the code of a node. */
 export { connect } from './node-client.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'

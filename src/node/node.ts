@@ -79,6 +79,7 @@ import { mayNeedWarnings, warnOfTrustOptions } from './trust/warnings.ts'
 
 /** A running node. */
 export interface Node<List extends readonly Program[] = readonly []> extends AsyncDisposable {
+  /** Keys, transactions, watches and documents. */
   readonly store: Store
   readonly leases: Leases
   /** Streams: ordered logs of events with limited retention. */
@@ -94,11 +95,13 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly sync: Sync
   /** Calls programs by name, and programs of `defineProgram` through typed functions. */
   readonly programs: ProgramsOf<List>
+  /** Status, membership, settings, backups and deployed programs. */
   readonly admin: Admin
   /** Users, roles and permissions, and tokens for users. */
   readonly auth: NodeAuth
   /** Invites, revocations and encryption. */
   readonly trust: Trust
+  /** The low-level interface for encoded commands, queries and watches. */
   readonly engine: Engine
   /**
    * Returns the same interfaces on behalf of a principal. While authentication is enabled, every request is checked
@@ -114,7 +117,7 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   /** The bound `host:port`; empty without `listen`. */
   readonly address: string
   status(): NodeStatus
-  /** A few facts of {@link status}. They are cheap enough to be read for every answer. */
+  /** Returns the term, leader and revisions. It is cheaper than `status`, and can be called for every request. */
   position(): NodePosition
   /**
    * Resolves when the node has state, knows a leader, and has what it needs for encrypted connections and logins. If the node stops

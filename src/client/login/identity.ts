@@ -103,7 +103,10 @@ export class Identity {
     return this.ports.certificates.trustOf(this.content.authority)
   }
 
-  /** Stores news about the cluster with the signing key. It never goes back to an earlier epoch. */
+  /**
+   * Stores what the client has learned about the cluster beside the signing key. It never goes back to an earlier
+   * epoch.
+   */
   async remember(news: Partial<Pick<IdentityKey, 'epoch' | 'members' | 'isRequired'>>): Promise<void> {
     const { signing: own } = this.content
     if (own === undefined) return
@@ -135,12 +138,15 @@ export class Identity {
     return Math.max(0, dueMs, cooldownMs)
   }
 
-  /** The key and the certificate chain in PEM, for other identities. */
+  /** The key and the certificate chain in PEM, for connections to other services. */
   get credentials(): Credentials {
     return (this.shown ??= this.pemOf(this.content))
   }
 
-  /** The same for members. During a rotation, it is of the new authority as soon as there is one. */
+  /**
+   * The credentials for connections to members. During a rotation, they are from the new authority as soon as it has
+   * issued some.
+   */
   get newestCredentials(): Credentials {
     const { next } = this.content
     return next === undefined ? this.credentials : (this.shownNext ??= this.pemOf(next))

@@ -25,7 +25,7 @@ export interface RecoverOptions {
   readonly acceptChangedResults?: boolean | undefined
   /** The index of the last entry to apply, if a later one cannot be applied. Default: all. */
   readonly upTo?: number | undefined
-  /** Is told of each directory before it is read. */
+  /** Called with each directory before it is read. */
   readonly onReading?: ((directory: string) => void) | undefined
 }
 

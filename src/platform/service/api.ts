@@ -128,7 +128,9 @@ export interface Plugin {
   readonly drain?: (app: App) => unknown
   /** Runs at the end of shutdown, when everything else has stopped. */
   readonly stop?: (app: App) => unknown
+  /** Wraps each incoming call. */
   readonly handle?: Around
+  /** Wraps each outgoing call. */
   readonly call?: Around
 }
 
@@ -273,8 +275,10 @@ export interface App extends AsyncDisposable {
   stream<In = unknown, Out = In>(name: string, options?: StreamOptions<In, Out>): Stream<In, Out>
   /** Returns the app's node or client, for direct access to `store`, `sync`, `leases` and `auth`. */
   state(): Promise<Node | Client>
+  /** Lists the services that this app can discover. */
   services(): Promise<readonly ServiceSummary[]>
   /** Returns the endpoints of a service, with their JSON Schemas. */
   describe(service: string): Promise<Description>
+  /** Returns the known instances of a service. */
   instances(service: string): Promise<Instances>
 }

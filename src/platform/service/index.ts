@@ -2,6 +2,9 @@
 /**
  * The public entry point of the service framework. A service is a set of functions that programs, browsers and `curl`
  * call by name.
+ *
+ * {@link createApp} returns an {@link App}, which serves and calls services, and has streams, records and
+ * configuration. {@link service} defines a contract for typed calls.
  */
 export { NitroError, isNitroError } from '../../../base/index.ts'
 export type * from './adapters/api.ts'

@@ -58,7 +58,7 @@ export interface ReplicaObserver {
   applied(entry: Entry, machine: Machine): void
 }
 
-/** The outside world of one node. */
+/** A node's replaceable dependencies, such as its clock, disk and network. */
 export interface ReplicaPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -115,7 +115,7 @@ export interface ReplicaTiming {
 
 /** Sizes that bound memory and disk. */
 export interface ReplicaSizes {
-  /** The overlay is flushed at this many bytes, or after `flushIntervalMs`. */
+  /** Changes are written to the state database when they reach this many bytes, or after `flushIntervalMs`. */
   readonly flushBytes: number
   readonly flushIntervalMs: number
   /** Entries and bytes of log that are kept below the flushed position, so that slow followers need no snapshot. */

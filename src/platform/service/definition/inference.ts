@@ -14,7 +14,7 @@ export type InputOf<S extends Schema> = NonNullable<S['~standard']['types']>['in
 /** What comes out of a schema. */
 export type OutputOf<S extends Schema> = NonNullable<S['~standard']['types']>['output']
 
-/** What a handler gets. */
+/** The type of the input that a handler receives, after validation. */
 type HandlerInput<E extends Endpoint> = E extends { readonly input: infer I }
   ? I extends Many<infer S>
     ? AsyncIterable<OutputOf<S>>
@@ -32,7 +32,7 @@ type HandlerOutput<E extends Endpoint> = E extends { readonly output: infer O }
       : unknown
   : unknown
 
-/** What a caller gives. */
+/** The type of the input that a caller passes to an endpoint. */
 type CallerInput<E extends Endpoint> = E extends { readonly input: infer I }
   ? I extends Many<infer S>
     ? AsyncIterable<InputOf<S>>
@@ -41,7 +41,7 @@ type CallerInput<E extends Endpoint> = E extends { readonly input: infer I }
       : unknown
   : unknown
 
-/** What a caller gets. */
+/** The type that a call of an endpoint returns. */
 type CallerOutput<E extends Endpoint> = E extends { readonly output: infer O }
   ? O extends Many<infer S>
     ? AsyncIterable<OutputOf<S>>
