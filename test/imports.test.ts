@@ -82,7 +82,8 @@ const allowed: Readonly<Record<string, string>> = {
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples: 'nitrostate node: vitest fastify esbuild react react-dom zod',
-  scripts: 'esbuild node:',
+  // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
+  scripts: 'esbuild oxfmt typescript/unstable/ast typescript/unstable/sync node:',
 }
 
 /** Folders that see everything. */
