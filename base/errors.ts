@@ -224,8 +224,22 @@ export function isErrorCode(value: string): value is ErrorCode {
   return Object.hasOwn(errorCodes, value)
 }
 
+/** Returns a text for any thrown value. It never throws, because its callers are already handling a failure. */
 export function messageOf(thrown: unknown): string {
-  return isError(thrown) ? thrown.message : String(thrown)
+  try {
+    if (!isError(thrown)) return String(thrown)
+    // `Object.assign(error, body)` can put anything into these fields.
+    const { message, errors } = thrown as { readonly message?: unknown; readonly errors?: unknown }
+    // When all addresses of a host fail, Node throws an `AggregateError` without a message.
+    if (message === '' && Array.isArray(errors))
+      return errors
+        .filter(isError)
+        .map((one) => one.message)
+        .join('; ')
+    return typeof message === 'string' ? message : (JSON.stringify(message) ?? String(thrown))
+  } catch {
+    return '[object Object]'
+  }
 }
 
 /**

@@ -2,13 +2,14 @@
  * The bounded message queue of one topic subscription. It passes messages to the handler one at a time, in arrival
  * order.
  */
-import { messageOf, stackOf } from '../../../../base/index.ts'
+import { stackOf } from '../../../../base/index.ts'
 import type { Logger, Metrics, TurnBudget } from '../../../../base/index.ts'
 import { withParentCall } from '../parent-call.ts'
 import type { Around, Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
+import { describeThrown } from '../thrown.ts'
 import type { MessageContext } from './message-context.ts'
 
 /** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */
@@ -111,7 +112,7 @@ export class Inbox {
       metrics?.add('nitrostate_service_messages_failed_total')
       // During shutdown, most errors are just handlers reacting to the abort.
       const level = context.signal.aborted ? 'debug' : 'error'
-      const fields = { topic, ...(queue === '' ? {} : { queue }), reason: messageOf(error), stack: stackOf(error) }
+      const fields = { topic, ...(queue === '' ? {} : { queue }), reason: describeThrown(error), stack: stackOf(error) }
       logger[level](fields, 'the handler of a topic failed')
     }
     metrics?.add('nitrostate_service_messages_handled_total')

@@ -1,9 +1,10 @@
 /** Decides which errors of a service handler are sent to the caller, and which are only logged. */
-import { asNitroError, isNitroError, messageOf, NitroError, stackOf } from '../../../../base/index.ts'
+import { asNitroError, isNitroError, NitroError, stackOf } from '../../../../base/index.ts'
 import type { ErrorCode, Logger } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import type { SchemaIssue } from '../definition/contract.ts'
 import { noSpaceIn } from '../no-space.ts'
+import { describeThrown } from '../thrown.ts'
 import type { HandledCall } from './handled-call.ts'
 
 /** The errors that are passed on to callers. The messages of other errors could reveal internals. */
@@ -45,7 +46,7 @@ export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): Ni
   // nothing has listened for it yet.
   call.whenCancelled(() => undefined)
   const level = call.cancelReason === undefined ? 'error' : 'debug'
-  logger[level]({ service, endpoint, reason: messageOf(thrown), stack: stackOf(thrown) }, 'a handler failed')
+  logger[level]({ service, endpoint, reason: describeThrown(thrown), stack: stackOf(thrown) }, 'a handler failed')
   const noSpace = noSpaceIn(thrown)
   if (noSpace !== undefined) return errorFor(call, noSpace, logger)
   return new NitroError('HandlerFailed', `the handler of ${service}.${endpoint} failed; the reason is in its log`)

@@ -11,7 +11,7 @@ import { Attempt } from './attempt.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
-import { describeCauses, describeThrown } from './thrown.ts'
+import { describeCauses, describeThrown } from '../thrown.ts'
 
 /**
  * Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. One

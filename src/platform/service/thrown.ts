@@ -1,14 +1,13 @@
 /** Describes what a handler has thrown, for the log and for dead letters. */
 import { inspect } from 'node:util'
-import { isError, messageOf } from '../../../../base/index.ts'
+import { isError, messageOf } from '../../../base/index.ts'
 
 /** Causes can form a cycle. */
 const causesMax = 4
 
 /** The message of an error, or the fields of an object that has no text of its own. */
 export function describeThrown(thrown: unknown): string {
-  const isObject = typeof thrown === 'object' && thrown !== null
-  const text = isObject && !Reflect.has(thrown, 'toString') ? '[object Object]' : messageOf(thrown)
+  const text = messageOf(thrown)
   return text === '[object Object]' ? inspect(thrown, { depth: 0, breakLength: Infinity, maxStringLength: 200 }) : text
 }
 
@@ -17,7 +16,7 @@ export function describeCauses(thrown: unknown): string | undefined {
   const texts: string[] = []
   for (let error = thrown; isError(error) && error.cause !== undefined && texts.length < causesMax;) {
     error = error.cause
-    // The failure to reach several addresses of a name has a code, but no message.
+    // Some errors of the network have a code, but no message.
     texts.push(describeThrown(error) || String(Reflect.get(Object(error) as object, 'code') ?? ''))
   }
   return texts.length === 0 ? undefined : texts.join(': ')
