@@ -2,6 +2,7 @@
 import { WebSocketStatus } from '@hocuspocus/provider'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import * as Y from 'yjs'
+import { encodeKey, savedMessage } from '../../../src/platform/gateway/yjs/hocuspocus-messages.ts'
 import type { YjsGateway } from '../../../src/platform/gateway/yjs/index.ts'
 import { later } from '../http/world.ts'
 import { HocuspocusPage, socketTo } from './hocuspocus-page.ts'
@@ -180,4 +181,42 @@ test('a long update that precedes the token is not read, and is saved on the nex
   await world.until(() => ann.isSaved || ann.closeCodes.length > 0 || (world.tick(), false))
   await world.until(() => ann.isSaved)
   expect([ann.closeCodes, (await world.logged('a')).length]).toEqual([[1006], 500_000])
+})
+
+test("a provider that replaces another while their socket connects, as in React's strict mode, stays open", async () => {
+  const gateway = await world.gateway()
+  const ben = await savedPage(gateway)
+  const socket = socketTo(world, gateway)
+  const first = new HocuspocusPage(world, socket, 'a')
+  first.type('1')
+  first.provider.destroy()
+  const ann = new HocuspocusPage(world, socket, 'a')
+  let acknowledgements = 0
+  ann.provider.on('message', ({ event }) => {
+    if (Buffer.from(event.data).subarray(encodeKey('a').length).equals(savedMessage)) acknowledgements++
+  })
+  await world.until(() => ann.isSaved && ann.text === '1')
+  ann.type('2')
+  await world.until(() => ann.isSaved && ben.text === '12')
+  ben.type('3')
+  await world.until(() => ann.text === '123')
+  // An acknowledgement of the first provider's edit could have made Ann's look saved.
+  expect([acknowledgements, ann.closeCodes]).toEqual([2, []])
+})
+
+test('a provider inherits nothing from one that has closed before its first answer', async () => {
+  const gateway = await world.gateway()
+  const ben = await savedPage(gateway)
+  ben.type('x')
+  await world.until(() => ben.isSaved)
+  const socket = socketTo(world, gateway)
+  const first = new HocuspocusPage(world, socket, 'a', { onAuthenticated: () => first.provider.destroy() })
+  Y.applyUpdate(first.provider.document, Y.encodeStateAsUpdate(ben.provider.document))
+  await world.until(() => !first.provider.isAttached)
+  const other = new HocuspocusPage(world, socket, 'b')
+  await world.until(() => other.isSaved)
+  const synced: string[] = []
+  const ann = new HocuspocusPage(world, socket, 'a', { onSynced: () => synced.push(ann.text) })
+  await world.until(() => ann.isSaved)
+  expect(synced).toEqual(['x'])
 })

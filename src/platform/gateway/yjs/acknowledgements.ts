@@ -41,6 +41,11 @@ export class Acknowledgements {
     }
   }
 
+  /** Notes, before the first answer, that the updates since the request may be those of an earlier provider. */
+  doubtUpdates(): void {
+    this.doubtful += this.counted.splice(1).length
+  }
+
   /** Notes that everything up to a message is saved. Returns how many acknowledgements to send. */
   saved(number: number): number {
     this.lastSaved = number

@@ -25,6 +25,8 @@ export class Hocuspocus implements Protocol {
   /** By key. */
   private readonly providers = new Map<string, Provider>()
   private lastNumber = 0
+  /** Whether any provider has answered. The messages that the socket has queued while it was offline come before that. */
+  private hasAnswer = false
 
   constructor(context: GatewayContext, logins: Logins, connection: Connection) {
     this.context = context
@@ -35,11 +37,12 @@ export class Hocuspocus implements Protocol {
   /** Messages for a document that is not open are dropped. A provider sends all that is missing when it is asked. */
   receive(frame: Uint8Array): void {
     const { key, message } = decodeKeyedMessage(frame)
+    if (message.type === 'answer') this.hasAnswer = true
     switch (message.type) {
       case 'token':
         return this.open(key, message.token === '' ? undefined : message.token)
       case 'close':
-        return this.providers.get(key)?.close()
+        return this.close(key)
       case 'stateless':
         return undefined
       default:
@@ -47,12 +50,23 @@ export class Hocuspocus implements Protocol {
     }
   }
 
+  /**
+   * A socket sends its queue after the tokens of its current providers. So an early close may come from an earlier
+   * provider of the same document, as in React's strict mode. The document then stays open, because a current provider
+   * would not open it again.
+   */
+  private close(key: string): void {
+    const provider = this.providers.get(key)
+    if (this.hasAnswer) provider?.close()
+    else provider?.noteEarlyClose()
+  }
+
   /** A token for a document that is open already moves the provider to the room of that token. */
   private open(key: string, token: string | undefined): void {
     const { context, connection, providers } = this
     const name = documentNameIn(key)
     const previous = providers.get(key)
-    const provider = new Provider(connection, key, providers, previous)
+    const provider = new Provider(connection, key, providers, previous?.mayBeClosed === true ? undefined : previous)
     const { documentsPerConnectionMax } = context.limits
     connection.charge()
     if (name === '') provider.end(new NitroError('InvalidArgument', 'the provider names no document: give it a name'))
@@ -73,6 +87,8 @@ export class Hocuspocus implements Protocol {
 
 /** One document of a connection under one token. Once it is closed or replaced, it sends nothing more. */
 class Provider implements Link {
+  /** Whether a close has come early, and no answer since. The next token is then that of a new provider. */
+  mayBeClosed = false
   private readonly connection: Connection
   private readonly key: string
   private readonly prefix: Uint8Array
@@ -103,6 +119,7 @@ class Provider implements Link {
 
   receive(received: Received): void {
     if (received.message.type === 'ask') this.request = received
+    if (received.message.type === 'answer') this.mayBeClosed = false
     this.acknowledgements.received(received.message, received.number)
     this.editor?.receive(received)
   }
@@ -146,6 +163,11 @@ class Provider implements Link {
       this.send(encodeNotice('close', closing.reason))
     }
     this.providers.delete(this.key)
+  }
+
+  noteEarlyClose(): void {
+    this.mayBeClosed = true
+    this.acknowledgements.doubtUpdates()
   }
 
   close(): void {
