@@ -1,5 +1,6 @@
 /** Runs the operator's command that ships a backup elsewhere. */
 import { spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
 import { resolve as absolute } from 'node:path'
 
 /** How a command has ended. */
@@ -32,7 +33,7 @@ export const runShellCommand: RunCommand = (command, file, signal) =>
     child.once('error', reject)
     const { pid } = child
     if (pid === undefined) return
-    const pipes = [child.stdout, child.stderr]
+    const pipes = [child.stdout, child.stderr] as Socket[]
     let output = ''
     for (const pipe of pipes) {
       pipe.setEncoding('utf8').on('data', (text: string) => (output = (output + text).slice(-outputLengthMax)))
@@ -45,12 +46,16 @@ export const runShellCommand: RunCommand = (command, file, signal) =>
       }
     }
     signal.addEventListener('abort', kill)
-    child.once('exit', () => {
+    child.once('exit', (code, killedBy) => {
       signal.removeEventListener('abort', kill)
-      setTimeout(() => pipes.map((pipe) => pipe.destroy()), lastOutputMs).unref()
-    })
-    child.once('close', (code, killedBy) => {
       const failure = code === null ? `signal ${killedBy}` : `exit code ${code}`
-      resolve({ failure: code === 0 ? undefined : failure, output: output.trim() })
+      const finish = (): void => {
+        clearTimeout(timer)
+        // Closing the pipes would kill a child in the background at its next output.
+        for (const pipe of pipes) pipe.unref()
+        resolve({ failure: code === 0 ? undefined : failure, output: output.trim() })
+      }
+      const timer = setTimeout(finish, lastOutputMs)
+      child.once('close', finish)
     })
   })

@@ -88,7 +88,7 @@ test('the command gets the path as an argument and a variable, whatever characte
   expect(await runShellCommand('echo no >&2; exit 3', path, never)).toEqual({ failure: 'exit code 3', output: 'no' })
 })
 
-test('a command that hangs is killed together with its children', async () => {
+async function listening() {
   const directory = await mkdtemp(join(tmpdir(), 'backup-'))
   const path = join(directory, 'socket')
   const server = createServer().listen(path)
@@ -96,6 +96,22 @@ test('a command that hangs is killed together with its children', async () => {
     server.close()
     await rm(directory, { recursive: true })
   })
+  return { path, server }
+}
+
+test('a child in the background may print after the command has ended', async () => {
+  const { path, server } = await listening()
+  const connected = once(server, 'connection')
+  const script = `const socket = require("net").connect(process.argv[1])
+    socket.on("data", () => (require("fs").writeSync(1, "copying"), socket.end("shipped")))`
+  const result = await runShellCommand(`"${process.execPath}" -e '${script}' "$1" &`, path, never)
+  const [connection] = await connected
+  connection.write('go')
+  expect([result.failure, (await connection.toArray()).join('')]).toEqual([undefined, 'shipped'])
+})
+
+test('a command that hangs is killed together with its children', async () => {
+  const { path, server } = await listening()
   const stopping = new AbortController()
   const child = `"${process.execPath}" -e 'require("net").connect(process.argv[1])' "$1"`
   const result = runShellCommand(`${child} & wait`, path, stopping.signal)
