@@ -29,3 +29,8 @@ export function bytesMember(name: string, bytes: Uint8Array): Record<string, str
   const text = textOf(bytes)
   return text === undefined ? { [`${name}64`]: Buffer.from(bytes).toString('base64') } : { [name]: text }
 }
+
+/** Whether a text is base64 with padding. Matching it in groups of four would overflow the stack if it is long. */
+export function isBase64(text: string): boolean {
+  return text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
+}

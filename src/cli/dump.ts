@@ -4,7 +4,7 @@
  * because only a snapshot keeps revisions.
  */
 import { NitroError, messageOf } from '../../base/index.ts'
-import { bytesMember, displayBytes } from './bytes-text.ts'
+import { bytesMember, displayBytes, isBase64 } from './bytes-text.ts'
 import { truncate } from './table.ts'
 
 /** One line, including its newline. */
@@ -80,7 +80,7 @@ function bytesOf(members: Readonly<Record<string, unknown>>, name: string, where
     throw new NitroError('InvalidArgument', `${where()} needs either "${name}" or "${name}64", a string`)
   }
   if (text !== undefined) return Buffer.from(one, 'utf8')
-  if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(one)) {
+  if (!isBase64(one)) {
     throw new NitroError('InvalidArgument', `${where()}: "${name}64" is not base64`)
   }
   return Buffer.from(one, 'base64')

@@ -58,7 +58,8 @@ export function valueFor({ stdout }: CliContext, value: Uint8Array): Uint8Array 
 
 /** Escapes control characters, except tabs and newlines. */
 function escapeLines(text: string): string {
-  return text.replaceAll(/(?:(?!\r\n)[^\n\t])+/g, escapeText)
+  // Without a bound, a line of megabytes can overflow the stack of the expression.
+  return text.replaceAll(/\r(?!\n)|[^\r\n\t]{1,4096}/g, escapeText)
 }
 
 /** Prints one record. The format `value` prints only the field named `main`. */

@@ -4,6 +4,7 @@
 import { NitroError, isBytes } from '../../../base/index.ts'
 import type { BytesLike, Condition, KeyRange, Op, RangeOrder, Txn } from '../../api/index.ts'
 import { del, get, key, keys, put, range, txn } from '../../store/index.ts'
+import { isBase64 } from '../bytes-text.ts'
 
 /** A parsed JSON object. */
 export type Members = Readonly<Record<string, unknown>>
@@ -160,7 +161,7 @@ class Reader {
     const encoded = this.optionalText(`${name}64`)
     if (plain !== undefined && encoded !== undefined) throw this.wrong(`give "${name}" or "${name}64", not both`)
     if (encoded === undefined) return plain
-    if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(encoded)) {
+    if (!isBase64(encoded)) {
       throw this.wrong(`"${name}64" is not base64`)
     }
     return new Uint8Array(Buffer.from(encoded, 'base64'))

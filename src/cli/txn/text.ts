@@ -34,8 +34,8 @@ const parts: ReadonlySet<string> = new Set(['if', 'then', 'else'])
 const tests: ReadonlySet<string> = new Set(['value', 'version', 'create', 'mod', 'lease', 'exists', 'missing'])
 const relations: ReadonlySet<string> = new Set(['=', '!=', '<', '>'])
 /** A condition as etcdctl takes it: `mod("key") > "0"`. */
-const bracketed = /^\s*(\w+)\(("(?:[^"\\]|\\.)*")\)\s*(\S+)\s*(.+?)\s*$/
-const word = /"(?:[^"\\]|\\.)*"|[^\s"#][^\s"]*|#.*|\S+/gy
+const bracketed = /^\s*(\w+)\(("[^"\\]*(?:\\.[^"\\]*)*")\)\s*(\S+)\s*(.+?)\s*$/
+const word = /"[^"\\]*(?:\\.[^"\\]*)*"|[^\s"#][^\s"]*|#.*|\S+/gy
 
 /** Parses the readable form. Throws `InvalidArgument`, which names the line. */
 export function parseTxn(text: string): Members {
