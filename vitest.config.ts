@@ -37,6 +37,7 @@ const long = [
   'test/reports/steps.test.ts',
   'test/compat/stored.test.ts',
   'test/documents/forged-folds.test.ts',
+  'test/crdt/many-items.test.ts',
   'test/draws/large.test.ts',
   'test/wasm/hostile.test.ts',
   'test/guest/clang.test.ts',

@@ -213,7 +213,7 @@ export class DocCore {
   }
 
   /** Reports a finished edit to the recorders, and its effect to the patcher. */
-  edited(place: Place, sequence: SequenceContent, lv: number, length: number, ...told: readonly Edit[]): void {
+  edited(place: Place, sequence: SequenceContent, lv: number, length: number, told: readonly Edit[] = []): void {
     for (const recorder of this.recorders) recorder.edit({ place, sequence, lv, length })
     if (this.patcher !== undefined) for (const edit of told) this.patcher.editsOf(place).push(edit)
   }

@@ -66,7 +66,7 @@ export class DocMovableList extends Handle {
     const value = content.get(from) as Value
     content.move(from, to, lv)
     const taken = { position: from, removed: 1, inserted: [] }
-    core.edited(place, content, lv, length, taken, { position: to, removed: 0, inserted: [value] })
+    core.edited(place, content, lv, length, [taken, { position: to, removed: 0, inserted: [value] }])
   }
 
   /** Gives the element at a position another value. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
@@ -76,7 +76,7 @@ export class DocMovableList extends Handle {
     const value = core.checked(ownElement(given))
     const lv = core.startEdit(place, content, 1)
     content.set(position, value, lv)
-    core.edited(place, content, lv, 1, { position, removed: 1, inserted: [value] })
+    core.edited(place, content, lv, 1, [{ position, removed: 1, inserted: [value] }])
   }
 
   private get content(): MovableContent {

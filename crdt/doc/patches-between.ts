@@ -88,7 +88,7 @@ function compareKeys(
 function compareTrees(patches: Patch[], path: readonly Step[], before: Tree, after: Tree): void {
   const nodesOf = (tree: Tree): string[] => {
     const all = [...tree.children(rootId)]
-    for (let i = 0; i < all.length; i++) all.push(...tree.children(all[i] as string))
+    for (const node of all) for (const child of tree.children(node)) all.push(child)
     return all
   }
   const present = new Set(nodesOf(after))

@@ -48,7 +48,7 @@ export class PendingUpdates {
   renew(check: (update: Update) => PreparedUpdate): void {
     const lists = [...this.waiting.values()]
     const renewed = lists.map((list) => list.map((one) => ({ ...one, prepared: check(one.prepared.update) })))
-    for (const [i, list] of lists.entries()) list.splice(0, list.length, ...(renewed[i] as PendingUpdate[]))
+    for (const [i, list] of lists.entries()) Object.assign(list, renewed[i])
   }
 
   /** A waiting event that was made without all of a version, or undefined. */

@@ -151,7 +151,7 @@ export function deleteElements(
   const length = list.deleteLength(position, count)
   const lv = core.startEdit(place, list, length)
   list.delete(position, count, lv)
-  core.edited(place, list, lv, length, { position, removed: count, inserted: [] })
+  core.edited(place, list, lv, length, [{ position, removed: count, inserted: [] }])
 }
 
 /** Inserts values into a movable list, as a local edit. Throws `InvalidArgument` beyond its end. */
@@ -166,7 +166,7 @@ export function insertElements(
   if (values.length === 0) return
   const lv = core.startEdit(place, list, values.length)
   list.insert(position, values, lv)
-  core.edited(place, list, lv, values.length, { position, removed: 0, inserted: values })
+  core.edited(place, list, lv, values.length, [{ position, removed: 0, inserted: values }])
 }
 
 /** The types of texts and lists over a graph, by tag. `capacity` is that of the document. */

@@ -118,7 +118,7 @@ export function insertLocal(
   if (length === 0) return
   const lv = core.startEdit(place, sequence, length)
   sequence.putIn(position, content, lv)
-  if (core.watched) core.edited(place, sequence, lv, length, { position, removed: 0, inserted: content })
+  if (core.watched) core.edited(place, sequence, lv, length, [{ position, removed: 0, inserted: content }])
 }
 
 /** Deletes units, as a local edit. Throws `InvalidArgument` beyond the end. */
@@ -133,7 +133,7 @@ export function deleteLocal(
   if (count === 0) return
   const lv = core.startEdit(place, sequence, count)
   sequence.delete(position, count, lv)
-  if (core.watched) core.edited(place, sequence, lv, count, { position, removed: count, inserted: sequence.nothing })
+  if (core.watched) core.edited(place, sequence, lv, count, [{ position, removed: count, inserted: sequence.nothing }])
 }
 
 /**
@@ -149,7 +149,7 @@ export function undoEdit(core: DocCore, edit: LocalEdit, saved?: string | readon
     const edits: Edit[] = []
     const first = core.startEdit(place, sequence, count)
     sequence.reverse(reversal, first, saved?.slice(offset, offset + count), edits)
-    core.edited(place, sequence, first, count, ...edits)
+    core.edited(place, sequence, first, count, edits)
   }
 }
 

@@ -197,7 +197,7 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
       if (!tree.deleted) shownNow.push(...range)
     }
     // The content that came with restores has been copied to its own place.
-    if (log.takesBack) gone.push(...this.restoredBy(version))
+    if (log.takesBack) for (const bound of this.restoredBy(version)) gone.push(bound)
     const added: Ranges = []
     let room = unitsMax
     rangesOf(gone).cut([0, log.inserted], (from, to, inside) => {

@@ -116,7 +116,7 @@ export class DocumentLog {
         base = next.base
         updates = []
       }
-      updates.push(...next.updates)
+      for (const update of next.updates) updates.push(update)
       state = next
     }
     return { ...state, base, updates }

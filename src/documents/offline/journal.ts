@@ -112,7 +112,7 @@ export class Journal {
 
   /** Buffers committed updates until the record contains them or a local change depends on them. */
   bufferCommitted(updates: readonly Uint8Array[]): void {
-    this.received.push(...updates)
+    for (const update of updates) this.received.push(update)
   }
 
   /** Call this before writing the document's record. */
