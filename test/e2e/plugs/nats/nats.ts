@@ -25,7 +25,7 @@ export const nats: Part = {
     const version = natsVersion()
     const isOld = /^2\.\d\./.test(version)
     report.note(`nats-server ${version}`)
-    const servers = await NatsServers.start(join(directory, 'three'), 3)
+    const servers = await NatsServers.startCluster(join(directory, 'three'))
     try {
       await checkConformance(report, servers, testBroadcasts, natsBroadcasts)
       if (isOld) {
@@ -41,7 +41,7 @@ export const nats: Part = {
       await servers.kill()
     }
     await checkSetups(context)
-    await using fresh = await NatsServers.start(join(directory, 'under-load'), 3)
+    await using fresh = await NatsServers.startCluster(join(directory, 'under-load'))
     await checkUnderLoad(context, fresh)
   },
 }
@@ -62,7 +62,6 @@ async function checkConformance(report: Report, { hosts }: NatsServers, suite, f
 
 async function checkUnderLoad({ report, examples, isShort }: PartContext, servers: NatsServers) {
   const { address } = servers
-  await until('JetStream has a leader', async () => (await servers.api('INFO')).error === undefined, recovery)
   const apps = examples({ NITROSTATE_APP_BROADCASTS: address, NITROSTATE_APP_STREAMS: address })
   const [listener, biller] = [await apps.start('listener'), await apps.start('biller'), await apps.start('biller')]
   const load = await apps.load(['broadcasts', 'events'])
@@ -82,9 +81,14 @@ async function checkUnderLoad({ report, examples, isShort }: PartContext, server
   const done = new Set<number>()
   let jobCount = 0
   jobs.consume('working', ({ value }) => done.add(value), { from: 'earliest' })
+  const small = app.stream('small', { retainBytes: 50_000 })
+  const fillSmall = async () => {
+    for (let count = 0; count < 30; count++) await small.append(new Uint8Array(5_000))
+  }
   const disturb = (name: string, steps: () => Promise<unknown>) =>
     report.check(name, async () => {
       await Promise.all([100, 3_000, 15_000].map((delayMs) => jobs.append(jobCount++, { delayMs })))
+      await fillSmall()
       await steps()
       await servers.start()
       await expectRecovery()
@@ -122,6 +126,10 @@ async function checkUnderLoad({ report, examples, isShort }: PartContext, server
     for await (const { value } of app.stream<{ number: number }>('orders').read({ from: 'earliest' }))
       numbers.push(value.number)
     assert.equal(new Set(numbers).size, numbers.length)
+  })
+  await report.check('a stream that was trimmed before each failure has kept its newest events', async () => {
+    const { first, last, bytes } = await small.status()
+    assert.ok(first > last / 2 && bytes >= 50_000, `it has ${bytes} bytes, from ${first} to ${last}`)
   })
   await report.check('no broadcast is heard twice', () => {
     const lines = listener.out.match(/^heard \d+\n/gm)

@@ -1,6 +1,7 @@
 /** Runs real NATS servers on loopback, alone or as a cluster. */
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from '@nats-io/transport-node'
 import { freePorts, until } from '../../harness/index.ts'
@@ -28,6 +29,29 @@ export class NatsServers {
     servers.configure(config, hasJetStream)
     await servers.start()
     return servers
+  }
+
+  /**
+   * Starts three servers that all belong to JetStream. When they first start together, NATS 2.10 sometimes forms its
+   * metadata group of two, and then refuses every stream with three replicas. Such a cluster is made anew.
+   */
+  static async startCluster(directory: string) {
+    for (let attempt = 1; ; attempt++) {
+      const servers = await NatsServers.start(directory, 3)
+      const create = async () =>
+        assert.equal((await servers.api('STREAM.CREATE.probe', { name: 'probe', num_replicas: 3 })).error, undefined)
+      try {
+        await until('a stream gets three replicas', () => create().then(() => true), {
+          timeoutMs: 30_000,
+          everyMs: 250,
+        })
+        return servers
+      } catch (error) {
+        await servers.kill()
+        if (attempt === 5) throw error
+        rmSync(directory, { recursive: true })
+      }
+    }
   }
 
   get address() {
@@ -76,10 +100,12 @@ export class NatsServers {
   }
 
   /** Sends one request to JetStream's API, as another program would. */
-  async api(subject: string) {
+  async api(subject: string, body?: object) {
     const client = await connect({ servers: [...this.running.keys()].map((at) => this.hosts[at]) })
     try {
-      return (await client.request(`$JS.API.${subject}`, '', { timeout: 5_000 })).json<Record<string, never>>()
+      return (await client.request(`$JS.API.${subject}`, JSON.stringify(body) ?? '', { timeout: 5_000 })).json<
+        Record<string, never>
+      >()
     } finally {
       await client.close()
     }
