@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { flagsUpTo } from '../../execution/index.ts'
 import { NitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../../src/api/index.ts'
 import { nodeStatus, runInHarness } from './harness.ts'
@@ -80,6 +81,20 @@ test('status advises to finish an upgrade only when it has seen that all members
   const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
   for (const unseen of [{ admin: { status }, down: ['b:2'] }, { admin: { status, members } }])
     expect((await runInHarness(['status', ...endpoints], unseen)).err).toContain('Once all members run 0.10.0, restart')
+})
+
+test('status advises a limit of flags on BFT with which the next member offers the same', async () => {
+  const names = (flags: readonly number[]) => flags.map((flag) => `flag ${flag}`)
+  const offered = names(flagsUpTo(8, 'bft'))
+  const heldBack = names(flagsUpTo(Infinity, 'bft')).filter((name) => !offered.includes(name))
+  const upgraded = nodeStatus({ version: '0.3.0', offered, active: offered, heldBack })
+  const nodes = [nodeStatus({ name: 'n2', version: '0.2.0' }), upgraded]
+  const { out, err } = await runInHarness(['status', ...endpoints], {
+    admin: { status: async () => nodes.pop() ?? upgraded },
+  })
+  const limit = Number(/--flags-up-to (\d+)/.exec(err)[1])
+  expect(names(flagsUpTo(limit, 'bft'))).toEqual(offered)
+  expect(out).toContain(`flags above ${limit} held back`)
 })
 
 test('status names members that are proven to lie, each once', async () => {

@@ -127,9 +127,8 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
   const holding = answers.filter(({ heldBack = [] }) => heldBack.length > 0)
   const newest = holding.toSorted(order).at(-1)
   if (newest === undefined) return undefined
-  const [first = 0] = numbersOf(newest.heldBack ?? [])
   const older = answers.filter((one) => order(one, newest) < 0)
-  if (older.length > 0) return `Upgrade ${namesOf(older)} next, with --flags-up-to ${first - 1}.`
+  if (older.length > 0) return `Upgrade ${namesOf(older)} next, with --flags-up-to ${flagLimitOf(newest)}.`
   const when =
     areAllAsked && probes.every(answered) ? 'To finish the upgrade' : `Once all members run ${newest.version}`
   return `${when}, restart the members one by one without --flags-up-to.`
@@ -162,10 +161,15 @@ function programsOf(names: readonly string[]): readonly string[] {
  */
 function flagsOf({ active, offered, heldBack = [] }: Pick<NodeStatus, 'active' | 'offered' | 'heldBack'>): string {
   const waiting = offered.filter((name) => name.startsWith('flag ') && !active.includes(name))
-  const [first = 0] = numbersOf(heldBack)
   const offers = waiting.length > 1 ? [`flags ${numbersOf(waiting).join(', ')}`] : waiting
-  const held = heldBack.length > 1 ? [`flags above ${first - 1}`] : heldBack
+  const held = heldBack.length > 1 ? [`flags above ${flagLimitOf({ offered, heldBack })}`] : heldBack
   return [...offers.map((names) => `${names} offered`), ...held.map((names) => `${names} held back`)].join(', ')
+}
+
+/** The value of `--flags-up-to` that gives this offer. On BFT some lower flags are held back too, as they need a higher one. */
+function flagLimitOf({ offered, heldBack = [] }: Pick<NodeStatus, 'offered' | 'heldBack'>): number {
+  const [first = 0] = numbersOf(heldBack)
+  return Math.max(first - 1, ...numbersOf(offered.filter((name) => name.startsWith('flag '))))
 }
 
 function numbersOf(flags: readonly string[]): readonly number[] {
