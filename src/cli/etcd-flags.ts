@@ -46,7 +46,7 @@ export const etcdFlags: readonly (readonly [names: string, advice: string])[] = 
     'leave it out; there is no counterpart',
   ],
   ['logger log-outputs debug', 'use --log-level and --log-format'],
-  ['force-new-cluster', 'save a snapshot and restore it'],
+  ['force-new-cluster', 'run nitrostate member recover on the surviving data'],
   ['bump-revision mark-compacted', 'leave it out; every restore does this'],
 ]
 
