@@ -340,7 +340,7 @@ export interface Sync {
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */
   latch(name: BytesLike, options: LatchOptions): Latch
-  /** Runs `job` by a schedule: once in the whole cluster for each scheduled time, never twice. */
+  /** Runs `job` by a schedule: once in the whole cluster for each scheduled time. A run is repeated only after the clocks were far ahead. */
   once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob
   /**
    * Distributes items among the members of a group. An item never has two owners, and is reassigned soon after the
