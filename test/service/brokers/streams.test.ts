@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError, below, utf8 } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
-import { pause } from '../../../src/waiting/index.ts'
 import { earliest, setUp } from './apps.ts'
 
 describe('what an adapter cannot promise', () => {
