@@ -172,6 +172,33 @@ describe('pages', () => {
     expect(broken).toEqual([])
   })
 
+  test('links to a section name one of its headings', () => {
+    const pages = markdown()
+    const anchors = new Set<string>()
+    for (const page of pages) {
+      for (const [line] of outsideFences(page).filter(([one]) => /^#+ /.test(one))) {
+        const slug = line
+          .replace(/^#+ /, '')
+          .toLowerCase()
+          .replaceAll(/[^\w -]/g, '')
+          .replaceAll(' ', '-')
+        let anchor = `${page.path}#${slug}`
+        for (let repeats = 1; anchors.has(anchor); repeats++) anchor = `${page.path}#${slug}-${repeats}`
+        anchors.add(anchor)
+      }
+    }
+    const broken = pages.flatMap((page) =>
+      outsideFences(page).flatMap(([line, i]) =>
+        [...line.matchAll(/\]\((?!https?:)([^)#\s]*)(#[^)\s]+)\)/g)].flatMap(([, target, anchor]) =>
+          anchors.has((target === '' ? page.path : join(page.path, '..', target)) + anchor)
+            ? []
+            : [`${at(page, i)} ${target}${anchor} is no heading, fix the link`],
+        ),
+      ),
+    )
+    expect(broken).toEqual([])
+  })
+
   test('pages lead only to what is installed with them: pages, images and examples, not sources', () => {
     const installed = /(?:\.md|^LICENSE)$|^(?:examples|docs\/images)\//
     const elsewhere = markdown().flatMap((page) =>
