@@ -5,7 +5,7 @@
 import type { Client } from '../../../src/client/index.ts'
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
 import type { Final } from '../../../src/testing/checkers/checker.ts'
-import type { Fact, KnownRevisions } from '../../../src/testing/checkers/facts.ts'
+import type { Fact, KnownRevisions, ReadFact } from '../../../src/testing/checkers/facts.ts'
 import { AcknowledgedKept } from '../../../src/testing/checkers/store/acknowledged-kept.ts'
 import { ExactlyOnce } from '../../../src/testing/checkers/store/exactly-once.ts'
 import { Linearizable } from '../../../src/testing/checkers/store/linearizable.ts'
@@ -24,12 +24,21 @@ import type { SharedState } from '../../../src/testing/simulator/workloads/store
 import type { Cluster } from '../harness/index.ts'
 import { hangTimeoutMs } from '../harness/wait.ts'
 
+/** The part of the store's history that a record covers. */
+export interface Scope {
+  /** None of the covered keys may exist before this revision. */
+  readonly fromRevision: number
+  readonly covers: (key: string) => boolean
+}
+
 export class RunRecord implements StoreWorld {
   readonly history = new History()
-  readonly random = new SeededRandom('partitions')
+  readonly scope: Scope
+  readonly random: SeededRandom
   readonly coverage = new Coverage()
   readonly violations = new Violations()
   readonly fewSessions = false
+  readonly refusals = []
   /** The operations of this scenario use no other part of the shared state. */
   readonly shared = { known: (): KnownRevisions => ({ revision: this.revision, compactRevision: 0 }) } as SharedState
   /** The newest revision that a client was told. */
@@ -37,12 +46,18 @@ export class RunRecord implements StoreWorld {
   private readonly facts: Fact[] = []
   private values = 0
 
+  constructor(seed = 'partitions', scope: Scope = { fromRevision: 1, covers: () => true }) {
+    this.random = new SeededRandom(seed)
+    this.scope = scope
+  }
+
   note({ revision = 0 }: Operation): void {
     this.revision = Math.max(this.revision, revision)
   }
 
   tell(fact: Fact): void {
-    this.facts.push(fact)
+    if (fact.kind !== 'read') this.facts.push(fact)
+    else if (fact.asked === 0 || fact.asked >= this.scope.fromRevision) this.facts.push(withinScope(fact, this.scope))
     if (fact.kind === 'write') this.revision = Math.max(this.revision, fact.revision)
   }
 
@@ -55,14 +70,14 @@ export class RunRecord implements StoreWorld {
   }
 
   /** Runs the checkers once all clients have stopped, and resolves with the violations. */
-  async check(cluster: Cluster): Promise<readonly string[]> {
+  async check(cluster: Cluster, client?: Client): Promise<readonly string[]> {
     const { history, violations } = this
     const checkers = new Checkers(violations)
     const report = checkers.reportOf.bind(checkers)
     const truth = new OneHistory(() => this.nowMs(), report('one history'))
-    const { store } = await cluster.client()
+    const { store } = client ?? (await cluster.client())
     const { revision: last } = await store.put('end', '')
-    for (const name of cluster.running) await readHistory(name, await cluster.only(name), last, truth)
+    for (const name of cluster.running) await readHistory(name, await cluster.only(name), this.scope, last, truth)
     checkers.add(new Linearizable(report('linearizable'), report('linearizable')))
     checkers.add(new AcknowledgedKept(report('acknowledged is kept')))
     checkers.add(new ExactlyOnce(report('exactly once')))
@@ -82,10 +97,24 @@ export class RunRecord implements StoreWorld {
   }
 }
 
-async function readHistory(member: string, { store }: Client, last: number, into: OneHistory): Promise<void> {
+function withinScope(read: ReadFact, { covers }: Scope): ReadFact {
+  const { answer } = read
+  if ('refused' in answer) return read
+  const records = answer.records.filter(({ key }) => covers(key))
+  return { ...read, answer: { ...answer, records, count: answer.count - (answer.records.length - records.length) } }
+}
+
+async function readHistory(
+  member: string,
+  { store }: Client,
+  { fromRevision, covers }: Scope,
+  last: number,
+  into: OneHistory,
+): Promise<void> {
   const signal = AbortSignal.timeout(hangTimeoutMs)
-  for await (const { revision, events } of store.watch({ prefix: '', fromRevision: 1, signal })) {
-    const changes = events.map((event) => {
+  for await (const { revision, events } of store.watch({ prefix: '', fromRevision, signal })) {
+    const covered = events.filter((event) => covers(event.keyText()))
+    const changes = covered.map((event) => {
       const { createRevision = 0, version = 0, lease = 0 } = event.entry ?? {}
       return {
         type: event.type,

@@ -54,13 +54,18 @@ interface Worker {
 }
 
 export class Workload {
-  readonly record = new RunRecord()
+  readonly record: RunRecord
   /** The failed requests of the clients that have all endpoints. */
   readonly failures: { readonly startMs: number; readonly what: string }[] = []
   private readonly workers: Worker[] = []
   private readonly loops: Promise<void>[] = []
   private readonly watches: { readonly name: string; readonly batches: SeenBatch[] }[] = []
+  private readonly watching = new AbortController()
   private isStopping = false
+
+  constructor(record = new RunRecord()) {
+    this.record = record
+  }
 
   /** Writes, reads, runs transactions and watches, all with default options. */
   addClient(name: string, client: Client): void {
@@ -81,13 +86,17 @@ export class Workload {
     const batches: SeenBatch[] = []
     this.workers.push({ kind: 'watch', succeededAtMs })
     this.watches.push({ name, batches })
+    const { fromRevision, covers } = this.record.scope
+    const { signal } = this.watching
     const read = async (): Promise<void> => {
-      for await (const batch of store.watch({ prefix: '', fromRevision: 1, prev: true })) {
-        batches.push(seenBatch(batch))
+      for await (const { revision, events } of store.watch({ prefix: '', fromRevision, prev: true, signal })) {
+        batches.push(seenBatch({ revision, events: events.filter((event) => covers(event.keyText())) }))
         succeededAtMs.push(performance.now())
       }
     }
-    read().catch((error: unknown) => this.failed(performance.now(), `watch of ${name}`, error))
+    read().catch((error: unknown) => {
+      if (!signal.aborted) this.failed(performance.now(), `watch of ${name}`, error)
+    })
   }
 
   private async loop(
@@ -138,13 +147,14 @@ export class Workload {
     await Promise.all(this.loops)
   }
 
-  /** Waits until the watches have all that clients were told, and adds them to the record. */
+  /** Waits until the watches have all that clients were told, adds them to the record, and ends them. */
   async recordWatches(): Promise<void> {
-    const { revision } = this.record
+    const { revision, scope } = this.record
     for (const { name, batches } of this.watches) {
       await until(`the watch of ${name} reaches ${revision}`, () => (batches.at(-1)?.revision ?? 0) >= revision)
-      const asked = { matches: () => true, filter: undefined, prev: true, from: 1 }
+      const asked = { matches: () => true, filter: undefined, prev: true, from: scope.fromRevision }
       this.record.tell({ kind: 'watch', watch: { ...asked, name, batches: [...batches], until: revision } })
     }
+    this.watching.abort()
   }
 }
