@@ -5,7 +5,8 @@
  *
  * It builds the project, then runs short versions of the benchmarks and scenarios, and `npm test`, one at a time. The
  * machine should be idle. `--list` shows the groups, limits and commands without running them. `--long` adds the steps
- * that take minutes each. The exit code is 1 if a figure is over its limit or a command has failed.
+ * that take minutes each, and the soak of an hour. The exit code is 1 if a figure is over its limit or a command has
+ * failed.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -110,9 +111,9 @@ async function measure(step: Step, name: string): Promise<Row[]> {
   return [...rowsOf(wanted, outcome), ...left]
 }
 
-async function outcomeOf({ command, budgets, how }: Step, name: string): Promise<Outcome> {
+async function outcomeOf({ command, budgets, how, timeoutMs }: Step, name: string): Promise<Outcome> {
   const [first] = budgets as [Budget]
-  const outcome = await run(command, name, how === 'long' ? timeoutsMs.long : timeoutsMs.short)
+  const outcome = await run(command, name, timeoutMs ?? (how === 'long' ? timeoutsMs.long : timeoutsMs.short))
   if (how !== 'timed') return outcome
   return { ...outcome, readings: [{ name: first.name, values: [outcome.seconds], remark: '' }] }
 }

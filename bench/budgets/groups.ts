@@ -24,6 +24,8 @@ export interface Step {
    * the figure is its duration.
    */
   readonly how?: 'long' | 'timed'
+  /** Replaces the usual time after which the command is considered hung. */
+  readonly timeoutMs?: number
   /** A program that must be in `PATH`, or the release. */
   readonly needs?: Prerequisite
 }
@@ -110,6 +112,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
     long(needing('chromium', e2e('dashboard crowd', memory.floodedPage, reactions.shownFlood))),
     long(needing(limits.release, e2e('upgrade', reactions.replacement))),
   ],
+  soak: [{ ...long(e2e('soak --minutes 60', ...Object.values(limits.soak))), timeoutMs: 75 * 60_000 }],
   tests: [{ command: 'npm test', budgets: [limits.unitTests], how: 'timed' }],
 }
 

@@ -153,4 +153,14 @@ export const memory = {
   floodedPage: below(20, 'MB', "the dashboard's heap under a flood of writes"),
 }
 
+/** How much a figure of the soak may grow from the middle third of the run to the last third. */
+export const soak = {
+  liveMemory: atMost(5, '%', 'growth of heap and buffers after a garbage collection'),
+  residentMemory: atMost(10, '%', 'growth of resident memory'),
+  disk: atMost(10, '%', 'growth of a data directory or of the backups'),
+  descriptors: atMost(10, '%', 'growth of open descriptors'),
+  medianLatency: atMost(25, '%', 'growth of the median latency'),
+  tailLatency: atMost(50, '%', 'growth of the 99th percentile of latency'),
+}
+
 export const unitTests = atMost(120, 's', '`npm test`')

@@ -1,6 +1,6 @@
 /**
- * Preloaded into the gateway by the Yjs benchmark. On each SIGUSR2 it runs a full garbage collection and prints the
- * process's memory.
+ * Preloaded into the processes that the Yjs benchmark and the scenario `soak` measure. On each SIGUSR2 it runs a full
+ * garbage collection and prints the process's memory.
  */
 let reports = 0
 process.on('SIGUSR2', () => {

@@ -58,6 +58,7 @@ const scripts: Readonly<Record<string, string>> = {
   run: 'services under runners and behind the gateway, while any of them is killed',
   apps: 'projects of Next.js, Express, Socket.IO, NestJS, pnpm and Yarn under a runner; needs chromium',
   dashboard: 'the pages of the dashboard in a browser; needs chromium',
+  soak: 'an hour of steady use with restarts and backups; memory, disk, descriptors and latency over time',
   day: 'one day with all parts, by the lines of the installed manual; needs chromium and etcdctl',
 }
 
@@ -83,6 +84,7 @@ const minutes: Readonly<Partial<Record<string, string>>> = {
   exhaustion: '4',
   documents: '3',
   liar: '3',
+  soak: '62',
 }
 
 const [list, ...options] = process.argv.slice(2).flatMap((word) => word.split(/(?<=^--consensus)=/))

@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly hosts?: Readonly<Record<string, string>>
   /** Further arguments of every server. */
   readonly args?: readonly string[]
+  /** Further environment variables of every server. */
+  readonly environment?: Readonly<Record<string, string>>
   /** Data directories that are not `directory/NAME`. */
   readonly dataDirs?: Readonly<Record<string, string>>
   /** Provides the credentials of clients, if the cluster requires them. */
@@ -155,7 +157,7 @@ export class Cluster {
       args: this.command(name),
       logPath: this.logPath(name),
       main: options.main ?? (this.bft !== undefined && isLiar(name) ? this.bft.liarMain : this.main),
-      ...(options.environment === undefined ? {} : { environment: options.environment }),
+      environment: { ...this.options.environment, ...options.environment },
       ...(options.wrapper === undefined ? {} : { wrapper: options.wrapper }),
     })
     place.process = process

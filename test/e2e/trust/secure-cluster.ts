@@ -16,6 +16,8 @@ export interface SecureClusterOptions {
   readonly directory: string
   /** Further arguments of every server. */
   readonly args?: readonly string[]
+  /** Further environment variables of every server. */
+  readonly environment?: Readonly<Record<string, string>>
   /** Addresses that members advertise in place of their listen addresses. */
   readonly advertised?: Readonly<Record<string, (cluster: Cluster) => Promise<string>>>
   /** With `--consensus bft`: further patches to the liar's build. */
@@ -34,6 +36,7 @@ export class SecureCluster {
   static async start({
     directory,
     args = [],
+    environment = {},
     advertised = {},
     lies = [],
   }: SecureClusterOptions): Promise<SecureCluster> {
@@ -45,6 +48,7 @@ export class SecureCluster {
       directory,
       ...(isBft() ? { founders: names, lies } : { founders: [first], others }),
       args: ['--tls', 'on', ...args],
+      environment,
       entering,
     })
     const closed = new SecureCluster(cluster, directory)

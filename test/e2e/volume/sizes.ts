@@ -28,7 +28,7 @@ function kibibytes(status: string, field: string): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0)
 }
 
-function directoryBytes(path: string): number {
+export function directoryBytes(path: string): number {
   let sum = 0
   for (const entry of readdirSync(path, { withFileTypes: true })) {
     const inner = join(path, entry.name)
