@@ -4,7 +4,7 @@
  */
 import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect } from 'nitrostate/client'
+import { connect } from 'nitrostate'
 
 export interface EditorsResult {
   readonly edits: number
