@@ -62,10 +62,12 @@ export async function strangers({ report, directory }: ScenarioContext): Promise
         cpSync(theirs.at('n3').dataDir, join(directory, 'mixed'), { recursive: true })
         const aside = ours.setAside('n3')
         cpSync(join(directory, 'mixed'), ours.at('n3').dataDir, { recursive: true })
-        ours.start('n3')
+        // The log of n1 already has the refusal of another stranger.
+        const logged = ours.server('n1').stderr.length
+        await ours.start('n3').wrote(/"listening"/)
         const said = await until(
           'n1 refuses the stranger',
-          () => /WrongCluster[^"]*","reason":"([^"]*)/.exec(ours.server('n1').stderr)?.[1],
+          () => /WrongCluster[^"]*","reason":"([^"]*)/.exec(ours.server('n1').stderr.slice(logged))?.[1],
         )
         await mine.store.put('whose', 'still ours')
         const lone = await connect({ endpoints: ours.endpoints(['n3']), followLeader: false })
