@@ -53,12 +53,15 @@ test('producers that append one event and close keep the stream at its size', as
 })
 
 test('the sizes of events that a restore has lost do not count', async () => {
-  const { open, stored, time } = setUpJobs()
+  const { open, stored, time, size } = setUpJobs()
+  await open().fill(21)
+  const backup = structuredClone(stored())
   await open().fill(40, 20_000)
   await time.pass(1_000)
-  Object.assign(stored(), { next: 1, events: [] })
-  await open().fill(150, 1_000)
-  expect(stored().events.length).toBeGreaterThan(95)
+  Object.assign(stored(), backup)
+  await open().fill(1)
+  await time.pass(1_000)
+  expect(size()).toBeGreaterThanOrEqual(retainBytes)
 })
 
 test('a broker that refuses to drop events is reported', async () => {
