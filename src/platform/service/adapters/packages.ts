@@ -56,7 +56,8 @@ function importAs(path: string, specifier: string): Promise<unknown> {
 /** Whether this package or file is missing, rather than one that it imports. */
 function isMissing(error: unknown, target: string): boolean {
   const { code } = Object(error) as { readonly code?: unknown }
-  const names = [packageOf(target), target]
+  // Node names a file by its path, and Vite's module runner by its URL.
+  const names = [packageOf(target), target, pathToFileURL(target).href]
   return String(code).endsWith('MODULE_NOT_FOUND') && names.some((one) => messageOf(error).includes(`'${one}'`))
 }
 
