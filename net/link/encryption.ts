@@ -12,6 +12,8 @@ export interface Credentials {
 
 /** The certificate that a listener presents and the authorities that it trusts. To change them, create a new object. */
 export interface ListenerCredentials extends Credentials {
+  /** A second certificate, with another type of key. A client gets the one that it supports. */
+  readonly alternative?: Credentials | undefined
   /** The certificate authorities accepted for client certificates, in PEM. */
   readonly authorities: readonly string[]
   /** 48 bytes. Listeners that share them resume each other's sessions. Undefined: keys of this process. */

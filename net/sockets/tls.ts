@@ -187,16 +187,12 @@ export class TlsListener {
   }
 }
 
-function contextOptions({
-  key,
-  certificates: cert,
-  authorities,
-  ticketKeys,
-}: ListenerCredentials): SecureContextOptions {
-  // Pass the list even if it is empty. Otherwise any certificate from a public CA would be accepted.
+function contextOptions(credentials: ListenerCredentials): SecureContextOptions {
+  const { key, certificates, alternative, authorities, ticketKeys } = credentials
   return {
-    key,
-    cert,
+    key: alternative === undefined ? key : [key, alternative.key],
+    cert: alternative === undefined ? certificates : [certificates, alternative.certificates],
+    // Pass the list even if it is empty. Otherwise any certificate from a public CA would be accepted.
     ca: [...authorities],
     minVersion,
     sessionIdContext,

@@ -11,6 +11,8 @@ import { NitroError, messageOf } from '../../base/index.ts'
 export interface OperatorPair {
   readonly key: string
   readonly certificates: string
+  /** Such as `rsa` or `ec`. */
+  readonly keyType: string | undefined
   /** The expiry, as wall-clock time in ms since 1970. */
   readonly endMs: number
   /** The host names and wildcards that the certificate is for, in lower case. */
@@ -58,6 +60,7 @@ export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: n
   await checkUse(pair)
   return {
     ...pair,
+    keyType: key.asymmetricKeyType,
     endMs,
     names: namesOf(own),
     covers: (host) => own.checkHost(host) !== undefined,

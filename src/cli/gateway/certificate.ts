@@ -82,13 +82,27 @@ function chooserOf(
   // The dashboard answers to the names of the default certificate, so the domain of a website must not be among them.
   const fallback: Certificate | undefined = own ?? (first && { ...first, covers: () => false })
   if (fallback === undefined) return undefined
-  const byName = new Map<string, OperatorPair>()
-  for (const pair of own === undefined ? others : [own, ...others]) {
-    for (const name of pair.names) if (pair.endMs > (byName.get(name)?.endMs ?? 0)) byName.set(name, pair)
+  const byName = new Map<string, OperatorPair[]>()
+  for (const pair of (own === undefined ? others : [own, ...others]).toSorted((a, b) => b.endMs - a.endMs)) {
+    for (const name of pair.names) byName.set(name, [...(byName.get(name) ?? []), pair])
   }
+  const isValid = ({ endMs }: OperatorPair): boolean => endMs >= wallMs()
   return (host = '') => {
     const name = host.toLowerCase().replace(/\.$/, '')
-    const fitting = [name, name.replace(/^[^.]+/, '*')].flatMap((one) => byName.get(one) ?? [])
-    return fitting.find(({ endMs }) => endMs >= wallMs()) ?? fitting[0] ?? fallback
+    const fitting = [name, name.replace(/^[^.]+/, '*')].map((one) => byName.get(one) ?? [])
+    const [best, ...rest] = fitting.find((pairs) => pairs.some(isValid)) ?? fitting.flat()
+    if (best === undefined) return fallback
+    const alternative = rest.find((pair) => isValid(pair) && pair.keyType !== best.keyType)
+    return alternative === undefined ? best : combined(best, alternative)
   }
+}
+
+const combinations = new WeakMap<OperatorPair, WeakMap<OperatorPair, Certificate>>()
+
+/** Returns the same object for the same pairs, because a listener builds a TLS context for each new one. */
+function combined(best: OperatorPair, alternative: OperatorPair): Certificate {
+  const known = combinations.get(best) ?? new WeakMap<OperatorPair, Certificate>()
+  const both = known.get(alternative) ?? { ...best, alternative }
+  combinations.set(best, known.set(alternative, both))
+  return both
 }

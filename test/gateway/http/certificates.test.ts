@@ -77,6 +77,29 @@ test('each domain gets its certificate in any layout, but the dashboard does not
   expect([await status('a.example', gateway.dashboardAddress), warnings]).toEqual([403, []])
 })
 
+test('a name with an RSA and an ECDSA certificate serves callers that support only one, until that expires', async () => {
+  await issue('a.example', 'live/ec.crt', 'live/ec.key', { endMs: Date.UTC(2300) })
+  await issue('a.example', 'live/rsa.crt', 'live/rsa.key', { endMs: Date.UTC(2200), rsaBits: 2048 })
+  const { certificate, reload } = await watch()
+  const world = await new GatewayWorld().open()
+  onTestFinished(() => world.close())
+  const { address } = await world.gateway({ certificate })
+  const connects = (sigalgs) =>
+    new Promise((resolve) => {
+      const options = { ca: authority.certificate, servername: 'a.example', sigalgs, agent: false }
+      get(`https://${address}/`, options, (response) => resolve(response.resume().socket.authorized)).on('error', () =>
+        resolve(false),
+      )
+    })
+  const both = () => Promise.all(['ecdsa_secp256r1_sha256', 'rsa_pss_rsae_sha256'].map(connects))
+  expect(await both()).toEqual([true, true])
+  const before = certificate('a.example')
+  await reload()
+  expect(certificate('a.example')).toBe(before)
+  wallMs = Date.UTC(2250)
+  expect(await both()).toEqual([true, false])
+})
+
 test('validity counts first, then an exact name, then the expiry; other hosts get --cert-file', async () => {
   const own = await issue('api.example', 'own.pem', 'own.pem')
   const wildcard = await issue('*.shop.example', 'live/a.crt', 'live/a.key')

@@ -9,7 +9,7 @@ import { pause } from '../../../waiting/index.ts'
 import type { GatewayPorts } from './catalog/ports.ts'
 
 /** A certificate that browsers trust, with its private key. */
-export interface Certificate extends Credentials {
+export interface Certificate extends Credentials, Pick<ListenerCredentials, 'alternative'> {
   /** Whether the certificate is valid for this host name. */
   covers(host: string): boolean
 }
@@ -46,7 +46,8 @@ export function encryptionOf(address: string, certificate: Certificates): Encryp
   const credentials = new WeakMap<Certificate, ListenerCredentials>()
   const named = (host?: string): ListenerCredentials => {
     const current = certificate(host)
-    const shown = credentials.get(current) ?? { key: current.key, certificates: current.certificates, authorities: [] }
+    const { key, certificates, alternative } = current
+    const shown = credentials.get(current) ?? { key, certificates, alternative, authorities: [] }
     credentials.set(current, shown)
     return shown
   }
