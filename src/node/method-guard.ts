@@ -8,6 +8,7 @@ import type { MethodGuard } from '../../execution/index.ts'
 import { defaultCallTimeoutMs } from '../replica/index.ts'
 import { nodeFiles } from '../storage/index.ts'
 import { ContainingGuard } from './guards/containing-guard.ts'
+import { guardDateFormats } from './guards/date-formats.ts'
 import { alwaysGuarded, guardedIfStrict } from './guards/functions.ts'
 import { guardModuleExports } from './guards/module-exports.ts'
 import { SwappingGuard } from './guards/swapping-guard.ts'
@@ -34,7 +35,10 @@ const processWarnings: Pick<Logger, 'warn'> = {
 export function guardOf(options: NodeOptions, logger: Logger, clock: Clock, restart?: string): MethodGuard | undefined {
   const { programs = [], checkPrograms = false, ports } = options
   if (programs.every((program) => program.isDeployed === true)) return undefined
-  if (ports?.guard === undefined) guardModuleExports(checkPrograms)
+  if (ports?.guard === undefined) {
+    guardModuleExports(checkPrograms)
+    guardDateFormats()
+  }
   const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
   if (!isRealNode) return inner
   return new ContainingGuard(

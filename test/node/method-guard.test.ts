@@ -5,11 +5,11 @@ import fs from 'node:fs'
 import os from 'node:os'
 import { pino } from 'pino'
 import { describe, expect, test, vi } from 'vitest'
-import { encodeValue, isNitroError } from '../../base/index.ts'
+import { encodeValue, isNitroError, silentLogger, systemClock } from '../../base/index.ts'
 import { defineProgram, flagsUpTo } from '../../execution/index.ts'
 import type { Method } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
-import { methodGuard, strictMethodGuard } from '../../src/node/method-guard.ts'
+import { guardOf, methodGuard, strictMethodGuard } from '../../src/node/method-guard.ts'
 import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
@@ -156,6 +156,19 @@ describe('with flag 11', () => {
     await expect(node.programs.user.put()).rejects.toMatchObject({ details: { what: 'a request to a node or client' } })
     await node.store.put('other', 'v')
     expect(await node.store.get('k')).toBeUndefined()
+  })
+
+  test("a formatter without a date shows the log's time, but only in a method", () => {
+    const formatter = new Intl.DateTimeFormat('en-US', { year: 'numeric', timeZone: 'UTC' })
+    guardOf({ programs: [{ name: 'user', version: 1, methods: {} }] }, silentLogger, systemClock)
+    const times = { index: 1, logTime: 0, wallTime: Date.UTC(1980) }
+    methodGuard.enter({ program: 'user', method: 'method', times, hasProgramsFlag: true })
+    const { format } = formatter
+    const years = [format(), formatter.formatToParts()[0].value, format(0)]
+    methodGuard.leave()
+    expect(years).toEqual(['1980', '1980', '1970'])
+    expect(formatter.format).toBe(format)
+    expect(format()).not.toBe('1980')
   })
 
   test('a method that waits for the clock is refused', () => {
