@@ -1,4 +1,4 @@
-/** For which true receipts a verifying client leaves a member, because the member can cause them again and again. */
+/** How a verifying client treats a faulty signer, and true receipts that a member can cause again and again. */
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError } from '../../base/index.ts'
 import { errorResult, okStatus } from '../../execution/codec.ts'
@@ -26,26 +26,31 @@ function answerWith(outcomes) {
   return writer.take()
 }
 
+function senderWith({ submit, doubt, ...others }) {
+  const link = { address: 'n1:1', connectionOfMember: () => ({ submit, abandonRequests: () => undefined }) }
+  const scheduler = { endOfTurn: queueMicrotask, after: () => ({ cancel: () => undefined }) }
+  return new FrameSender({
+    settings: {
+      ports: { clock: { monotonicMs: () => 0 }, random: seededRandom(1), scheduler },
+      logger: { debug: () => undefined, warn: () => undefined },
+    },
+    clusterId,
+    signer,
+    proofs: ports,
+    links: { all: [link], doubt },
+    light: { trusted: epochs },
+    left: () => undefined,
+    ...others,
+  })
+}
+
 /** Sends a frame with a command for each outcome, and resolves with whether its member is left for the answer. */
 async function isLeftFor(outcomes) {
   let isDoubted = false
   const answered = []
   await new Promise((resolve) => {
     const submit = (_, owner) => resolve(owner.completed(0, answerWith(outcomes)))
-    const link = { address: 'n1:1', connectionOfMember: () => ({ submit, abandonRequests: () => undefined }) }
-    const scheduler = { endOfTurn: queueMicrotask, after: () => ({ cancel: () => undefined }) }
-    const sender = new FrameSender({
-      settings: {
-        ports: { clock: { monotonicMs: () => 0 }, random: seededRandom(1), scheduler },
-        logger: { debug: () => undefined, warn: () => undefined },
-      },
-      clusterId,
-      signer,
-      proofs: ports,
-      links: { all: [link], doubt: () => (isDoubted = true) },
-      light: { trusted: epochs },
-      left: () => undefined,
-    })
+    const sender = senderWith({ submit, doubt: () => (isDoubted = true) })
     for (const at of outcomes.keys()) {
       sender.submit({
         isUrgent: false,
@@ -85,4 +90,15 @@ test.each([
   ['the date for the next open', [refusal('Unavailable', { date: 3 })]],
 ])('a member is kept for a receipt that shows %s', async (_, outcomes) => {
   expect(await isLeftFor(outcomes)).toBe(false)
+})
+
+test.each([
+  ['DER', new Uint8Array(71), 'not DER'],
+  ['an ArrayBuffer', new ArrayBuffer(64), 'must return a Uint8Array'],
+])('a signer that returns %s is told what to return', async (_, signature, advice) => {
+  const sender = senderWith({ signer: { ...signer, sign: async () => signature } })
+  const error = await new Promise((resolve) =>
+    sender.submit({ isUrgent: false, sizeBytes: 1, isOpen: () => true, encode: () => commandAt(0), failed: resolve }),
+  )
+  expect(error).toMatchObject({ code: 'AuthFailed', message: expect.stringContaining(advice) })
 })

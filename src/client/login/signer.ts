@@ -1,4 +1,5 @@
 /** The interface by which a client that verifies gets its user's key, and keeps what it has learned about the cluster. */
+import { NitroError, isBytes } from '../../../base/index.ts'
 
 /** Signs the commands of one user. */
 export interface Signer {
@@ -15,4 +16,12 @@ export interface Signer {
   remember?(known: { readonly epoch: number; readonly endpoints?: readonly string[] | undefined }): Promise<void>
   /** The key is that of an invite, so it can do nothing but redeem it. */
   readonly isInvite?: boolean | undefined
+}
+
+/** Returns what {@link Signer.sign} has returned. Throws `InvalidArgument` if it has another form, such as the DER of a key service. */
+export function checkSignature(signature: unknown): Uint8Array {
+  if (!isBytes(signature)) throw new NitroError('InvalidArgument', 'sign must return a Uint8Array')
+  if (signature.length === 64) return signature
+  const message = `sign returned ${signature.length} bytes; it must return r and s in 64 bytes (IEEE P1363, not DER)`
+  throw new NitroError('InvalidArgument', message)
 }

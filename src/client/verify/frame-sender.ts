@@ -21,6 +21,7 @@ import { checkAnswer, decodeReceiptedAnswer } from '../../proofs/index.ts'
 import type { Epochs, Outcome, ProofPorts, ProvenAnswer, SentFrame } from '../../proofs/index.ts'
 import { errorOfResult, isRetryable } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'
+import { checkSignature } from '../login/signer.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import type { LightClient } from './light-client.ts'
@@ -214,7 +215,7 @@ export class FrameSender {
     const { clusterId, signer } = this.options
     try {
       const body = encodeFrameBody(frame)
-      return encodeFrameCommand(body, await signer.sign(frameTextToSign(clusterId, body)))
+      return encodeFrameCommand(body, checkSignature(await signer.sign(frameTextToSign(clusterId, body))))
     } catch (cause) {
       const message = `the key of ${frame.user} did not sign: ${asNitroError(cause).message}`
       this.finish(frame)
