@@ -108,3 +108,18 @@ test('a client learns which feature flag is not on', async () => {
     /^Timeout: .*documents need flag 4, which is not in force yet/,
   )
 })
+
+test('a document that is opened a moment before its flag is on waits for it', async () => {
+  const { world } = users
+  const peers = { a: 'a:1', b: 'b:1', c: 'c:1' }
+  world.usual = { flagsUpTo: 3 }
+  for (const node of await world.form('a', 'b', 'c')) await node.close()
+  world.usual = {}
+  users.nodes = await Promise.all(['a', 'b'].map((name) => world.open(name, { peers })))
+  await users.nodes[0].ready()
+  await using client = await clientOf('a')
+  const opened = Promise.allSettled([client, users.nodes[0]].map(({ store }) => store.doc('notes')))
+  await world.pass(1_000)
+  users.nodes.push(await world.open('c', { peers }))
+  expect(await opened).toMatchObject([{ status: 'fulfilled' }, { status: 'fulfilled' }])
+})

@@ -231,10 +231,10 @@ export class Intake {
     if (!machine.activation.flagOn(flag)) throw this.flagOffError(flag, program)
   }
 
-  /** A new BFT cluster is ready a moment before its flags are on, so a read of documents must be retried there. */
+  /** A new cluster can be ready a moment before its flags are on, so a read of documents must be retried. */
   private checksFlagOfQuery(flag: number): boolean {
     if (flag >= firstExplainedFlag) return true
-    return flag === documentsFlag && this.options.isBft && !this.options.isLacking(flag)
+    return flag === documentsFlag && !this.options.isLacking(flag)
   }
 
   /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
