@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { headingsOf } from '../scripts/api/outline.ts'
 import { errorCodes, metricTable } from '../base/index.ts'
 import { exportedByPackage } from './exports.ts'
 import type { Declared } from './exports.ts'
@@ -176,15 +177,9 @@ describe('pages', () => {
     const pages = markdown()
     const anchors = new Set<string>()
     for (const page of pages) {
+      const headingOf = headingsOf(page.path)
       for (const [line] of outsideFences(page).filter(([one]) => /^#+ /.test(one))) {
-        const slug = line
-          .replace(/^#+ /, '')
-          .toLowerCase()
-          .replaceAll(/[^\w -]/g, '')
-          .replaceAll(' ', '-')
-        let anchor = `${page.path}#${slug}`
-        for (let repeats = 1; anchors.has(anchor); repeats++) anchor = `${page.path}#${slug}-${repeats}`
-        anchors.add(anchor)
+        anchors.add(`${page.path}#${headingOf(line.replace(/^#+ /, '')).anchor}`)
       }
     }
     const broken = pages.flatMap((page) =>

@@ -49,7 +49,7 @@ export function outline(entry: EntryPoint): Page {
 }
 
 /** Gives the headings of a page the anchors that GitHub does, which numbers the repeated ones. Call it in the page's order. */
-function headingsOf(file: string): (title: string) => Heading {
+export function headingsOf(file: string): (title: string) => Heading {
   const counts = new Map<string, number>()
   return (title) => {
     const slug = title
