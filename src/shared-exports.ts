@@ -18,3 +18,4 @@ export type {
 export type * from './api/index.ts'
 export { del, get, key, keys, put, range, txn, unchanged } from './store/index.ts'
 export { plainSync } from './sync/index.ts'
+export type { PlainSyncOptions } from './sync/index.ts'

@@ -4,6 +4,7 @@
  */
 export { groupOf } from './names.ts'
 export { plainSync } from './plain.ts'
+export type { PlainSyncOptions } from './plain.ts'
 export { EngineSync, createSync } from './sync.ts'
 export { cronLater } from './schedule.ts'
 export type { SyncPorts } from './ports.ts'
