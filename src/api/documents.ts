@@ -40,6 +40,11 @@ export interface DocumentOptions extends RequestOptions {
   readonly initial?: ((doc: DocumentChanges) => void) | undefined
   /** Attaches a new document to this lease, so that it is deleted when the lease ends. */
   readonly lease?: number | undefined
+  /**
+   * Which edits the open document keeps in memory: `all` since it was opened (the default), or about the `recent` ones that
+   * the cluster keeps. `recent` empties the undo stacks whenever it drops edits, and cannot be used with `storage`.
+   */
+  readonly history?: 'all' | 'recent' | undefined
 }
 
 /**

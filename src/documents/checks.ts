@@ -12,10 +12,13 @@ function check(isSound: boolean, message: string): void {
 }
 
 /** Throws `InvalidArgument` unless these are options of `doc`. */
-export function checkDocumentOptions({ initial, lease = 0, ...request }: DocumentOptions): void {
+export function checkDocumentOptions(options: DocumentOptions, hasStorage: boolean): void {
+  const { initial, lease = 0, history, ...request } = options
   if (initial !== undefined) checkFunction(initial, 'initial')
   checkCount(lease, 'lease')
   requestRules.check(request, 'doc')
+  check(['all', 'recent'].includes(history ?? 'all'), "history must be 'all' or 'recent'")
+  check(history !== 'recent' || !hasStorage, "history must be 'all' with storage, because offline changes build on it")
 }
 
 /** Throws `InvalidArgument` unless these are options of `docs`. */

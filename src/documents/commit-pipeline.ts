@@ -78,6 +78,8 @@ export class CommitPipeline {
   readonly barred = new Map<number, number>()
   /** How far the local clock is ahead of the cluster's, as learned from the last refusal for that reason. */
   aheadMs = 0
+  /** The total size of the committed updates that have arrived. */
+  committedBytes = 0
   /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
   private doubtedAt: number | undefined
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
@@ -109,6 +111,7 @@ export class CommitPipeline {
 
   /** Applies committed updates to the working copy. Throws as `Doc.apply`. */
   applyCommitted(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
+    for (const { length } of updates) this.committedBytes += length
     this.sharing?.heard(updates, revision)
     if (updates.length === 1 && this.isEcho(updates[0] as Uint8Array)) return
     this.parts.journal?.bufferCommitted(updates)

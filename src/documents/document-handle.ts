@@ -25,6 +25,7 @@ import { CommitPipeline } from './commit-pipeline.ts'
 import { checkCount } from './checks.ts'
 import { Events } from './events.ts'
 import { ExclusiveChanges } from './exclusive.ts'
+import { HistoryTrimmer } from './history-trimmer.ts'
 import { DocumentWatcher } from './watcher.ts'
 import type { InitialContent } from './initial-content.ts'
 import { DocumentPersistence } from './offline/persistence.ts'
@@ -52,6 +53,7 @@ export interface DocumentHandleParts {
   readonly lease: number
   /** The document in local storage, if the client has any. */
   readonly stored: StoredDocument | undefined
+  readonly trimsHistory: boolean
   /** Whether background sync opened the document, and not an application. */
   readonly isBackground: boolean
   readonly closed: () => void
@@ -77,6 +79,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   private ownPresence: DocumentPresence | undefined
   private exclusiveChanges: ExclusiveChanges | undefined
   private readonly persistence: DocumentPersistence | undefined
+  private readonly trimmer: HistoryTrimmer | undefined
 
   constructor(parts: DocumentHandleParts, { created, revision, open }: StartState) {
     super()
@@ -115,6 +118,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     )
     const lost = (copy: Doc): void => this.reportLost(copy, goneError())
     this.persistence = stored && new DocumentPersistence(this.pipeline, stored, ports, parts.isBackground, lost)
+    this.trimmer = parts.trimsHistory ? new HistoryTrimmer(this.pipeline) : undefined
     this.watcher = new DocumentWatcher(log.engine, name, {
       merged: (updates, at) => this.merged(updates, at),
       created: (at) => this.pipeline.committedInto(at, () => undefined),
@@ -227,6 +231,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Records that the working copy is complete up to this revision. */
   hasReached(revision: number): void {
     this.reached = Math.max(this.reached, revision)
+    this.trimmer?.check()
   }
 
   /** Reads the missing changes, then resumes the watch. */

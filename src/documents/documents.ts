@@ -62,7 +62,7 @@ export class Documents implements DocumentStore {
 
   async doc(given: BytesLike, options: DocumentOptions = {}): Promise<LiveDocument> {
     const key = keyOf(given)
-    checkDocumentOptions(options)
+    checkDocumentOptions(options, this.maintenance !== undefined)
     const name = latin1(utf8(key))
     this.wanted.push(name)
     try {
@@ -88,6 +88,7 @@ export class Documents implements DocumentStore {
       ports,
       lease,
       stored,
+      trimsHistory: options.history === 'recent',
       isBackground,
       closed,
       rooms: () => this.openRooms(),

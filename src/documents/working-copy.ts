@@ -143,7 +143,8 @@ export class WorkingCopy {
     if (patches.length > 0) this.notifications.push({ origin: 'remote', patches })
   }
 
-  private put(doc: Doc): void {
+  /** Replaces the `Doc` without computing patches. */
+  put(doc: Doc): void {
     this.unlisten()
     this.generation++
     this.present = doc

@@ -259,7 +259,7 @@ export const leaseRules = new OptionRules<SessionOptions>({ ttlMs: 'number', id:
 export const timeToLiveRules = new OptionRules<TimeToLiveOptions>({ keys: 'boolean', ...read })
 
 export const docRules = new OptionRules<DocumentOptions>(
-  { initial: 'function', lease: 'number', ...request },
+  { initial: 'function', history: 'string', lease: 'number', ...request },
   { unsupported: [expiry] },
 )
 const onlyPrefix: UnsupportedOptions = {

@@ -17,7 +17,8 @@ const editLength = 200
 const everyMs = 250
 const timeoutMs = 60_000
 
-const open = async () => (await connect({ timeoutMs, connectTimeoutMs: timeoutMs })).store.doc(process.argv[2])
+const open = async () =>
+  (await connect({ timeoutMs, connectTimeoutMs: timeoutMs })).store.doc(process.argv[2], { history: 'recent' })
 const notes = [await open(), await open(), await open()]
 const latenciesMs: number[] = []
 let [edits, revision] = [0, 0]

@@ -1,0 +1,112 @@
+/** Documents that are opened with `history: 'recent'`. */
+import { expect, onTestFinished, test } from 'vitest'
+import { Doc } from '../../crdt/index.ts'
+import { seededRandom } from '../net/schedulers.ts'
+import { World } from '../node/world.ts'
+import { Fixture } from './fixture.ts'
+
+const eventsOf = (note) => note.pipeline.copy.doc.events
+const forgetAll = (doc) => doc.settle(doc.version())
+const image = new Uint8Array(70_000)
+
+function setUp(seed) {
+  const fixture = new Fixture(seed)
+  const { time } = fixture
+  const open = (history) => time.until(fixture.process(null).documents.doc('n', { history }))
+  const wait = (ms = 50) => time.until(new Promise((resolve) => time.after(ms, resolve)))
+  const commit = async (note, run) => {
+    await time.until(note.change(run).anchored())
+    await wait()
+  }
+  return { fixture, log: fixture.log, open, wait, commit }
+}
+
+test('only a document that asks for it drops what the cluster has discarded, and no listener notices', async () => {
+  const { log, open, commit } = setUp()
+  const [recent, usual] = [await open('recent'), await open()]
+  const body = recent.text('body')
+  await commit(recent, (doc) => doc.text('body').insert(0, 'x'.repeat(1000)))
+  log.fold('n', forgetAll)
+  const origins = []
+  recent.on('change', ({ origin }) => origins.push(origin))
+  await commit(usual, (doc) => doc.map('m').set('image', image))
+  expect([eventsOf(recent), eventsOf(usual), origins]).toEqual([1, 1001, ['remote']])
+  await commit(recent, (doc) => doc.text('body').delete(2, 998))
+  expect([body.toString(), usual.text('body').toString()]).toEqual(['xx', 'xx'])
+})
+
+test('the history of a client levels off while a real node folds its document', async () => {
+  const world = new World()
+  onTestFinished(() => world.stop())
+  await using _node = (await world.form('a'))[0]
+  await using client = await world.connect('a')
+  await using note = await client.store.doc('n', { history: 'recent' })
+  for (let edit = 0; edit < 100; edit++) {
+    await note.change((doc) => doc.map('m').set('image', image.with(0, edit))).anchored()
+    await world.pass(200)
+  }
+  expect(note.value().m.image[0]).toBe(99)
+  expect(eventsOf(note)).toBeLessThan(30)
+})
+
+test('undo steps stay while the cluster has discarded nothing', async () => {
+  const { log, open, commit } = setUp()
+  const note = await open('recent')
+  const undo = note.undoStack()
+  await commit(note, (doc) => doc.text('body').insert(0, 'x'))
+  log.fold('n')
+  await commit(note, (doc) => doc.map('m').set('image', image))
+  expect([undo.undo(), undo.undo(), note.value()]).toEqual([true, true, {}])
+})
+
+test('a writer that the cluster has forgotten drops its history too, and writes on', async () => {
+  const { log, open, commit, wait } = setUp()
+  const note = await open('recent')
+  await commit(note, (doc) => doc.counter('n').add(1))
+  for (let writers = 0; writers < 1010; writers++) {
+    const other = await open()
+    await commit(other, (doc) => doc.counter('n').add(1))
+    await other.close()
+    if (writers % 50 === 0) log.fold('n', forgetAll)
+  }
+  log.fold('n', forgetAll)
+  const { base } = log.documents.get('n')
+  expect(Doc.decode(base, { replica: 0 }).version().has(note.pipeline.writer.replica)).toBe(false)
+  await commit(await open(), (doc) => doc.map('m').set('image', image))
+  await wait()
+  expect(eventsOf(note)).toBe(1)
+  await commit(note, (doc) => doc.counter('n').add(1))
+  expect([note.value().n, log.value('n').n]).toEqual([1012, 1012])
+})
+
+test.each([1, 2, 3, 4, 5, 6])('each edit counts once through outages and compactions, seed %i', async (seed) => {
+  const { fixture, log, open, wait, commit } = setUp(seed)
+  const random = seededRandom(seed)
+  const notes = [await open('recent'), await open('recent'), await open('recent')]
+  await commit(notes[0], (doc) => doc.text('body').insert(0, '.'))
+  const receipts = []
+  for (let edit = 0; edit < 200; edit++) {
+    const run = (doc) => {
+      doc.counter('n').add(1)
+      doc.text('body').insert(random.u32() % doc.text('body').length, 'x')
+      doc.map('m').set('image', image.subarray(0, 20_000))
+    }
+    receipts.push(notes[random.u32() % 3].change(run))
+    if (random.u32() % 8 === 0) log.fold('n', forgetAll)
+    if (random.u32() % 20 === 0) log.network = random.u32() % 2 === 0 ? 'down' : 'deaf'
+    else fixture.reconnect()
+    await wait(random.u32() % 12)
+  }
+  fixture.reconnect()
+  await fixture.time.until(Promise.all(receipts.map((receipt) => receipt.anchored())))
+  await wait(1_000)
+  const results = notes.map((note) => [note.value().n, note.text('body').length, eventsOf(note) < 300])
+  expect(results).toEqual(notes.map(() => [200, 201, true]))
+})
+
+test('a wrong value and a client with storage are refused', async () => {
+  const { fixture, open } = setUp()
+  const { documents } = fixture.process()
+  await expect(open('latest')).rejects.toThrow("'all' or 'recent'")
+  await expect(documents.doc('n', { history: 'recent' })).rejects.toThrow('storage')
+})
