@@ -7,7 +7,7 @@
  */
 import type { FoldOutcome, FoldTask } from '../../documents/fold-task.ts'
 import type { Folding } from '../../replica/index.ts'
-import { nextTurn } from '../../waiting/index.ts'
+import { copyInTurns, nextTurn } from '../../waiting/index.ts'
 import { ThreadStartError, TaskThread, stopping } from '../task-thread.ts'
 import type { TaskMessage, ThreadOptions, ThreadSpec } from '../task-thread.ts'
 import { foldingBy } from './run-folding.ts'
@@ -38,9 +38,15 @@ export function threadFolding(options: ThreadOptions): Folding {
     return runFoldTask(task)
   }
 
+  async function runInThread(task: FoldTask): Promise<FoldOutcome> {
+    // The caller still needs the folded document.
+    const folded = task.folded && (await copyInTurns(options.scheduler, task.folded))
+    return thread.run(() => posted({ ...task, folded }), msPerMebibyte * mebibytesOf(task))
+  }
+
   async function run(task: FoldTask): Promise<FoldOutcome> {
     try {
-      if (!isInline) return await thread.run(() => posted(task), msPerMebibyte * mebibytesOf(task))
+      if (!isInline) return await runInThread(task)
     } catch (error) {
       if (!(error instanceof ThreadStartError)) throw error
       const warning = 'no thread could be started: long documents will keep this node from other work'
@@ -65,7 +71,6 @@ function mebibytesOf({ base, updates }: FoldTask): number {
 /** Buffers are transferred rather than copied, since a large document has many MiB. */
 function posted(task: FoldTask): TaskMessage {
   const { base, updates, folded } = task
-  const own = folded?.slice()
-  const moved = [base, ...updates, ...(own === undefined ? [] : [own])].map(({ buffer }) => buffer as ArrayBuffer)
-  return [{ ...task, folded: own }, moved]
+  const moved = [base, ...updates, ...(folded === undefined ? [] : [folded])]
+  return [task, moved.map(({ buffer }) => buffer as ArrayBuffer)]
 }

@@ -2,9 +2,10 @@
  * Decides from a BFT member's own state which folds (compactions) and holds it signs. Comparing a new base with the
  * document is not enough here, because that accepts any loss of history. So every signer folds, and wants equal bytes.
  */
-import { ByteReader, NitroError, equalBytes, latin1, messageOf } from '../../../base/index.ts'
+import { ByteReader, NitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import { decodeFoldArgs, documentLimits, foldedBytesMax } from '../../../execution/index.ts'
+import { equalInTurns } from '../../waiting/index.ts'
 import type { Folded, Folding } from '../ports/folding.ts'
 import { historyBytesMax } from './fold-schedule.ts'
 import { readNewBase, readWholeDocument } from './read-document.ts'
@@ -93,7 +94,7 @@ export class FoldJudge {
     if (document === undefined) return 'the new base has not been uploaded'
     const own = await this.attempt(name, upTo, found.isHeld)
     if (own.outcome !== 'folded') return own.outcome === 'large' ? 'the document needs a hold' : own.reason
-    if (equalBytes(own.document, document)) return undefined
+    if (await equalInTurns(this.options.scheduler, own.document, document)) return undefined
     return this.refuseOtherBytes(name, asker, found.upTo)
   }
 

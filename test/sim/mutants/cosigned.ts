@@ -12,7 +12,7 @@ export const cosigned: readonly Mutant[] = [
     patches: [
       {
         file: judge,
-        find: 'equalBytes(own.document, document)',
+        find: 'await equalInTurns(this.options.scheduler, own.document, document)',
         replace: '(await this.options.folding.compare(await this.read(name, upTo), document)) === undefined',
       },
     ],
