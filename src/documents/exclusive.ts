@@ -8,9 +8,11 @@ import { pause } from '../waiting/index.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { checkFunction, runChange } from './checks.ts'
 import { correctsClock, readAndRebuild } from './recovery.ts'
+import { awaitsFold } from './sender.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100
+const foldPauseMs = 250
 
 /** Callbacks into the document handle. */
 export interface ExclusiveOwner {
@@ -45,12 +47,18 @@ export class ExclusiveChanges {
   private async changeWithRetries(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number> {
     const { pipeline } = this
     const { ports } = pipeline.parts
-    for (let attempt = 1; attempt <= attemptsMax; attempt++) {
+    const untilMs = ports.clock.monotonicMs() + (options.timeoutMs ?? ports.defaultTimeoutMs ?? 10_000)
+    for (let attempt = 1; attempt <= attemptsMax;) {
       this.owner.checkOpen()
       await this.owner.inTime(pipeline.drained(), options)
-      const revision = await pipeline.sender.whilePaused(() => this.tryOnce(run, options))
-      if (revision !== undefined) return revision
-      await backOff(ports, attempt)
+      try {
+        const revision = await pipeline.sender.whilePaused(() => this.tryOnce(run, options))
+        if (revision !== undefined) return revision
+        await backOff(ports, attempt++)
+      } catch (error) {
+        if (!awaitsFold(error) || ports.clock.monotonicMs() + foldPauseMs >= untilMs) throw error
+        await pause(ports.scheduler, foldPauseMs)
+      }
     }
     throw new NitroError('Conflict', `the document was changed by others in between, ${attemptsMax} times`)
   }

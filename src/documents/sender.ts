@@ -218,8 +218,7 @@ export class Sender {
       const isRefusal = !isNitroError(error) || refusals.has(error.code) || (attempt.isLong && error.code === 'NoSpace')
       this.meet(!isRefusal && isObstacle(error) ? error : undefined)
       // The log is not late. It is about to compact the document, and may then refuse these changes. Do not share them.
-      const reason = isNitroError(error, 'Overloaded') ? error.details['reason'] : undefined
-      if (reason === 'folding' || reason === 'tail') this.askedMs = undefined
+      if (awaitsFold(error)) this.askedMs = undefined
       if (!isRefusal) return false
       this.askedMs = undefined
       try {
@@ -245,4 +244,9 @@ export class Sender {
     this.open.ended(error)
     return true
   }
+}
+
+/** Whether the log has put off a change because it must compact the document first. */
+export function awaitsFold(error: unknown): boolean {
+  return isNitroError(error, 'Overloaded') && ['folding', 'tail'].includes(String(error.details['reason']))
 }

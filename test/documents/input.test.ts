@@ -133,6 +133,18 @@ test('exclusive changes of one opening take turns and are not in each other’s 
   expect(fixture.log.merges).toHaveLength(120)
 })
 
+test('an exclusive change waits for a compaction until its timeout', async () => {
+  const fixture = new Fixture()
+  const { log, time } = fixture
+  const note = await fixture.open(fixture.process().documents)
+  await time.until(note.exclusive(add))
+  log.documents.get('n').isHeld = true
+  await expect(time.until(note.exclusive(add, { timeoutMs: 1_000 }))).rejects.toMatchObject({ code: 'Overloaded' })
+  time.after(3_000, () => log.fold('n'))
+  await time.until(note.exclusive(add))
+  expect(log.value('n')).toEqual({ n: 2 })
+})
+
 test('a cluster that was restored from a backup gets back what a device has', async () => {
   const fixture = new Fixture()
   const { log, time } = fixture
