@@ -52,6 +52,15 @@ test('producers that append one event and close keep the stream at its size', as
   expect(size()).toBeLessThan(1.2 * retainBytes)
 })
 
+test.each([1, 3])('a burst of %i apps is trimmed although no further event follows it', async (apps) => {
+  const { open, time, size } = setUpJobs()
+  const burst = ({ append }) => upTo(600 / apps).map((number) => append(number))
+  await time.until(Promise.all(upTo(apps).flatMap(() => burst(open()))))
+  await time.pass(2_000)
+  expect(size()).toBeGreaterThanOrEqual(retainBytes)
+  expect(size()).toBeLessThanOrEqual(2 * retainBytes)
+})
+
 test('the sizes of events that a restore has lost do not count', async () => {
   const { open, stored, time, size } = setUpJobs()
   await open().fill(21)

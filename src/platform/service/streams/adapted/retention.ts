@@ -9,6 +9,7 @@ import type { StoredStream } from '../adapter.ts'
 import type { StreamPorts } from '../backend.ts'
 import { lowestOf } from './checkpoint.ts'
 import { delayedName } from './delays.ts'
+import { endOfExcess } from './excess.ts'
 import { groupNames, groupState, loadCheckpoints } from './group-values.ts'
 import { numberOf } from './logs.ts'
 import type { Logs } from './logs.ts'
@@ -30,6 +31,7 @@ export interface RetentionPorts extends Pick<StreamPorts, 'clock' | 'scheduler' 
 export class Retention {
   private readonly name: string
   private readonly ports: RetentionPorts
+  private isClosed = false
   private pass: Promise<void> | undefined
   /** As the last pass has seen it. */
   private stream: StoredStream | undefined
@@ -51,16 +53,24 @@ export class Retention {
   /** Starts a pass in the background. One that fails is made up for by the next. */
   applyIfDue(): void {
     const nowMs = this.ports.clock.monotonicMs()
-    const hasGrown = this.appendedBytes >= segmentShare * (this.stream?.retainBytes ?? Infinity)
-    if (this.pass !== undefined || (!hasGrown && nowMs - this.appliedMs < applyEveryMs)) return
+    if (this.pass !== undefined || (!this.hasGrown && nowMs - this.appliedMs < applyEveryMs)) return
     this.appliedMs = nowMs
     this.appendedBytes = 0
     this.pass = untraced(() => this.apply())
       .catch((error: unknown) => this.warnIfLarge(`its old events can't be dropped: ${messageOf(error)}`))
-      .finally(() => (this.pass = undefined))
+      .finally(() => {
+        this.pass = undefined
+        // A burst may have ended during this pass.
+        if (this.hasGrown && !this.isClosed) this.applyIfDue()
+      })
+  }
+
+  private get hasGrown(): boolean {
+    return this.appendedBytes >= segmentShare * (this.stream?.retainBytes ?? Infinity)
   }
 
   async close(): Promise<void> {
+    this.isClosed = true
     if (this.pass !== undefined) await atMost(this.ports.scheduler, finishMs, this.pass)
   }
 
@@ -70,17 +80,31 @@ export class Retention {
     const describe = async (): Promise<StoredStream> => (this.stream = await logs.existing(this.name, numberOf(known)))
     const shared = new SharedValue<Sizes>(logs.adapter, known, 'sizes')
     const { value: stored, version } = await shared.load()
-    const stream = await describe()
+    let stream = await describe()
     let sizes = measured(stored, stream)
-    const { from, group } = await this.neededFrom(stream, retainedFrom(sizes, stream.retainBytes))
-    if (from > stream.first) {
+    const end = stream.next
+    do {
+      const from = await this.nextCut(stream, sizes)
+      if (from <= stream.first) break
       await logs.adapter.trim(stream, from)
-      sizes = measured(sizes, await describe())
-    } else if (group !== undefined) {
-      this.warnIfLarge(`the group ${group} has not handled its oldest jobs: let it catch up, or remove it`)
-    }
+      stream = await describe()
+      sizes = measured(sizes, stream)
+      if (stream.first < from) break
+    } while (isLarge(stream) && stream.first < end)
     // This comes last, because a broker that is full refuses it.
     if (sizes.next !== stored?.next || sizes.first !== stored.first) await shared.save(sizes, version)
+  }
+
+  /** The sequence before which events can be dropped now. */
+  private async nextCut(stream: StoredStream, sizes: Sizes): Promise<number> {
+    const bySegments = retainedFrom(sizes, stream.retainBytes)
+    // A burst between two passes is one segment, which only its events can divide.
+    const mustRead = bySegments <= stream.first && isLarge(stream)
+    const { from, group } = await this.neededFrom(stream, mustRead ? stream.next : bySegments)
+    if (from <= stream.first && group !== undefined) {
+      this.warnIfLarge(`the group ${group} has not handled its oldest jobs: let it catch up, or remove it`)
+    }
+    return mustRead && from > stream.first ? Math.min(from, await endOfExcess(this.ports.logs.adapter, stream)) : from
   }
 
   /** Lowers `from` to the oldest event that a group needs for a retry, or that it has not handled in a stream with delays. */
@@ -101,10 +125,17 @@ export class Retention {
   }
 
   private warnIfLarge(reason: string): void {
-    const { bytes = 0, retainBytes = Infinity } = this.stream ?? {}
+    const { stream } = this
     const nowMs = this.ports.clock.monotonicMs()
-    if (bytes <= 2 * retainBytes || nowMs - this.warnedMs < warnEveryMs) return
+    if (stream === undefined || !isLarge(stream) || nowMs - this.warnedMs < warnEveryMs) return
     this.warnedMs = nowMs
-    this.ports.logger.warn({ stream: this.name, bytes, reason }, 'a stream has more than twice its retainBytes')
+    this.ports.logger.warn(
+      { stream: this.name, bytes: stream.bytes, reason },
+      'a stream has more than twice its retainBytes',
+    )
   }
+}
+
+function isLarge({ bytes, retainBytes }: StoredStream): boolean {
+  return bytes > 2 * retainBytes
 }
