@@ -80,7 +80,18 @@ test('status advises to finish an upgrade only when it has seen that all members
   const status = async (): Promise<typeof upgraded> => upgraded
   const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
   for (const unseen of [{ admin: { status }, down: ['b:2'] }, { admin: { status, members } }])
-    expect((await runInHarness(['status', ...endpoints], unseen)).err).toContain('Once all members run 0.10.0, restart')
+    expect((await runInHarness(['status', ...endpoints], unseen)).err).toContain(
+      'Once all members are ready and run 0.10.0, restart',
+    )
+})
+
+test('status advises to upgrade the next member only when all members are ready', async () => {
+  const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2'], ready: false })
+  const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]
+  const { err } = await runInHarness(['status', ...endpoints], {
+    admin: { status: async () => nodes.pop() ?? upgraded },
+  })
+  expect(err).toContain('Once all members are ready, upgrade n2 next')
 })
 
 test('status advises a limit of flags on BFT with which the next member offers the same', async () => {

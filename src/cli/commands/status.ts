@@ -128,9 +128,13 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
   const newest = holding.toSorted(order).at(-1)
   if (newest === undefined) return undefined
   const older = answers.filter((one) => order(one, newest) < 0)
-  if (older.length > 0) return `Upgrade ${namesOf(older)} next, with --flags-up-to ${flagLimitOf(newest)}.`
-  const when =
-    areAllAsked && probes.every(answered) ? 'To finish the upgrade' : `Once all members run ${newest.version}`
+  // Stopping a member while another one is away can cost the quorum.
+  const areAllReady = areAllAsked && probes.every(({ answer }) => answer?.ready)
+  if (older.length > 0) {
+    const next = `${namesOf(older.slice(0, 1))} next, with --flags-up-to ${flagLimitOf(newest)}.`
+    return areAllReady ? `Upgrade ${next}` : `Once all members are ready, upgrade ${next}`
+  }
+  const when = areAllReady ? 'To finish the upgrade' : `Once all members are ready and run ${newest.version}`
   return `${when}, restart the members one by one without --flags-up-to.`
 }
 
