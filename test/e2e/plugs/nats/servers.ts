@@ -117,6 +117,8 @@ export class NatsServers {
       const { leader, replicas } = (await this.api(`STREAM.INFO.${stream}`)).cluster
       return replicas.every(({ current }) => current) && leader
     }
-    return Number((await until(`${stream} has a leader`, look, { timeoutMs: 180_000, everyMs: 500 })).slice(1))
+    return Number(
+      (await until(`${stream} has a leader and current replicas`, look, { timeoutMs: 180_000, everyMs: 500 })).slice(1),
+    )
   }
 }
