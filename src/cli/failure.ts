@@ -12,6 +12,7 @@ import {
   proposalHint,
   refusedOrderHint,
   seeHelp,
+  notReadyHint,
   unknownKeyHint,
 } from './hints.ts'
 import { escapeText } from './bytes-text.ts'
@@ -137,6 +138,10 @@ function defaultHintOf({ code, details }: NitroError, words: readonly string[]):
   if (details['reason'] === 'operators') return proposalHint
   if (code === 'AuthFailed' && details['reason'] === 'key') return unknownKeyHint
   if (details['isCertificateRefused'] === true) return defaultHints.CertificateInvalid
+  // This command has no --timeout.
+  if (code === 'Timeout' && words[0] === 'login') return notReadyHint
+  if (code === 'Unavailable' && String(details['endpoints']).includes(': EncryptionRequired, '))
+    return defaultHints.EncryptionRequired
   const found = words
     .map((_word, at) => listCommands[words.slice(0, at + 1).join(' ')])
     .findLast((one) => one !== undefined)

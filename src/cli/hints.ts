@@ -23,6 +23,7 @@ export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 
 const seeStatus = 'see "nitrostate status"'
+export const notReadyHint: string = `the cluster may have no leader, or its members may not be ready: ${seeStatus}`
 const tryAgain = `try again, or ${seeStatus}`
 const seeHolders = 'see who holds what with "nitrostate locks"'
 const seeDocuments = 'see "nitrostate doc list"'
@@ -114,7 +115,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
 
   Unavailable: `is the cluster running at --endpoints? ${seeStatus}; "nitrostate dev" starts one on this machine`,
-  Timeout: `the cluster may have no leader, or its members may not be ready: ${seeStatus}, or allow more time with --timeout`,
+  Timeout: `${notReadyHint}, or allow more time with --timeout`,
   Cancelled: mayHaveHappened,
   NotLeader: `the cluster may be electing a leader: ${tryAgain}`,
   ProposalDropped: `the leader is busy or changing: ${tryAgain}`,

@@ -66,7 +66,7 @@ export function signingOf(command: Command, identity: Identity | undefined): Sig
 
 function cannotSign(identity: Identity | undefined): Error {
   if (identity === undefined) {
-    const message = 'only an identity can sign, and no password, token or data directory'
+    const message = 'signing needs an identity, and this command was given none'
     return withHint(new NitroError('InvalidArgument', message), 'get one with "nitrostate login INVITE"')
   }
   return withHint(

@@ -24,11 +24,8 @@ export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promis
   const identity = await readIdentity(files, dataDir)
   const clusterId = identity?.clusterId
   if (identity === undefined) {
-    // The `--data-dir` of `nitrostate dev` is the parent of its members' directories, so users may pass that by
-    // mistake.
-    const first = `${dataDir.replace(/\/$/, '')}/n1`
-    const isAbove = (await readIdentity(files, first).catch(() => undefined)) !== undefined
-    const message = `${dataDir} is not the data directory of a member${isAbove ? `; ${first} is one` : ''}`
+    const inner = await memberDirectoryIn(dataDir, files)
+    const message = `${dataDir} is not the data directory of a member${inner === undefined ? '' : `; ${inner} is one`}`
     throw new NitroError('InvalidArgument', message)
   }
   if (clusterId === undefined) {
@@ -61,4 +58,16 @@ export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promis
         : new NitroError('WrongCluster', `${name} belongs to another cluster than this data directory`)
     },
   }
+}
+
+const searchedEntriesMax = 32
+
+/** Members on one machine often have their directories side by side, and users may pass the parent by mistake. */
+async function memberDirectoryIn(parent: string, files: Files): Promise<string | undefined> {
+  const names = await files.list(parent).catch((): string[] => [])
+  for (const name of names.sort().slice(0, searchedEntriesMax)) {
+    const path = `${parent.replace(/\/$/, '')}/${name}`
+    if ((await readIdentity(files, path).catch(() => undefined)) !== undefined) return path
+  }
+  return undefined
 }

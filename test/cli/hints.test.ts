@@ -104,3 +104,14 @@ test.each([
   expect(said(new NitroError(code, 'in other words', { details }))).toContain(hint)
   expect(said(new NitroError(code, message))).not.toContain(hint)
 })
+
+test('an endpoint that wants TLS gets the hint to log in, even if the others are closed', () => {
+  const endpoints = ['a:1: EncryptionRequired, a:1 takes no plain text', 'b:1: Unavailable, connect ECONNREFUSED']
+  const error = new NitroError('Unavailable', 'no endpoint can be reached', { details: { endpoints } })
+  expect(errorText(error)).toContain('hint: get an identity')
+})
+
+test('login does not recommend --timeout, which it lacks', () => {
+  const textOf = (command) => errorText(new NitroError('Timeout', 'no answer'), 'nitrostate', { words: [command] })
+  expect([textOf('login'), textOf('put')].map((text) => text.includes('--timeout'))).toEqual([false, true])
+})

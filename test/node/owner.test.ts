@@ -101,9 +101,9 @@ describe('whoever can read the data directory of a member', () => {
     expect(await codeOf(connect({ endpoints: ['127.0.0.1:1'], owner: {} as never }))).toMatch(
       /^InvalidArgument: owner is not what .*await missing/,
     )
-    await start('n1')
-    expect(await codeOf(ownerOf(directory))).toContain(`of a member; ${directory}/n1 is one`)
-    const owner = await ownerOf(join(directory, 'n1'))
+    await start('n2')
+    expect(await codeOf(ownerOf(directory))).toContain(`of a member; ${directory}/n2 is one`)
+    const owner = await ownerOf(join(directory, 'n2'))
     expect(await codeOf(connect({ endpoints: ['127.0.0.1:1'], owner, token: 't' }))).toMatch(
       /^InvalidArgument: owner is given beside/,
     )

@@ -84,7 +84,7 @@ export class EventRunner {
     await retrier.run(signal, () => grant.bury(event, why, signal))
     metrics?.add('nitrostate_stream_dead_letters_total')
     const { retryForMs } = retries
-    const hint = 'to try events for longer, raise attempts, or set retryForMs in its place'
+    const hint = 'raise attempts, or replace it with retryForMs, to try events for longer'
     const limit = attempts >= retries.attempts ? { hint } : { retryForMs }
     const fields = { sequence: event.sequence, attempts, reason, ...(kind === 'failed' && limit) }
     logger.error(fields, `an event has become a dead letter in ${name}.dead.${group}`)
