@@ -52,7 +52,15 @@ const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof Metho
     fold: 'member',
     foldPart: 'member',
   },
-  streams: { append: 'role', move: 'role', bury: 'role', set: 'role', remove: 'role', rewind: 'role' },
+  streams: {
+    append: 'role',
+    move: 'role',
+    bury: 'role',
+    set: 'role',
+    remove: 'role',
+    rewind: 'role',
+    retainBacklog: 'role',
+  },
   draws: { draw: 'role', want: 'member', begin: 'member', speak: 'member', close: 'member', settle: 'member' },
   // The permission to call a program also allows to replace it, and its code would then run for users who sign.
   modules: {},

@@ -13,7 +13,15 @@ import type { MoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
 import { decodeBuryArgs } from '../format/stream-set-codec.ts'
 import { jobList, jobStatus, list, read, status, storesTraces, waitingKeys } from '../programs/stream-queries.ts'
-import { appendEvents, buryEvent, moveGroup, removeStream, rewindGroup, setStream } from '../programs/streams.ts'
+import {
+  appendEvents,
+  buryEvent,
+  moveGroup,
+  removeStream,
+  retainBacklog,
+  rewindGroup,
+  setStream,
+} from '../programs/streams.ts'
 import type { PermissionCheck, Table } from './row.ts'
 import { anyUser } from './permissions.ts'
 
@@ -42,6 +50,7 @@ export const streamsTable: Table<typeof streamMethods> = {
     set: { number: 4, flag: streamsFlag, bft: true, permission: mayWrite, handler: setStream },
     remove: { number: 5, flag: streamsFlag, bft: true, permission: mayWrite, handler: removeStream },
     rewind: { number: 6, flag: jobsFlag, bft: true, permission: mayWrite, handler: rewindGroup },
+    retainBacklog: { number: 7, flag: jobsFlag, bft: true, permission: mayRead, handler: retainBacklog },
   },
   queries: {
     read: { flag: streamsFlag, bft: true, permission: mayRead, handler: read },

@@ -1,10 +1,11 @@
 /**
- * Arguments and results of the stream commands that cannot be part of a transaction: set, remove, rewind and bury
- * (dead-letter).
+ * Arguments and results of the stream commands that cannot be part of a transaction: set, remove, rewind,
+ * retainBacklog and bury (dead-letter).
  *
  *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 keeps the old value   -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
  *   rewind   blob stream, blob group, uint next; 0 for the end of the stream                        -> uint next
+ *   retainBacklog   blob stream, blob group, uint 1 or 0                                            -> u8 changed
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { readGroupArgs, readStreamMove, writeGroupArgs, writeStreamMove } from './stream-codec.ts'
@@ -90,7 +91,7 @@ export function decodeStreamRemove(reader: ByteReader): { readonly stream: Uint8
   return args
 }
 
-/** A group with one number: the sequence of streams.rewind, or the partition of the query `waitingKeys`. */
+/** A group with one number, as streams.rewind, streams.retainBacklog and the query `waitingKeys` take it. */
 export function encodeGroupAt(stream: Uint8Array, group: Uint8Array, at: number): Uint8Array {
   const writer = new ByteWriter(stream.length + group.length + 16)
   writer.blob(stream)

@@ -82,6 +82,13 @@ export function rewindGroup({ state, streams }: StreamContext, args: ByteReader)
   return okResult(writer.view())
 }
 
+export function retainBacklog({ streams }: StreamContext, args: ByteReader): Uint8Array {
+  const { at, ...names } = decodeGroupAt(args)
+  if (at > 1) throw new NitroError('MalformedFrame', `stream: retainBacklog is ${at}`)
+  const stream = existingStream(streams, names.stream)
+  return okResult(encodeChanged(streams.groups.retainBacklog(stream, existingGroup(stream, names.group), at === 1)))
+}
+
 /** `number` is that which the stream must have, or 0. Throws `NotFound`. */
 export function existingStream(streams: Streams, name: Uint8Array, number = 0): Stream {
   const stream = streams.find(checkStreamName(name))

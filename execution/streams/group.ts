@@ -1,7 +1,7 @@
 /**
  * The progress of one consumer group, and its stored format.
  *
- *   group         partitions x (uint next, uint attempts), [uint revision of the last rewind]
+ *   group         partitions x (uint next, uint attempts), [uint revision of the last rewind, [u8 1 if it retains its backlog]]
  *   waiting key   uint partition, waiting key
  *
  * An event is handled if it lies before the offset of its key. That is the offset of its partition, unless the key waits:
@@ -23,6 +23,8 @@ export class Group {
   readonly waiting: Map<number, Map<number, WaitingKey>> = new Map()
   /** Grants with tokens up to this revision were taken before the last rewind, and can't move the group. */
   rewoundAt = 0
+  /** Whether the stream's size limit spares every event that this group has not handled. */
+  retainsBacklog = false
 
   constructor(name: string, places: StreamPlace[]) {
     this.name = name
@@ -64,13 +66,14 @@ export function isAhead(one: StreamPlace, other: StreamPlace): boolean {
   return one.next === other.next ? one.attempts > other.attempts : one.next > other.next
 }
 
-export function encodeGroup({ places, rewoundAt }: Group): ByteWriter {
+export function encodeGroup({ places, rewoundAt, retainsBacklog }: Group): ByteWriter {
   const writer = new ByteWriter(24 + 8 * places.length)
   for (const { next, attempts } of places) {
     writer.uint(next)
     writer.uint(attempts)
   }
-  if (rewoundAt > 0) writer.uint(rewoundAt)
+  if (rewoundAt > 0 || retainsBacklog) writer.uint(rewoundAt)
+  if (retainsBacklog) writer.u8(1)
   return writer
 }
 
@@ -79,6 +82,7 @@ export function decodeGroup(name: string, partitions: number, reader: ByteReader
   const places = Array.from({ length: partitions }, () => ({ next: reader.uint(), attempts: reader.uint() }))
   const group = new Group(name, places)
   if (reader.remaining > 0) group.rewoundAt = reader.uint()
+  if (reader.remaining > 0) group.retainsBacklog = reader.u8() === 1
   reader.finish()
   return group
 }

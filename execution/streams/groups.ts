@@ -51,6 +51,14 @@ export class Groups {
     this.heads.moved(stream, group)
   }
 
+  /** Returns false if the group has this setting already. */
+  retainBacklog(stream: Stream, group: Group, isRetained: boolean): boolean {
+    if (group.retainsBacklog === isRetained) return false
+    group.retainsBacklog = isRetained
+    this.heads.moved(stream, group)
+    return true
+  }
+
   remove(stream: Stream, group: Group): void {
     this.removeKeys(stream, group)
     this.heads.removeGroup(stream, group)

@@ -30,12 +30,12 @@ export function expiredBlocks(stream: Stream, logTime: number): number {
 }
 
 /**
- * Whether a group still needs events in [first, next) for a retry, or to reach an event that was delayed. The size limit
- * spares these, since no consumer could keep up with many events that are due at once.
+ * Whether the size limit spares the events in [first, next) for a group: one that retains its backlog, has a retry
+ * there, or has yet to reach an event that was delayed. No consumer could keep up with many that are due at once.
  */
 function holdsJobs({ groups, lastReleased }: Stream, first: number, next: number): boolean {
   for (const group of groups.values()) {
-    if (first <= lastReleased && group.places.some((place) => place.next < next)) return true
+    if ((group.retainsBacklog || first <= lastReleased) && group.places.some((place) => place.next < next)) return true
     for (const partition of group.waiting.keys()) if (group.lowest(partition).next < next) return true
   }
   return false

@@ -257,6 +257,11 @@ export interface EventStreams {
    * retained event. Throws `NotFound`, `InvalidArgument` beyond the end, and `UnknownProgram` until flag 13 is on.
    */
   rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number>
+  /**
+   * Sets whether `retainBytes` spares the events that a group has not handled. Returns false if nothing changed. Throws
+   * `NotFound`, and `UnknownProgram` until flag 13 is on.
+   */
+  retainBacklog(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean>
   /** Returns the keys of a partition that wait for a retry, or undefined until flag 13 is on. Throws `NotFound`. */
   waitingKeys(
     stream: string,

@@ -307,7 +307,7 @@ export const streamSettingsRules = new OptionRules<StreamSettings>(
   { unsupported: [retention] },
 )
 export const streamOrGroupRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
-export const streamRewindRules = new OptionRules<RequestOptions>(request)
+export const streamRequestRules = new OptionRules<RequestOptions>(request)
 export const waitingKeysRules = new OptionRules<ReadOptions>(read)
 export const streamListRules = new OptionRules<ReadOptions & { prefix: string }>(
   { prefix: 'string', ...read },

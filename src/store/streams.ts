@@ -53,7 +53,7 @@ import {
   streamListRules,
   streamOrGroupRules,
   streamReadRules,
-  streamRewindRules,
+  streamRequestRules,
   streamSettingsRules,
   waitingKeysRules,
 } from './options.ts'
@@ -170,13 +170,29 @@ export function createStreams(engine: Engine): EventStreams {
     },
 
     async rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number> {
-      streamRewindRules.check(options, 'rewind')
+      streamRequestRules.check(options, 'rewind')
       const next = to === 'end' ? 0 : Math.max(1, requireNumber(to, 'to'))
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), next)
       try {
         return new ByteReader(await command(stream, 'rewind', args, options)).uint()
       } catch (error) {
         throw explainJobsError(error, 'rewinding a group')
+      }
+    },
+
+    async retainBacklog(
+      stream: string,
+      group: string,
+      isRetained: boolean,
+      options?: RequestOptions,
+    ): Promise<boolean> {
+      streamRequestRules.check(options, 'retainBacklog')
+      if (typeof isRetained !== 'boolean') throw new NitroError('InvalidArgument', 'isRetained must be true or false')
+      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), Number(isRetained))
+      try {
+        return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
+      } catch (error) {
+        throw explainJobsError(error, 'retaining a backlog')
       }
     },
 

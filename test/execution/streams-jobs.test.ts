@@ -23,6 +23,25 @@ function restart(box: StreamHarness): void {
   box.restart()
 }
 
+test('the size limit spares a retained backlog through a restart and a rewind, but the age limit does not', async () => {
+  const box = withJobs({ blockBytes: 1 })
+  const { streams } = box
+  await streams.set(name, { partitions: 1, retainBytes: 1 })
+  await expect(streams.retainBacklog(name, 'g', true)).rejects.toMatchObject({ code: 'NotFound' })
+  await streams.begin(name, 'g', 1)
+  restart(box)
+  expect(await streams.retainBacklog(name, 'g', true)).toBe(true)
+  restart(box)
+  expect(await streams.retainBacklog(name, 'g', true)).toBe(false)
+  for (const value of 'abcd') await streams.append(name, [{ value }])
+  expect(await box.values(name)).toHaveLength(4)
+  await streams.rewind(name, 'g', 2)
+  pass(box, 1_000)
+  expect(await box.values(name)).toHaveLength(3)
+  pass(box, 8 * dayMs)
+  expect(await box.values(name)).toEqual([])
+})
+
 describe('delayed events', () => {
   test('they enter by due time and then by append, and are stored alike whenever a member flushes', async () => {
     const step = fc.oneof(

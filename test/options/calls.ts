@@ -91,6 +91,7 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
       bury: [...group, { value: bytes }, { attempts: 1, reason: '' }],
       remove: ['a/s'],
       rewind: [...group, 1],
+      retainBacklog: [...group, true],
       waitingKeys: [...group, 0],
       status: ['a/s'],
       list: [],

@@ -417,6 +417,7 @@ function streams({ gen, machine, value }) {
           retainMs: gen.number(0, 1_000),
         }),
       remove: () => encodeStreamRemove(stream(), gen.bytes('', 'mail')),
+      retainBacklog: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence() % 3),
       rewind: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence()),
     },
     queries: {

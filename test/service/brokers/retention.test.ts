@@ -113,6 +113,22 @@ test('a stopped group without jobs does not make the stream grow', async () => {
   expect(size()).toBeLessThan(3 * retainBytes)
 })
 
+test.each([{ order: 'key' }, { retryForMs: 600_000 }, { retainBacklog: true }])(
+  'a group with %o gets the backlog of its absence, which is dropped afterwards',
+  async (options) => {
+    const { open, time, until, size } = setUpJobs()
+    const { jobs, fill } = open()
+    const consumer = jobs.consume('billing', () => {}, { ...earliest, ...options })
+    await time.until(consumer.ready().then(() => consumer.close()))
+    await fill(200)
+    const handled: number[] = []
+    jobs.consume('billing', ({ value }) => pause(time, 100).then(() => handled.push(value.number)), earliest)
+    await until(() => handled.includes(199))
+    expect(handled).toEqual(upTo(200))
+    await until(() => size() < 2 * retainBytes)
+  },
+)
+
 describe('delayed events that fall due together and exceed retainBytes', () => {
   async function schedule() {
     const world = setUpJobs()

@@ -98,6 +98,11 @@ export interface ConsumeOptions {
   /** Which later events are held up by one that waits for its next attempt: its partition's (default), or its key's. */
   readonly order?: 'partition' | 'key' | undefined
   /**
+   * Whether `retainBytes` spares the events that the group has not handled, also while none of its consumers runs. The
+   * group keeps this setting until a consumer gives another. Default: true with `retryForMs` or `order: 'key'`.
+   */
+  readonly retainBacklog?: boolean | undefined
+  /**
    * How long this consumer may be unresponsive before its partitions are reassigned, in milliseconds. At least 1,000.
    * Default 10,000.
    */

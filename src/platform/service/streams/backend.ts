@@ -28,7 +28,7 @@ export interface StreamBackend {
 }
 
 /** The requests that need no grant. */
-export interface StreamRequests extends Pick<EventStreams, 'read' | 'begin' | 'rewind'> {
+export interface StreamRequests extends Pick<EventStreams, 'read' | 'begin' | 'rewind' | 'retainBacklog'> {
   set(...given: Parameters<EventStreams['set']>): Promise<unknown>
   status(...given: Parameters<EventStreams['status']>): Promise<BackendStatus | undefined>
 }

@@ -18,12 +18,14 @@ import { OffsetCommitter } from './offsets.ts'
 import { firstFrom, waitMs } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
 import { Retrier, checkPartitions, fullName, isOutage, setStream } from './backend.ts'
-import type { BackendStatus, PartitionGrant, StreamBackend, StreamPorts } from './backend.ts'
+import type { BackendStatus, PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
 
 /** The read-ahead budget in bytes, divided among all partitions of the stream. */
 const aheadBytes = 2 << 20
 const lagEveryMs = 1_000
 const rejoinDelayMs = 100
+/** How often a consumer asks again for `retainBacklog` while its cluster is being upgraded. */
+const upgradeCheckMs = 10_000
 
 export interface ConsumerParams
   extends
@@ -53,6 +55,8 @@ export class GroupConsumer implements Consumer {
    * read from its start.
    */
   private firstNumber: number | undefined
+  /** When to send `retainBacklog` again. */
+  private retentionDueMs = Infinity
 
   constructor(params: ConsumerParams) {
     this.params = { ...params, logger: params.logger.child({ stream: params.name, group: params.group }) }
@@ -139,7 +143,20 @@ export class GroupConsumer implements Consumer {
       checkPartitions(name, settings, status.partitions)
       if (status.groups.length === 0)
         await streams.begin(stream, group, await this.beginning(backend, status), { signal })
+      await this.setRetention(streams, stream)
       return status
+    }
+  }
+
+  private async setRetention(streams: StreamRequests, stream: string): Promise<void> {
+    const { group, retainBacklog, clock } = this.params
+    if (retainBacklog === undefined) return
+    try {
+      await streams.retainBacklog(stream, group, retainBacklog, { signal: this.closing.signal })
+      this.retentionDueMs = Infinity
+    } catch (error) {
+      if (!isNitroError(error, 'UnknownProgram')) throw error
+      this.retentionDueMs = clock.monotonicMs() + upgradeCheckMs
     }
   }
 
@@ -225,7 +242,7 @@ export class GroupConsumer implements Consumer {
 
   /** Polls the stream, to update the lag while handlers are busy and to notice a rewind. Returns a function that stops it. */
   private followEnd({ streams, stream, number, group, rejoin }: ConsumerContext, signal: AbortSignal): () => void {
-    const { scheduler, lagged } = this.params
+    const { clock, scheduler, lagged } = this.params
     let timer: Timer
     const ask = async (): Promise<void> => {
       const isBusy = this.lag > 0
@@ -245,6 +262,8 @@ export class GroupConsumer implements Consumer {
     }
     const look = async (): Promise<void> => {
       if (this.partitions.size > 0) await ask().catch(() => undefined)
+      if (clock.monotonicMs() >= this.retentionDueMs)
+        await this.setRetention(streams, stream).catch((error: unknown) => this.retrier.warn(error))
       lagged()
       if (!signal.aborted) timer = scheduler.after(lagEveryMs, () => void look())
     }

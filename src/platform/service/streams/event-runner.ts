@@ -94,7 +94,8 @@ export class EventRunner {
   reportGap(partition: number, from: number, first: number): void {
     const { logger, metrics } = this.work
     metrics?.add('nitrostate_stream_gaps_total')
-    logger.warn({ partition, from, to: first - 1 }, 'retention has dropped events that a group had not read')
+    const hint = 'with the option retainBacklog of consume(), only retainMs drops such events'
+    logger.warn({ partition, from, to: first - 1, hint }, 'retention has dropped events that a group had not read')
   }
 
   private limitTo(timeoutMs: number): TimeLimit {

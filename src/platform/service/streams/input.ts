@@ -24,6 +24,7 @@ const consumeRules = new OptionRules<ConsumeOptions>(
     backoff: 'any',
     timeoutMs: 'any',
     order: 'any',
+    retainBacklog: 'boolean',
     ttlMs: 'any',
     ttl: 'any',
   },
@@ -76,6 +77,8 @@ export interface ConsumerSettings {
   readonly retries: RetryPolicy
   readonly handlerTimeoutMs: number | undefined
   readonly order: 'partition' | 'key'
+  /** Undefined leaves the group as it is. */
+  readonly retainBacklog: boolean | undefined
   readonly ttlMs: number
 }
 
@@ -90,6 +93,7 @@ export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
     retries: readRetryPolicy(options),
     handlerTimeoutMs: timeoutMs === undefined ? undefined : checkTimeout(timeoutMs),
     order,
+    retainBacklog: options.retainBacklog ?? (order === 'key' || options.retryForMs !== undefined ? true : undefined),
     ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
   }
 }

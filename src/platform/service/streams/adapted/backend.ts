@@ -161,10 +161,21 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       if (from > stream.next) throw new NitroError('InvalidArgument', `the stream ${name} ends before ${from}`)
       const mark = await markAt(this.logs, stream, from - 1, signal)
       await groupState(this.adapter, stream, group).update((state) => {
-        if (state === undefined) throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
+        if (state === undefined) throw noGroup(name, group)
         return rewound(state, from, mark)
       })
       return from
+    })
+  }
+
+  retainBacklog(name: string, group: string, isRetained: boolean, options: RequestOptions = {}): Promise<boolean> {
+    return this.request(options, async () => {
+      const stream = await this.logs.existing(name, undefined)
+      const written = await groupState(this.adapter, stream, group).update((state) => {
+        if (state === undefined) throw noGroup(name, group)
+        return (state.retainsBacklog ?? false) === isRetained ? undefined : { ...state, retainsBacklog: isRetained }
+      })
+      return written !== undefined
     })
   }
 
@@ -335,6 +346,10 @@ function deadLetterOf(stream: StoredStream, event: StreamEvent, burial: StreamBu
   if (event.value.length <= stream.valueBytesMax) return { key, value: event.value, traceContext, burial }
   const reason = `the value is too large to copy, and is only in ${stream.name}: ${burial.reason}`
   return { key, value: encodeMsgpack(null), traceContext, burial: { ...burial, reason } }
+}
+
+function noGroup(stream: string, group: string): NitroError {
+  return new NitroError('NotFound', `the stream ${stream} has no group ${group}`)
 }
 
 function listRefusal(): NitroError {

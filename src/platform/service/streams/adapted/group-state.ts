@@ -21,6 +21,8 @@ export interface GroupState {
   /** The event before `from`, if the stream had it. */
   readonly mark?: Mark | undefined
   readonly rewoundAt: number
+  /** Whether `retainBytes` spares every event that the group has not handled. */
+  readonly retainsBacklog?: boolean
   readonly members: readonly Membership[]
   /** For each partition, the id of its owner, or an empty text. */
   readonly owners: readonly string[]

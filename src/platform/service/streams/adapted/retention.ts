@@ -107,7 +107,7 @@ export class Retention {
     return mustRead && from > stream.first ? Math.min(from, await endOfExcess(this.ports.logs.adapter, stream)) : from
   }
 
-  /** Lowers `from` to the oldest event that a group needs for a retry, or that it has not handled in a stream with delays. */
+  /** Lowers `from` to the oldest event that a group needs: for a retry, or as its backlog if that is retained. */
   private async neededFrom(stream: StoredStream, from: number): Promise<{ from: number; group?: string }> {
     let needed: { from: number; group?: string } = { from }
     if (from <= stream.first) return needed
@@ -116,9 +116,10 @@ export class Retention {
     for (const group of (await groupNames(logs.adapter, stream).load()).value ?? []) {
       const { value: state } = await groupState(logs.adapter, stream, group).load()
       if (state === undefined) continue
+      const isRetained = hasDelays || state.retainsBacklog === true
       for (const checkpoint of await loadCheckpoints(logs.adapter, stream, group, state)) {
         const { next } = lowestOf(checkpoint)
-        if ((hasDelays || checkpoint.keys.length > 0) && next < needed.from) needed = { from: next, group }
+        if ((isRetained || checkpoint.keys.length > 0) && next < needed.from) needed = { from: next, group }
       }
     }
     return needed
