@@ -134,6 +134,7 @@ const furtherEntries = new Set([
   'src/platform/gateway/yjs/values.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',
+  'src/node/version.ts',
   'src/proofs/member-history.ts',
   'src/proofs/portable.ts',
   'src/proofs/verify-receipt.ts',
@@ -355,6 +356,12 @@ describe('the platform of services', () => {
     const optional = /\/(?:consul|etcd|kubernetes|nats|conformance)\/|^(?:pg$|@nats-io\/)/
     expect(loaded.filter((path) => optional.test(path))).toEqual([])
   })
+})
+
+test('the command line loads a node only for the commands that need one', async () => {
+  const loaded = await loadedAtOnce('src/cli/program.ts')
+  expect(loaded).toContain('src/client/index.ts')
+  expect(loaded.filter((path) => /^src\/(?:node|replica)\/index/.test(path))).toEqual([])
 })
 
 describe('the client', () => {

@@ -8,7 +8,6 @@ import type { Consistency } from '../api/index.ts'
 import { encryptionByName } from '../client/index.ts'
 import type { Client, ConnectOptions, Identity } from '../client/index.ts'
 import { nodeCertificates } from '../identity/index.ts'
-import { ownerOf } from '../node/index.ts'
 import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
 import { clusterMovedHint, localNodeDownHint } from './hints.ts'
@@ -123,9 +122,10 @@ export function credentialsOf(command: Command): Credentials {
 export async function loadCredentials(context: CliContext, command: Command): Promise<void> {
   const isShared = (name: string): boolean => isSharedOption(command, name)
   const { dataDir, identity } = command.opts<{ readonly dataDir?: string; readonly identity?: string }>()
-  if (dataDir !== undefined && isShared('dataDir'))
+  if (dataDir !== undefined && isShared('dataDir')) {
+    const { ownerOf } = await import('../node/index.ts')
     credentials.set(command, { owner: await ownerOf(homePath(dataDir)) })
-  else if (isShared('identity')) {
+  } else if (isShared('identity')) {
     const isUser = userOf(context, command) !== undefined
     const token = isUser ? undefined : await storedToken(context, identity)
     const { environment } = (await identityFileFor(context, identity)) ?? {}

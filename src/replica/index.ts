@@ -34,7 +34,6 @@ export {
 } from './members/membership.ts'
 export { decodeFrame as decodeDivergenceFrame, encodeFrame as encodeDivergenceFrame } from './divergence/frames.ts'
 export { choiceText, signChoice } from './divergence/signed-choice.ts'
-export { checkForMachine } from './members/change-checks.ts'
 export { decodeChange, fingerprintOf, movesMembers, signChange } from '../proofs/index.ts'
 export type { SetChange } from '../proofs/index.ts'
 export { newKeyOrderText } from './draws/key-renewal.ts'

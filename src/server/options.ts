@@ -1,7 +1,7 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
-import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
+import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/codec.ts'
 import { readBackupOptions, type ServerBackupOptions } from './backup-options.ts'
 import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'

@@ -1,7 +1,6 @@
 /** `nitrostate member recover`: makes a new cluster from the data directories that are left when a majority is lost. */
 import { Command, Option } from 'commander'
 import { isNitroError } from '../../../base/index.ts'
-import { loadPrograms, recoverCluster } from '../../node/index.ts'
 import type { RecoverResult, Survivor } from '../../node/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { endpoint, integer, wordList } from '../arguments.ts'
@@ -54,6 +53,7 @@ export function recoverCommand(context: CliContext): Command {
     .option('--up-to <index>', 'apply no later entry, if one of them cannot be applied', integer(1))
     .addHelpText('after', examples)
     .action(async (directories: readonly string[], flags: RecoverFlags, command: Command) => {
+      const { loadPrograms, recoverCluster } = await import('../../node/index.ts')
       const result = await recoverCluster({
         ...flags,
         directories: directories.map(homePath),

@@ -5,7 +5,6 @@ import { Command, Option } from 'commander'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
 import { StoredPrograms } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
-import { restoreSnapshot } from '../../node/index.ts'
 import { homePath, readPeers, shellLine } from '../../server/index.ts'
 import {
   checkPublicKeys,
@@ -168,6 +167,7 @@ function restoreCommand(context: CliContext): Command {
     .option('--min-revision <n>', 'continue at this revision at least, if the file was restored before', integer(1))
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
+      const { restoreSnapshot } = await import('../../node/index.ts')
       const { inviteAnew, hadDrawKey, hasUnusedSecret, isRotating, etcd, ...own } = await withPercentage(
         context,
         'converting',

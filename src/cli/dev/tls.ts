@@ -7,7 +7,6 @@ import { access, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { enter } from '../../client/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
-import { ownerOf } from '../../node/index.ts'
 import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 
@@ -48,6 +47,7 @@ export async function rootIdentity(
 ): Promise<string> {
   const file = join(directory, 'identity.json')
   if ((await readIdentityFile(file)) !== undefined) return file
+  const { ownerOf } = await import('../../node/index.ts')
   const client = await context.connect({ endpoints, owner: await ownerOf(join(directory, 'n1')) })
   try {
     const { invite } = await client.trust.invite({ user: 'root' })

@@ -19,7 +19,7 @@ import {
 } from '../../proofs/index.ts'
 import { Epochs, fixedMembershipMessage } from '../../proofs/member-history.ts'
 import type { Change, Configuration, EpochsPorts, OperatorSignature, SignedChange } from '../../proofs/index.ts'
-import { checkForMachine } from '../../replica/index.ts'
+import { checkForMachine } from '../../replica/codec.ts'
 import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
 
 const format = 1

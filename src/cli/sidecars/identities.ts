@@ -5,7 +5,6 @@
 import { equalBytes, isNitroError } from '../../../base/index.ts'
 import { ensureIdentity } from '../../client/environment/index.ts'
 import { readIdentityFile } from '../../identity/index.ts'
-import { ownerOf } from '../../node/index.ts'
 import type { CliContext } from '../context.ts'
 
 /** The local member, through which the identities are issued. */
@@ -38,6 +37,7 @@ export async function provideIdentity(
 ): Promise<ProvidedIdentity | undefined> {
   const before = await readIdentityFile(path).catch(() => undefined)
   try {
+    const { ownerOf } = await import('../../node/index.ts')
     const owner = await ownerOf(member.dataDir)
     const client = await context.connect({ endpoints: [member.address], owner, timeoutMs, connectTimeoutMs: timeoutMs })
     try {
