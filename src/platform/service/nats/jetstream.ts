@@ -153,9 +153,9 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
   const message = `${what}: ${description}`
   const details = { natsCode }
   if (is(apiErrors.noSpace) || /insufficient storage|no space left/.test(description))
-    return new NitroError('NoSpace', `${message}; give JetStream more storage, or streams a smaller retainBytes`, {
-      details,
-    })
+    return new NitroError('NoSpace', `${message}; give JetStream more storage, or purge a stream in NATS`, { details })
+  if (/maximum (bytes|messages) exceeded/.test(description))
+    return new NitroError('NoSpace', `${message}; let its groups catch up, or raise its limit in NATS`, { details })
   if (is(apiErrors.noStream)) return new NitroError('NotFound', message, { details })
   if (is(apiErrors.noPeers) || description.includes('replicas'))
     return new NitroError('Unavailable', `${message}; start the missing servers, or ask for fewer with ?replicas=1`, {

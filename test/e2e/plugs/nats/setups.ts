@@ -177,6 +177,26 @@ export async function checkSetups({ report, directory }: PartContext) {
     await until('appends succeed again', append)
   })
 
+  await check("a stream's max_bytes refuses jobs, and leaves room for their consumers", smallAccount, async (host) => {
+    await using app = appAt(`nats://ada:secret@${host}`)
+    await using client = await connect({ servers: host, user: 'ada', pass: 'secret' })
+    const api = async (verb, body = '') =>
+      (await client.request(`$JS.API.STREAM.${verb}.nitrostate_default_jobs`, body)).json()
+    const jobs = app.stream('jobs', { retainBytes: 20_000 })
+    const stopped = jobs.consume('working', () => {}, { from: 'earliest', order: 'key' })
+    await stopped.ready()
+    await stopped.close()
+    await api('UPDATE', JSON.stringify({ ...(await api('INFO')).config, max_bytes: 100_000, discard: 'new' }))
+    const unhandled = new Set<number>()
+    const fill = async () => {
+      while (unhandled.size < 2_000) unhandled.add((await jobs.append(0)).sequence)
+    }
+    await assert.rejects(fill, { code: 'NoSpace', message: /let its groups catch up/ })
+    jobs.consume('working', ({ sequence }) => unhandled.delete(sequence), { from: 'earliest' })
+    await until('every job is handled', () => unhandled.size === 0)
+    await until('appends succeed again', () => jobs.append(0))
+  })
+
   await check('other programs exchange JSON with the subscribers of a topic', '', async (host) => {
     await using app = appAt(`nats://${host}?prefix=acme`)
     await using client = await connect({ servers: host })
