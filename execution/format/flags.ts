@@ -107,7 +107,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: jobsFlag,
     summary:
-      'Events of streams can be delayed, groups can let keys wait and be rewound, and retention runs on idle streams.',
+      'Events of streams can be delayed, groups can let keys wait, retain their backlog and be rewound, and retention runs on idle streams.',
   },
   { number: rotationFlag, summary: 'The authority and the cluster secret can be rotated gradually.' },
   {

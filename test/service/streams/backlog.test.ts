@@ -69,6 +69,8 @@ test.each([[[{}]], [[{ order: 'key' }, { order: 'key', retainBacklog: false }]]]
 test('a consumer that started before the upgrade has its backlog retained after it', async () => {
   const { fixture, consume, fill, finish } = await scene(12)
   await consume({ order: 'key' })
+  await fixture.world.run(25_000)
+  expect(fixture.log).toEqual([expect.stringMatching(/backlog is not retained .*flag 13/)])
   fixture.world.member('n1').flagsUpTo = undefined
   fixture.world.restart('n1')
   await fixture.world.run(15_000)

@@ -149,13 +149,15 @@ export class GroupConsumer implements Consumer {
   }
 
   private async setRetention(streams: StreamRequests, stream: string): Promise<void> {
-    const { group, retainBacklog, clock } = this.params
+    const { group, retainBacklog, clock, logger } = this.params
     if (retainBacklog === undefined) return
     try {
       await streams.retainBacklog(stream, group, retainBacklog, { signal: this.closing.signal })
       this.retentionDueMs = Infinity
     } catch (error) {
       if (!isNitroError(error, 'UnknownProgram')) throw error
+      if (retainBacklog && this.retentionDueMs === Infinity)
+        logger.warn({ reason: error.message }, "a group's backlog is not retained until the cluster is upgraded")
       this.retentionDueMs = clock.monotonicMs() + upgradeCheckMs
     }
   }
