@@ -35,6 +35,15 @@ async function statusOf(scope: AppScope, name: string): Promise<StreamStatus> {
   throw new NitroError('NotFound', `the namespace ${scope.namespace} has no stream ${name}`)
 }
 
+/** Removes a stream, or only one of its groups. Throws `NotFound`. */
+export async function removeStream(scope: AppScope, name: string, group: string | undefined): Promise<void> {
+  const { client, timeoutMs } = scope
+  const status = await statusOf(scope, name)
+  if (group === undefined) await client.streams.remove(status.name, { timeoutMs })
+  else if (!(await client.streams.remove(status.name, { group, timeoutMs })))
+    throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
+}
+
 /** Returns the other namespaces that have streams, the largest first, as far as the user may list them. */
 export async function otherNamespaces({ client, namespace, timeoutMs }: AppScope): Promise<string[]> {
   const sizes = new Map<string, number>()

@@ -135,6 +135,18 @@ describe('service stream', () => {
     expect((await run('stream list')).out).toMatch(/DELAYED\nagain .* 1\n/)
   })
 
+  test('removes one group, or a stream with its delayed events', async () => {
+    await app.stream('old').append(1, { delayMs: 1e9 })
+    for (const group of ['g', 'h']) await node.streams.begin('default/old', group, 1)
+    expect(await json('stream remove old --group g')).toEqual({ removed: 'g' })
+    expect(await run('stream remove old --group g')).toMatchObject({ code: 3 })
+    // Neither slip may remove the whole stream.
+    for (const slip of ['h', '--group=']) expect(await run(`stream remove old ${slip}`)).toMatchObject({ code: 2 })
+    expect(await node.streams.status('default/old')).toMatchObject({ delayed: 1, groups: [{ name: 'h' }] })
+    expect(await json('stream remove old')).toEqual({ removed: 'old' })
+    expect(await run('stream remove old')).toMatchObject({ code: 3 })
+  })
+
   test('says during an upgrade that streams wait for their flag', async () => {
     const world = new World()
     const older = await world.open('a', { flagsUpTo: 4 })

@@ -1,5 +1,5 @@
 /**
- * `nitrostate service stream list|read|groups|retry|rewind|set`: inspects and configures the event streams that apps use with
+ * `nitrostate service stream list|read|groups|retry|rewind|set|remove`: inspects and configures the event streams that apps use with
  * `app.stream`, and retries dead letters.
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -11,9 +11,9 @@ import { hintLine } from '../../failure.ts'
 import { printEach } from '../../json-output.ts'
 import { printList } from '../../listing.ts'
 import { Measure } from '../../measures.ts'
-import { announce, addNamespaceOptions } from '../../namespace.ts'
-import { printRecord } from '../../output.ts'
-import { eventsOf, groupsOf, otherNamespaces, retry, setStream } from '../../streams.ts'
+import { announce, addNamespaceOptions, confirm, yesOption } from '../../namespace.ts'
+import { printDone, printRecord } from '../../output.ts'
+import { eventsOf, groupsOf, otherNamespaces, removeStream, retry, setStream } from '../../streams.ts'
 import type { ReadFlags, Retention } from '../../streams.ts'
 
 type Start = NonNullable<ReadFlags['from']>
@@ -37,6 +37,7 @@ export function streamCommand(context: CliContext): Command {
     .addCommand(retryCommand(context))
     .addCommand(rewindCommand(context))
     .addCommand(setCommand(context))
+    .addCommand(removeCommand(context))
 }
 
 const subcommand = (name: string, description: string): Command =>
@@ -140,6 +141,21 @@ function setCommand(context: CliContext): Command {
         const { partitions, retainBytes, retainMs } = await setStream(scope, name, retention)
         const row = { partitions, retainBytes: Measure.size(retainBytes), retainMs: Measure.time(retainMs) }
         await printRecord(context, scope.output ?? 'table', row, 'retainBytes')
+      })
+    })
+}
+
+function removeCommand(context: CliContext): Command {
+  return subcommand('remove', 'remove a stream with its events and groups, or one group')
+    .option('--group <name>', 'remove only this group')
+    .addOption(yesOption())
+    .action(async (name: string, { group }: { readonly group?: string }, command: Command) => {
+      const what = escapeText(group === undefined ? `the stream ${name}` : `the group ${group} of ${name}`)
+      await announce(context, command)
+      await confirm(context, command, `Remove ${what}?`)
+      await withApp(context, command, async (scope) => {
+        await removeStream(scope, name, group)
+        await printDone(context, scope.output ?? 'table', { removed: group ?? name }, `Removed ${what}.`)
       })
     })
 }
