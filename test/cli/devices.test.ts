@@ -15,11 +15,11 @@ test('login and trust whoami print the id that trust devices lists, and a servic
 
   const { err } = await run('login', (await node.trust.invite({ user: 'ada' })).invite)
   const [{ id }] = await node.trust.devices('ada')
-  expect(err).toContain(`This is device ${id} of ada\n`)
+  expect(err).toContain(`This device has the id ${id}\n`)
   const asked = await run('trust', 'whoami', '-o', 'json')
   expect([JSON.parse(asked.out), asked.connections]).toEqual([{ user: 'ada', device: id }, []])
   expect((await run('whoami')).err).toContain('nitrostate trust whoami')
 
   const service = await run('login', (await node.trust.invite({ service: 'shop/cart' })).invite)
-  expect([service.code, service.err]).toEqual([0, expect.not.stringContaining('This is device')])
+  expect([service.code, service.err]).toEqual([0, expect.not.stringContaining('This device')])
 })

@@ -136,7 +136,7 @@ async function useInvite(context: CliContext, invite: string, flags: LoginFlags)
     wallMs: () => context.clock.wallMs(),
   })
   await note(context, `Logged in as ${user}; the identity is in ${path}`)
-  if (device !== undefined) await note(context, `This is device ${device} of ${user}`)
+  if (device !== undefined) await note(context, `This device has the id ${device}`)
   if (content.signing !== undefined) await noteKey(context, user, content.signing)
 }
 
