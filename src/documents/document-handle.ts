@@ -395,6 +395,15 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     return this.closing
   }
 
+  /** If the handle is closing, resolves when its journals are free. It may go on sending within the limits of `options`. */
+  async finishClosing(options: RequestOptions): Promise<void> {
+    if (this.closing === undefined || this.persistence === undefined) return
+    // The caller of `close` learns of a failure.
+    const closed = this.closing.catch(() => undefined)
+    await this.inTime(closed, options).catch(() => this.stop())
+    await closed
+  }
+
   private async shutDown(): Promise<void> {
     const { pipeline } = this
     const { ports, closed } = this.parts

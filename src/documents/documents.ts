@@ -67,6 +67,9 @@ export class Documents implements DocumentStore {
     this.wanted.push(name)
     try {
       await this.maintenance?.release(name)
+      // Otherwise the new handle would lack the pending changes of one that is closing.
+      const earlier = [...this.handles].filter((handle) => handle.key === key)
+      if (earlier.length > 0) await Promise.all(earlier.map((handle) => handle.finishClosing(options)))
       return await this.open(key, options, false)
     } finally {
       this.wanted.splice(this.wanted.indexOf(name), 1)

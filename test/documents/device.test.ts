@@ -35,6 +35,28 @@ describe('a device', () => {
     expect([again.open, fixture.disk.lists.size]).toEqual([0, 0])
   })
 
+  test.each(['down', 'deaf', 'up'])(
+    'shows the changes of a handle that is still closing while the network is %s',
+    async (network) => {
+      const fixture = new Fixture()
+      const { time, log } = fixture
+      const { documents } = fixture.process()
+      const note = await fixture.open(documents)
+      type(note, 'one ')
+      await time.pass(3_000)
+      log.network = network
+      type(note, 'two')
+      void note.close()
+      const beganMs = time.monotonicMs()
+      const again = await time.until(documents.doc('n', { timeoutMs: 500 }))
+      expect(textOf(again)).toBe('one two')
+      expect(time.monotonicMs() - beganMs).toBeLessThan(1_000)
+      fixture.reconnect()
+      await time.pass(30_000)
+      expect([log.value('n'), again.open]).toEqual([{ body: 'one two' }, 0])
+    },
+  )
+
   test.each(['its first record', 'a later record', 'a change'])(
     'keeps all offline edits after its disk was too full for %s',
     async (what) => {
