@@ -161,8 +161,9 @@ export class DocumentWorkload {
     } while (differences.length > 0 && cluster.time.nowMs < endMs && log.whole)
     if (log.whole) for (const what of differences) cluster.violations.add('documents converge', `in the end ${what}`)
     if (differences.length === 0) refused.settled()
-    await this.readAll()
+    // Otherwise a last paste could be anchored while the answer of the final read is under way.
     for (const { writer } of clients) if (writer !== undefined) await cluster.answer(writer.connection.close())
+    await this.readAll()
   }
 
   /** Reads all documents with a new client, and compares them with the log. */
