@@ -259,7 +259,8 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
     await checkForRestore(this.pipeline, state.revision)
-    if ((await this.sharing?.clear(state.revision)) === false) return
+    const isSame = created === 0 || state.created === created
+    if (isSame && (await this.sharing?.clear(state.revision)) === false) return
     // Our first commit has overtaken this response, which may predate the document.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)

@@ -59,7 +59,10 @@ export class CompactionGuard {
     const { parts, copy, changes, sender } = this.pipeline
     const state = await parts.log.read(parts.name, 0, { consistency: 'committed' })
     const doc = openState(state, { replica: 0 })
-    if (state.revision >= this.readAt) {
+    // The frontier of a deleted document is unknown, and that of its successor says nothing about it.
+    const { created } = this.pipeline
+    const isDeleted = created !== 0 && state.revision >= created && state.created !== created
+    if (state.revision >= this.readAt && !isDeleted) {
       this.readAt = state.revision
       this.voids = frontierCheckOf(doc)
       const spans = changes.all
