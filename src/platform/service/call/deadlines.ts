@@ -32,7 +32,7 @@ export class Deadlines {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly buckets = new Map<number, Bucket>()
-  /** The most recently used bucket. Calls that start together usually share it. */
+  /** The most recently used bucket. Calls that start together usually share it, so it alone is kept while empty. */
   private latest: Bucket = { atMs: Number.NaN, first: undefined, timer: undefined }
 
   constructor(clock: Clock, scheduler: Scheduler) {
@@ -61,9 +61,11 @@ export class Deadlines {
     entry.bucket = undefined
     entry.before = undefined
     entry.after = undefined
+    if (bucket.first === undefined && bucket !== this.latest) this.forget(bucket)
   }
 
   private bucketAt(atMs: number, nowMs: number): Bucket {
+    if (this.latest.first === undefined) this.forget(this.latest)
     let bucket = this.buckets.get(atMs)
     if (bucket === undefined) {
       bucket = { atMs, first: undefined, timer: undefined }
@@ -85,6 +87,8 @@ export class Deadlines {
   }
 
   private forget(bucket: Bucket): void {
+    if (this.buckets.get(bucket.atMs) !== bucket) return
+    bucket.timer?.cancel()
     this.buckets.delete(bucket.atMs)
     if (this.latest === bucket) this.latest = { atMs: Number.NaN, first: undefined, timer: undefined }
   }
@@ -99,7 +103,6 @@ export class Deadlines {
   /** Stops everything that has not ended, and all timers. */
   close(reason: unknown): void {
     for (const bucket of this.buckets.values()) {
-      bucket.timer?.cancel()
       this.forget(bucket)
       this.empty(bucket, (entry) => entry.stopped(reason))
     }
