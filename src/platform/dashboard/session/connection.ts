@@ -80,8 +80,10 @@ export async function monitorConnection(
       if (isLoginError(error) && (client.token === token || client.token === undefined)) ending.abort(error)
     }
   }
-  const ended = whenAborted(signal)
-  while (!signal.aborted) await Promise.race([pause(pollIntervalMs, signal).then(ask), ended])
+  const poll = async (): Promise<void> => {
+    while (!signal.aborted) await pause(pollIntervalMs, signal).then(ask)
+  }
+  await Promise.race([poll(), whenAborted(signal)])
   leave()
   await client.close()
 }
