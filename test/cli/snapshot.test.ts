@@ -30,8 +30,9 @@ test('a restore for replicas takes no name or address, and prints no line for a 
   for (const partial of ['--name=a', '--listen=a:1', '--peers=a=a:1']) {
     expect(await runInHarness([...restore, partial])).toMatchObject({ code: 2, err: expect.stringContaining('both') })
   }
-  const { code, err } = await runInHarness(restore)
+  const { code, out, err } = await runInHarness(restore)
   expect(code).toBe(0)
+  expect(out).toMatch(/cluster id +chosen at the first start/)
   expect(err).toContain('start all replicas with their usual discover')
   expect(err).not.toContain('nitrostate server')
 })

@@ -174,7 +174,9 @@ function restoreCommand(context: CliContext): Command {
         (onProgress) => restoreSnapshot({ file, ...flags, onProgress }),
       ).catch(explainFileError(file))
       const result = etcd === undefined ? own : { clusterId: own.clusterId, ...etcd }
-      await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
+      const format = sharedOptions(context, command).output ?? 'table'
+      const clusterId = format === 'table' && own.clusterId === '' ? 'chosen at the first start' : own.clusterId
+      await printRecord(context, format, { ...result, clusterId }, 'clusterId')
       if (inviteAnew.length > 0) {
         const names = inviteAnew.map(escapeText).join(', ')
         const condition =
