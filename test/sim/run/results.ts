@@ -2,7 +2,7 @@
  * Sums up the results of many simulation seeds, and stores them in a file so that an interrupted command can resume.
  */
 import { createHash } from 'node:crypto'
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import {
   Coverage,
   bftCoverageRunsMin,
@@ -47,12 +47,12 @@ export class Results {
     this.from = header.from
     this.rows = header.rows
     if (file !== undefined && lines.length === 0) writeFileSync(file, `${JSON.stringify(header)}\n`)
-    for (const line of lines.slice(1)) {
-      // The last line may have been cut off.
-      if (!line.endsWith('}')) continue
+    for (const line of lines.slice(1, -1)) {
       const { counts, ...rest } = JSON.parse(line) as Line
       this.sum({ ...rest, coverage: Object.fromEntries(counts.map((count, at) => [header.rows[at] ?? '', count])) })
     }
+    // The next result must not be joined to a last line that was cut off.
+    if (file !== undefined && lines.length > 1) truncateSync(file, Buffer.byteLength(lines.slice(0, -1).join('\n')) + 1)
   }
 
   add(result: SeedResult): void {

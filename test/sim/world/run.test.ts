@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
@@ -215,6 +215,14 @@ describe('the results of many runs', () => {
     expect(second.failed.map(({ seed }) => seed)).toEqual([102])
     expect(second.coverage.count('fault: crash')).toBe(2)
     expect([second.virtualMs, second.operations, second.answers]).toEqual([120_000, 20, 10])
+  })
+
+  test.each(['{"seed":1,"viol', '{"seed":1,"mesh":{}'])('go on after a line that was cut off at %s', (rest) => {
+    const file = join(directory, `cut-${rest.length}.jsonl`)
+    new Results(file, 0).add(result(0, 'documents: ä is missing'))
+    appendFileSync(file, rest)
+    new Results(file, 0).add(result(1))
+    expect([...new Results(file, 0).done]).toEqual([0, 1])
   })
 
   test('have one hash, in whatever order the runs ended', () => {
