@@ -36,7 +36,7 @@ import { costTable, fanOutTable, leaseTable, outcomeTable, ratioTable } from './
 import type { Operation, Target } from './cluster/target.ts'
 import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
-import { scriptArgs } from './harness/usage.ts'
+import { consensusOf, scriptArgs } from './harness/usage.ts'
 
 const { values } = scriptArgs('bench/cluster.ts', {
   options: {
@@ -60,6 +60,7 @@ const { values } = scriptArgs('bench/cluster.ts', {
     'node-args': { type: 'string', default: '' },
   },
 })
+const consensus = consensusOf(values.consensus)
 const times: LoadTimes = { warmupMs: Number(values.warmup) * 1000, measureMs: Number(values.seconds) * 1000 }
 const choices = ['loads', 'watch', 'leases']
 const sections = values.only?.split(',') ?? choices
@@ -82,7 +83,7 @@ await withDirectory(async (directory) => {
       mainPath: values.server,
       nodeArgs: words(values['node-args']),
     })
-  if (values.consensus === 'bft') {
+  if (consensus === 'bft') {
     return compareProtocols({
       start,
       prepare,

@@ -24,9 +24,18 @@ export function scriptArgs<T extends ParseArgsConfig>(script: string, config: T)
   } catch (error) {
     const wrong = usageErrorOf(error)
     if (wrong === undefined) throw error
-    process.stderr.write(`${wrong}; see --help\n`)
-    process.exit(2)
+    return refuse(wrong)
   }
+}
+
+/** Returns the protocol that `--consensus` names. For any other word it prints one line and exits with code 2. */
+export function consensusOf(word: string): 'raft' | 'bft' {
+  return word === 'raft' || word === 'bft' ? word : refuse(`--consensus takes raft or bft, not '${word}'`)
+}
+
+function refuse(reason: string): never {
+  process.stderr.write(`${reason}; see --help\n`)
+  process.exit(2)
 }
 
 /** Returns the first sentence of a `parseArgs` error, or undefined for any other error. */

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { expect, test } from 'vitest'
 import { helpOf, usageErrorOf } from '../../bench/harness/usage.ts'
@@ -18,4 +19,12 @@ test('an unknown option is told in one line; any other error is none of the comm
   expect(usageErrorOf(thrown(['--nonsense']))).toBe("Unknown option '--nonsense'")
   expect(usageErrorOf(thrown(['--runs']))).toContain("'--runs <value>' argument missing")
   expect(usageErrorOf(new Error('ERR_PARSE_ARGS'))).toBeUndefined()
+})
+
+test('a misspelt protocol is refused, and not taken for Raft', () => {
+  const script = `import { consensusOf } from './bench/harness/usage.ts'
+    for (const word of ['raft', 'bft', 'btf']) console.log(consensusOf(word))`
+  const run = spawnSync(process.execPath, ['--import=tsx', '--input-type=module', '-e', script], { encoding: 'utf8' })
+  expect([run.status, run.stdout]).toEqual([2, 'raft\nbft\n'])
+  expect(run.stderr).toContain("--consensus takes raft or bft, not 'btf'")
 })

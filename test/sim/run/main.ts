@@ -27,7 +27,7 @@ import { olderRelease } from './older.ts'
 import { replay } from './replay.ts'
 import { work } from './worker.ts'
 import type { SeedOptions } from './worker.ts'
-import { scriptArgs } from '../../../bench/harness/usage.ts'
+import { consensusOf, scriptArgs } from '../../../bench/harness/usage.ts'
 
 const { values } = scriptArgs('test/sim/run/main.ts', {
   options: {
@@ -71,7 +71,7 @@ function climateOf(name: string | undefined): Partial<Knobs> {
 
 const only = values.only === undefined ? {} : { only: new Set(values.only.split(',').map(Number)) }
 const knobs: Partial<Knobs> = {
-  ...(values.consensus === 'bft' ? { consensus: 'bft' as const } : {}),
+  ...(consensusOf(values.consensus) === 'bft' ? { consensus: 'bft' as const } : {}),
   ...climateOf(values.climate),
   ...(values.draws ? { drawers: 2, sessions: 10_000 } : {}),
   ...(values.modules ? { moduleCallers: 2, sessions: 10_000 } : {}),
