@@ -228,3 +228,28 @@ test('a hedged call is not repeated at the member that holds it up, although the
   expect(await world.answer(hedgedCall(nodePlatform, options, 'auth.roleList', {}))).toEqual([])
   expect(held).toBe(1)
 })
+
+test.each([
+  [['holds', 'closes'], 3_500],
+  [['holds', 'closes', 'closes'], 3_500],
+  [['holds', 'closes', 'holds'], 6_000],
+])('a hedged call reaches the next member after these: %j', async (failures, boundMs) => {
+  const { world, endpoints, ports } = await connected('bft')
+  const asked = []
+  const dial = async (address, options) => {
+    const link = await ports.transport.dial(address, options)
+    for (const method of ['sendParts', 'sendCopy']) {
+      const send = link[method].bind(link)
+      link[method] = (parts) => {
+        const failure = Buffer.concat(parts).includes('roleList') ? failures[asked.push(address) - 1] : undefined
+        if (failure === 'closes') ports.scheduler.after(0, () => link.close())
+        return failure !== undefined || send(parts)
+      }
+    }
+    return link
+  }
+  const options = { endpoints, ports: { ...ports, transport: { ...ports.transport, dial } } }
+  expect(await timeOf(world, hedgedCall(nodePlatform, options, 'auth.roleList', {}))).toBeLessThan(boundMs)
+  await world.clock.advance(20_000)
+  expect([asked.length, new Set(asked).size]).toEqual([failures.length + 1, failures.length + 1])
+})

@@ -11,28 +11,36 @@ import type { Platform } from '../platform.ts'
 
 const hedgeAfterMs = 2_500
 
-/** Resolves with the first success. Throws as `connect`, and what the first member answers. */
+/**
+ * Resolves with the first success. Throws as `connect`, and what the first member answers. `isHedge` means that an earlier
+ * member holds the call up, so a failure leads to the next member instead of back to that one.
+ */
 export async function hedgedCall(
   platform: Platform,
   options: ConnectOptions & { readonly endpoints: readonly string[] },
   method: string,
   params: CallParams,
+  isHedge = false,
 ): Promise<CallValue> {
   const settings = checkOptions(options, platform)
   const client = new RemoteClient(settings, platform, undefined)
   const ended = new AbortController()
   const { signal } = ended
+  if (isHedge) settings.signal?.addEventListener('abort', () => ended.abort())
   try {
     await client.connected()
     // The client may move on, but the call stays with this member.
     const asked = client.endpoint
     const first = client.call(method, params, { signal: settings.signal })
-    const second = pause(settings.ports.scheduler, hedgeAfterMs, signal).then(() => {
+    let others: Promise<CallValue> | undefined
+    const askOthers = (): Promise<CallValue> => {
       const endpoints = options.endpoints.filter((one) => one !== asked)
       if (signal.aborted || endpoints.length === 0 || endpoints.length === options.endpoints.length) return first
-      return hedgedCall(platform, { ...options, endpoints, signal }, method, params).catch(() => first)
-    })
-    return await Promise.race([first, second])
+      others ??= hedgedCall(platform, { ...options, endpoints, signal }, method, params, true).catch(() => first)
+      return others
+    }
+    const second = pause(settings.ports.scheduler, hedgeAfterMs, signal).then(askOthers)
+    return await Promise.race([isHedge ? first.catch(askOthers) : first, second])
   } finally {
     ended.abort()
     await client.close()
