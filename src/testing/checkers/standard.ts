@@ -89,7 +89,7 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
   } else addRaftCheckers(checkers, run, { logs, committed, elections })
   checkers.add(new FlagActivation(report('flags wait for all')))
   checkers.add(new StableMemberKeys(report('first keys count')))
-  checkers.add(new MemberAuthentication(report('members prove themselves')))
+  checkers.add(new MemberAuthentication(report('members prove themselves'), run.consensus === 'bft'))
   checkers.add(new EncryptionIsRequired(() => run.nowMs(), report('no plain text once encryption is required')))
   checkers.add(new CertificateValidity(report('void certificates open nothing')))
   checkers.add(new EqualState(report('equal state')))

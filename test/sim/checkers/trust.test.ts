@@ -7,6 +7,7 @@ import { MemberAuthentication } from '../../../src/testing/checkers/trust/member
 import type { SentFrame } from '../../../src/testing/checkers/trust/frames.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { simulatedCertificates } from '../../../src/testing/ports/certificates.ts'
+import { encodeCall, frameKinds } from '../../../src/wire/index.ts'
 import { entry } from './fixtures.ts'
 
 const [hello, refusal, message, hint] = [
@@ -38,6 +39,23 @@ test('messages that go through a man in the middle are found, and a welcome for 
     'n1 and n2 do not notice who is between them: a message of kind 16 goes through',
     'n1 takes a thief for n2',
   ])
+})
+
+test.each([
+  ['bft', 'join', {}, 0],
+  ['bft', 'join', { invite: { number: 1 } }, 2],
+  ['bft', 'trust.enter', {}, 2],
+  ['raft', 'join', {}, 2],
+])('on %s, a relayed call of %s with %j and its reply are reported %i times', (consensus, method, params, count) => {
+  const found = []
+  const checker = new MemberAuthentication((what) => found.push(what), consensus === 'bft')
+  const frame = Uint8Array.of(2, frameKinds.call, ...encodeCall({ id: 1, method, params }))
+  const reply = { from: 'n1', to: 'n5', frame: Uint8Array.of(2, frameKinds.reply) }
+  checker.passed({ from: 'n5', to: 'n1', frame })
+  checker.passed(reply)
+  expect(found).toHaveLength(count)
+  checker.passed(reply)
+  expect(found).toHaveLength(count + 1)
 })
 
 test('plain text after it was ended is found, at the door at once and on open links after a moment', () => {

@@ -4,6 +4,7 @@
  */
 import { clientFrames } from '../../../../base/index.ts'
 import { firstFreeKind, frameKinds, handshakeFormat } from '../../../../net/index.ts'
+import { decodeCall } from '../../../wire/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { InterceptedFrame } from './frames.ts'
 
@@ -11,9 +12,13 @@ import type { InterceptedFrame } from './frames.ts'
 export class MemberAuthentication implements Checker {
   readonly property = 'members prove themselves'
   private readonly report: Report
+  private readonly isBft: boolean
+  /** The routes on which a reply to a public join request is due, once for each request. */
+  private readonly dueReplies: string[] = []
 
-  constructor(report: Report) {
+  constructor(report: Report, isBft = false) {
     this.report = report
+    this.isBft = isBft
   }
 
   /**
@@ -25,7 +30,25 @@ export class MemberAuthentication implements Checker {
     if (isPretended) {
       if (version === handshakeFormat && kind === frameKinds.hello) this.report(`${from} takes a thief for ${to}`)
     } else if (version !== handshakeFormat && kind >= firstFreeKind && kind !== clientFrames.leaderHint) {
+      if (this.isBft && this.isPublicJoin({ from, to, frame })) return
       this.report(`${from} and ${to} do not notice who is between them: a message of kind ${kind} goes through`)
     }
+  }
+
+  /**
+   * A node that joins a BFT cluster without an invite knows no member's keys yet. Its request has no secret, and it
+   * verifies the reply by the operator's signature, so anybody may relay both.
+   */
+  private isPublicJoin({ from, to, frame }: InterceptedFrame): boolean {
+    if (frame[1] === clientFrames.reply) {
+      const at = this.dueReplies.indexOf(`${from} ${to}`)
+      if (at >= 0) this.dueReplies.splice(at, 1)
+      return at >= 0
+    }
+    if (frame[1] !== clientFrames.call) return false
+    const { method, params } = decodeCall(frame.subarray(2))
+    if (method !== 'join' || params['invite'] !== undefined) return false
+    this.dueReplies.push(`${to} ${from}`)
+    return true
   }
 }
