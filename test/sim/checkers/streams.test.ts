@@ -3,7 +3,8 @@
  * properties and facts that violate them.
  */
 import { expect, test } from 'vitest'
-import { present } from '../../../base/index.ts'
+import { present, utf8 } from '../../../base/index.ts'
+import { waitingIdOf } from '../../../execution/index.ts'
 import { put } from '../../../src/store/index.ts'
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
 import { History } from '../../../src/testing/history/history.ts'
@@ -184,6 +185,30 @@ test('the effect of an event is written once, in the step that moves its group, 
     'the effect of event 3 of orders in billing was written 2 times',
     'the effect of event 4 of orders in billing is there, and so is its dead letter',
     'the effect of event 6 of orders in billing is there, but the group is before it',
+  ])
+})
+
+test('while a key waits, its group is past the later events of other keys only', async () => {
+  const { box, append, handler, found } = await scene()
+  for (const [at, key] of ['a', 'b', 'c'].entries()) await append(at + 1, { key })
+  for (const [key, next] of Object.entries({ a: 1, c: 3 })) {
+    const waiting = {
+      id: waitingIdOf(utf8(key), next),
+      next,
+      version: 1,
+      attempts: 1,
+      crashes: 0,
+      sinceMs: 0,
+      dueMs: 0,
+    }
+    await box.streams.move(name, group, [{ partition: 0, next: next + 1, waitingKey: waiting }])
+  }
+  for (const sequence of [2, 3]) {
+    handler('event begun', sequence, true)
+    await box.store.put(effectKey({ stream, group, sequence }), '')
+  }
+  expect(await found()).toEqual([
+    'effects of events are there once: the effect of event 3 of orders in billing is there, but the group is before it',
   ])
 })
 

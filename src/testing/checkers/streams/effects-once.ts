@@ -56,11 +56,11 @@ export class EffectsOnce implements Checker, StreamListener {
       const { stream, group, sequence } = event
       const logged = this.log.streams.get(stream)
       const effects = this.handled.effects(event)
-      const place = logged?.groups.get(group)?.places[logged.events.get(sequence)?.partition ?? -1]
+      const stored = logged?.events.get(sequence)
       const what = `the effect of event ${sequence} of ${stream} in ${group}`
       if (effects > 1) this.report(`${what} was written ${effects} times`)
       else if (effects === 1 && this.count(event) > 1) this.report(`${what} is there, and so is its dead letter`)
-      else if (effects === 1 && (place?.next ?? Infinity) <= sequence)
+      else if (effects === 1 && stored !== undefined && logged?.groups.get(group)?.isPast(stored) === false)
         this.report(`${what} is there, but the group is before it`)
     }
   }

@@ -7,7 +7,13 @@
  */
 import { emptyBytes, latin1, utf8 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
-import { decodeResult, decodeStreamReading, encodeStreamRead, partitionOf } from '../../../../execution/index.ts'
+import {
+  decodeResult,
+  decodeStreamReading,
+  encodeStreamRead,
+  partitionOf,
+  waitingIdOf,
+} from '../../../../execution/index.ts'
 import type { Machine, PlacedRecord, StreamPlace } from '../../../../execution/index.ts'
 import type { Picture } from '../checker.ts'
 import { labelOf } from './facts.ts'
@@ -24,6 +30,7 @@ export interface LoggedEvent {
   readonly key: string | undefined
   readonly id: string | undefined
   readonly partition: number
+  readonly waitingId: number
   /** The sequence of the event before it with the same key; 0 if there is none. */
   readonly previous: number
   /** For a dead letter, its sequence in the stream that it came from; otherwise 0. */
@@ -36,7 +43,9 @@ export interface LoggedEvent {
 export interface LoggedGroup {
   /** The sequence with which the group began. */
   readonly from: number
-  places: readonly StreamPlace[]
+  readonly places: readonly StreamPlace[]
+  /** Whether the group has moved past an event. That can be beyond its place, while another key waits. */
+  readonly isPast: (event: LoggedEvent) => boolean
 }
 
 export interface LoggedStream {
@@ -158,8 +167,11 @@ function takePlaces(stream: MachineStream, logged: LoggedStream, changes: Change
       if (before.next === after.next && before.attempts === after.attempts) continue
       changes.push((each) => each.moved?.(logged, name, partition, before, after))
     }
-    group.places = [...places]
-    logged.groups.set(name, group)
+    const isPast = ({ partition, waitingId, sequence }: LoggedEvent): boolean =>
+      Array.isArray(stored)
+        ? sequence < (places[partition]?.next ?? 0)
+        : stored.isHandled(partition, waitingId, sequence)
+    logged.groups.set(name, { from: group.from, places: [...places], isPast })
   }
 }
 
@@ -199,6 +211,7 @@ function eventOf(
     id: record.id && latin1(record.id),
     label: labelOf(latin1(record.value)),
     partition: partitionOf(record.key, sequence, partitions),
+    waitingId: waitingIdOf(record.key, sequence),
     previous: key === undefined ? 0 : (stream.lastOfKey.get(key) ?? 0),
     buried: record.burial?.sequence ?? 0,
   }
