@@ -118,4 +118,9 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
       'a device could not make a mark again whose ends had changed places, and sent nothing any more (crdt/doc/rebase-sequence.ts)',
   },
   { seed: 191, found: 'shared changes waited for a leader whose clock was behind (src/documents/recovery.ts)' },
+  {
+    seed: 486,
+    found: 'a checker took a group to be before all events that had passed a waiting key (checkers/streams)',
+  },
+  { seed: 794, found: 'a checker expected old secrets to be erased while the disk had no room for any write' },
 ]

@@ -46,7 +46,8 @@ export class ShareInspector {
     const { coverage, time, watched } = this.cluster
     const { disk, lives, node, process } = this.cluster.member(name)
     const { ceremony } = watched.draws.log
-    const state = `${lives} ${process.resumedMs} ${this.index}`
+    // Erasing replaces a file, which has to wait while the disk has no room at all.
+    const state = `${lives} ${process.resumedMs} ${disk.exhaustedMs} ${this.index}`
     const isAble = ceremony?.round === null && !process.paused && !disk.full && !disk.failing
     const calm = this.calm.get(name)
     if (!isAble || (node?.status().appliedIndex ?? 0) < this.index) this.calm.delete(name)
