@@ -19,8 +19,8 @@ import { entry } from './fixtures.ts'
 const [stream, group, name] = ['orders', 'billing', 'default/orders']
 
 /** A stream with one partition and one group, whose commands all checkers of streams see. */
-async function scene() {
-  const box = new StreamHarness({ streamSizes: { blockBytes: 1, ids: 2 } })
+async function scene(flags?: number[]) {
+  const box = new StreamHarness({ streamSizes: { blockBytes: 1, ids: 2 } }, flags)
   const violations = new Violations()
   const checkers = new Checkers(violations)
   addStreamCheckers(checkers, checkers.add(new OneHistory(() => 0, checkers.reportOf('one history'))))
@@ -189,7 +189,7 @@ test('the effect of an event is written once, in the step that moves its group, 
 })
 
 test('while a key waits, its group is past the later events of other keys only', async () => {
-  const { box, append, handler, found } = await scene()
+  const { box, append, handler, found } = await scene([1, 2, 3, 4, 5, 11, 13])
   for (const [at, key] of ['a', 'b', 'c'].entries()) await append(at + 1, { key })
   for (const [key, next] of Object.entries({ a: 1, c: 3 })) {
     const waiting = {
