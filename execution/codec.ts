@@ -175,6 +175,7 @@ export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } fro
 export { decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from './format/trust-codec.ts'
 export type { Admitted, InviteArgs, InviteKind, IssuedArgs, SealedSecret } from './format/trust-codec.ts'
 export * from './format/trust-keys-codec.ts'
+export * from './format/trust-review-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'
 export { checkedChanges, decodeSettings, decodeUsage, settingNames, settingRanges } from './format/cluster-codec.ts'
 export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'

@@ -17,7 +17,7 @@ import type {
   SealArgs,
   SealedSecret,
 } from '../format/trust-codec.ts'
-import { keyIdOf } from '../format/trust-keys-codec.ts'
+import { keyIdOf } from '../format/trust-review-codec.ts'
 import type { ListedInvite, RedeemArgs } from '../format/trust-keys-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'

@@ -1,5 +1,5 @@
 /** Resolves host names as the operating system does, through a {@link NameResolver}. */
-import dns from 'node:dns'
+import nodeDns from 'node:dns'
 import type { LookupAddress, LookupAllOptions } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 import { systemClock, systemScheduler } from '../../base/index.ts'
@@ -7,13 +7,13 @@ import { NameResolver } from '../link/name-resolver.ts'
 import type { LookupProcess } from './lookup-process.ts'
 
 /** The options with which Node's sockets look a name up. */
-const options: LookupAllOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
+const options: LookupAllOptions = { all: true, hints: process.platform === 'win32' ? 0 : nodeDns.ADDRCONFIG }
 
 let isolated: Promise<LookupProcess> | undefined
 
 function lookUp(host: string): Promise<LookupAddress[]> {
   return new Promise((resolve, reject) => {
-    dns.lookup(host, options, (error, addresses) => (error === null ? resolve(addresses) : reject(error)))
+    nodeDns.lookup(host, options, (error, addresses) => (error === null ? resolve(addresses) : reject(error)))
   })
 }
 

@@ -8,11 +8,12 @@ import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import type { DialOptions, Link } from '../link/transport.ts'
 import { closeTimeoutMs, plainRefused, type LinkSettings } from './wslink-options.ts'
 import { lookup } from './system-names.ts'
-import { wsLibrary } from './ws-library.ts'
+import type { WsLibrary } from './ws-library.ts'
 import { WsLink } from './wslink.ts'
 
 /** Opens a link to `address`. With `over`, uses the socket that it returns instead of connecting. */
 export function dial(
+  { WebSocket }: WsLibrary,
   address: string,
   options: DialOptions,
   settings: LinkSettings,
@@ -35,7 +36,6 @@ export function dial(
       ...(over === undefined ? { lookup } : { createConnection: over }),
       closeTimeout: closeTimeoutMs,
     }
-    const { WebSocket } = wsLibrary()
     const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)
     let socket: Socket | undefined
     const giveUp = (error: NitroError): void => {

@@ -4,21 +4,21 @@
  */
 import { WebSocket, WebSocketServer } from 'ws'
 
-interface Library {
+export interface WsLibrary {
   readonly WebSocket: typeof WebSocket
   readonly WebSocketServer: typeof WebSocketServer
 }
 
-function loadByPath(): Library | undefined {
+function loadByPath(): WsLibrary | undefined {
   try {
     const load = process.getBuiltinModule('node:module').createRequire(import.meta.url)
-    return load(load.resolve('ws/package.json').replace(/package\.json$/, 'index.js')) as Library
+    return load(load.resolve('ws/package.json').replace(/package\.json$/, 'index.js')) as WsLibrary
   } catch {
     // A bundle for Node has the real library inside.
     return undefined
   }
 }
 
-export function wsLibrary(): Library {
+export function wsLibrary(): WsLibrary {
   return ('bun' in process.versions ? loadByPath() : undefined) ?? { WebSocket, WebSocketServer }
 }

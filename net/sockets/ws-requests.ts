@@ -1,9 +1,9 @@
 /** The HTTP/1 server behind a WebSocket transport's port: its timeouts, and its responses to malformed requests. */
-import { STATUS_CODES, createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../../base/index.ts'
 import type { Admission } from './admission.ts'
+import { nodeHttp } from './node-http.ts'
 
 /** Answers a plain HTTP/1 request, which is not for a link. It must limit its wait for the body itself: a body may be endless. */
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => void
@@ -41,7 +41,7 @@ export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptio
     // Releases of Node that do not know this option emit `upgrade` for every offered protocol, and leave the body in the socket.
     shouldUpgradeCallback: offersWebSocket,
   }
-  const server = createServer(options)
+  const server = nodeHttp().createServer(options)
   const answers = new WeakMap<Duplex, ServerResponse>()
   server.on('request', (request, response) => {
     const { socket } = request
@@ -96,7 +96,7 @@ export function refuse(socket: Duplex, status: number, body = ''): void {
     socket.destroy()
     return
   }
-  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n`
+  const head = `HTTP/1.1 ${status} ${nodeHttp().STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n`
   socket.end(head + body, () => {
     socket.destroy()
   })

@@ -39,3 +39,16 @@ export function withOptionsBehind(args: Words, root: Command): Words {
   const areShared = leading.every(([flag = '']) => isShared(command, flag.split('=', 1)[0] ?? ''))
   return isPlain && areShared ? [...words, ...leading.flat(), ...rest.slice(words.length)] : args
 }
+
+/**
+ * Turns a bare `config cluster` into `config cluster get`. Commander's own default command would also receive every
+ * misspelt verb.
+ */
+export function withDefaultVerb(args: readonly string[], root: Command): readonly string[] {
+  if (wordsOf(commandOf(args, root)).join(' ') !== 'config cluster') return args
+  const afterWord = (words: readonly string[]): readonly string[] =>
+    words.slice(leadingOptions(words).flat().length + 1)
+  const rest = afterWord(afterWord(args))
+  const isBare = leadingOptions(rest).flat().length === rest.length && !rest.includes('--help') && !rest.includes('-h')
+  return isBare ? args.toSpliced(args.length - rest.length, 0, 'get') : args
+}

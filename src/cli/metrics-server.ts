@@ -1,9 +1,9 @@
 /** The Prometheus endpoint that `--metrics-listen` opens for a runner, a member of a mesh or the Yjs gateway. */
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
+import { nodeHttp } from '../../net/sockets/node-http.ts'
 import { formatAddress, parseAddress } from '../../net/index.ts'
 
 /** The file descriptors of the process are needed for its real work. */
@@ -21,7 +21,7 @@ interface MetricsServer extends Metrics {
 export async function serveMetrics(address: string, area: 'runner' | 'mesh' | 'yjs'): Promise<MetricsServer> {
   const { prometheusMetrics } = await import('../server/metrics.ts')
   const metrics = prometheusMetrics(`nitrostate_${area}_`)
-  const server = createServer((request, response) => {
+  const server = nodeHttp().createServer((request, response) => {
     if (request.url?.split('?', 1)[0] !== '/metrics') {
       response.writeHead(404).end()
       return

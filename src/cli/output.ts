@@ -6,7 +6,7 @@ import { isBytes } from '../../base/index.ts'
 import { bytesMember, displayBytes, escapeText, textOf } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { Measure } from './measures.ts'
-import { renderRecord, renderTable, type TableStyle } from './table.ts'
+import type { TableStyle } from './table.ts'
 
 /** The values of `--output`. */
 export const outputFormats = ['table', 'json', 'jsonl', 'value'] as const
@@ -66,6 +66,7 @@ function escapeLines(text: string): string {
 export async function printRecord(context: CliContext, format: OutputFormat, row: Row, main: string): Promise<void> {
   if (format === 'table') {
     const pairs = Object.entries(row).map(([name, field]) => [title(name, [field]), displayField(field)] as const)
+    const { renderRecord } = await import('./table.ts')
     await context.stdout.write(renderRecord(pairs, styleOf(context)))
   } else if (format === 'json') {
     await writeText(context, `${JSON.stringify(jsonOf(row), undefined, 2)}\n`)
@@ -89,12 +90,13 @@ export async function printRows(
   rows: readonly Row[],
   main: string,
 ): Promise<void> {
-  if (format === 'table') await context.stdout.write(tableOf(context, rows))
+  if (format === 'table') await context.stdout.write(await tableOf(context, rows))
   else if (format === 'json') await writeText(context, `${JSON.stringify(rows.map(jsonOf), undefined, 2)}\n`)
   else await context.stdout.write(Buffer.concat(rows.map((row) => lineOf(context, format, row, main))))
 }
 
-function tableOf(context: CliContext, rows: readonly Row[]): string {
+async function tableOf(context: CliContext, rows: readonly Row[]): Promise<string> {
+  const { renderTable } = await import('./table.ts')
   const names = Object.keys(rows[0] ?? {})
   const columns = names.map((name) => ({
     title: title(

@@ -3,64 +3,29 @@
  * a message and an exit code.
  */
 import { Command, CommanderError } from 'commander'
-import { version } from '../server/index.ts'
+import { version } from '../node/version.ts'
 import { escapeText } from './bytes-text.ts'
 import { isMutating } from './mutating-commands.ts'
 import { wordsAfterDashes } from './child.ts'
-import { authCommand } from './commands/auth.ts'
-import { benchCommand } from './commands/bench.ts'
-import { callCommand } from './commands/call.ts'
-import { compactCommand } from './commands/compact.ts'
-import { completeCommand, completionCommand } from './commands/completion.ts'
-import { clusterConfigCommand, withDefaultVerb } from './commands/config.ts'
-import { delCommand } from './commands/del.ts'
-import { devCommand } from './commands/dev.ts'
-import { docCommand } from './commands/doc.ts'
-import { drawCommand } from './commands/draw.ts'
-import { envCommand } from './commands/env.ts'
-import { exportCommand } from './commands/export.ts'
-import { gatewayCommand } from './commands/gateway.ts'
-import { getCommand } from './commands/get.ts'
-import { hashCommand } from './commands/hash.ts'
-import { healthCommand } from './commands/health.ts'
-import { historyCommand } from './commands/history.ts'
-import { importCommand } from './commands/import.ts'
-import { inviteCommand } from './commands/invite.ts'
-import { leaseCommand } from './commands/lease.ts'
-import { electCommand, lockCommand } from './commands/lock.ts'
-import { locksCommand } from './commands/locks.ts'
-import { loginCommand } from './commands/login.ts'
-import { logsCommand } from './commands/logs.ts'
-import { memberCommand } from './commands/member.ts'
-import { meshCommand } from './commands/mesh.ts'
-import { newCommand } from './commands/new.ts'
-import { observeCommand } from './commands/observe.ts'
-import { programCommand } from './commands/program.ts'
-import { putCommand } from './commands/put.ts'
-import { rangeCommand } from './commands/range.ts'
-import { roleCommand } from './commands/role.ts'
-import { runCommand } from './commands/run.ts'
-import { serverCommand } from './commands/server.ts'
-import { serviceCommand } from './commands/service/group.ts'
-import { servicesCommand } from './commands/services.ts'
-import { snapshotCommand } from './commands/snapshot.ts'
-import { statusCommand } from './commands/status.ts'
-import { transferCommand } from './commands/transfer.ts'
-import { trustCommand } from './commands/trust.ts'
-import { txnCommand } from './commands/txn.ts'
-import { userCommand } from './commands/user.ts'
-import { watchCommand } from './commands/watch.ts'
+import { commandTable, hiddenHeading } from './command-table.ts'
 import type { CliContext } from './context.ts'
 import { exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
 import { failureText, withoutGuess } from './usage-errors.ts'
 import { announce } from './namespace.ts'
-import { commandOf, leadingOptions, withOptionsBehind } from './command-path.ts'
-import { expandServiceShorthand } from './service-shorthand.ts'
+import { commandOf, leadingOptions, withDefaultVerb, withOptionsBehind } from './command-path.ts'
+import { expandServiceShorthand, sharedWord } from './service-shorthand.ts'
 import { loadCredentials, refuseUnusedOptions, rootNames, addSharedOptions } from './shared-options.ts'
 
-/** Makes the whole command tree, for a command line whose last `childWords` words follow `--`. */
-export function buildProgram(context: CliContext, childWords: number): Command {
+/**
+ * Makes the command tree, for a command line whose last `childWords` words follow `--`. A command that is not needed has
+ * only its name and heading, which is enough for the first page of the help and for suggestions.
+ */
+export async function buildProgram(
+  context: CliContext,
+  childWords: number,
+  isNeeded: (name: string) => boolean,
+): Promise<Command> {
   const root = new Command('nitrostate')
     .description('Keys, locks, documents and services on a cluster that survives crashes.')
     .version(version, '-V, --version', 'print the version')
@@ -68,89 +33,27 @@ export function buildProgram(context: CliContext, childWords: number): Command {
     .hook('preAction', refuseUnusedOptions)
     .hook('preAction', (_root, command) => loadCredentials(context, command))
     .hook('preAction', (_root, command) => (isMutating(command) ? announce(context, command) : undefined))
-  // In the order in which a new user needs them.
-  const groups: readonly (readonly [heading: string, commands: readonly Command[]])[] = [
-    [
-      'Cluster:',
-      [
-        devCommand(context),
-        serverCommand(context),
-        statusCommand(context),
-        healthCommand(context),
-        clusterConfigCommand(context),
-        memberCommand(context),
-        transferCommand(context),
-        hashCommand(context),
-        benchCommand(context),
-      ],
-    ],
-    [
-      'Keys:',
-      [
-        putCommand(context),
-        getCommand(context),
-        delCommand(context),
-        rangeCommand(context),
-        watchCommand(context, childWords),
-        txnCommand(context),
-        leaseCommand(context),
-        historyCommand(context),
-        compactCommand(context),
-        programCommand(context),
-      ],
-    ],
-    [
-      'Locks:',
-      [
-        lockCommand(context, childWords),
-        electCommand(context, childWords),
-        observeCommand(context),
-        locksCommand(context),
-      ],
-    ],
-    [
-      'Services:',
-      [
-        newCommand(context, root),
-        runCommand(context, childWords),
-        servicesCommand(context),
-        callCommand(context),
-        logsCommand(context),
-        serviceCommand(context),
-        gatewayCommand(context),
-      ],
-    ],
-    ['Documents:', [docCommand(context), meshCommand(context)]],
-    ['Draws:', [drawCommand(context)]],
-    [
-      'Access:',
-      [
-        inviteCommand(context),
-        loginCommand(context),
-        envCommand(context),
-        trustCommand(context),
-        authCommand(context),
-        userCommand(context),
-        roleCommand(context),
-      ],
-    ],
-    ['Backup:', [snapshotCommand(context), exportCommand(context), importCommand(context)]],
-    ['Other:', [completionCommand(context, root), helpCommand()]],
-  ]
-  for (const [heading, commands] of groups) {
-    for (const command of commands) root.addCommand(command.helpGroup(heading))
+  for (const [heading, commands] of Object.entries(commandTable)) {
+    for (const [name, load] of Object.entries(commands)) {
+      const command = isNeeded(name) ? (await load())(context, { root, childWords }) : new Command(name)
+      root.addCommand(command.helpGroup(heading), { hidden: heading === hiddenHeading })
+    }
   }
-  root.addCommand(completeCommand(context, root), { hidden: true })
   root.helpCommand(false)
   return root
 }
 
-/** Only for the list of commands: `help` is replaced by `--help` before the command line is parsed. */
-function helpCommand(): Command {
-  return new Command('help')
-    .description('print help for a command')
-    .argument('[command...]', 'the command')
-    .option('--all', 'list every command, the shared options and the exit codes')
+/** Tells which commands a command line may run or describe. */
+function neededBy(args: readonly string[]): (name: string) => boolean {
+  const leading = leadingOptions(args).flat()
+  const first = args[leading.length]
+  if (first === 'completion' || first === '__complete') return () => true
+  if (first === undefined || first === 'help') return (name) => args.includes(name) || args.includes('--all')
+  const isCommand = Object.values(commandTable).some((commands) => Object.hasOwn(commands, first))
+  // Any other word may be a service, or a subcommand of `service`, for which there is a hint.
+  const names = isCommand && first !== sharedWord ? [first] : [first, 'call', 'service']
+  // An option that takes no value leaves the command among the leading words.
+  return (name) => names.includes(name) || leading.includes(name)
 }
 
 /** Turns `help member add` into `member add --help`. An unknown command gets no `--help`, so that the answer says that it is unknown. */
@@ -179,9 +82,9 @@ async function handleFailure(
   return isUsage ? exitCodes.usage : exitCodeFor(error)
 }
 
-/** Runs one command line and resolves with the exit code; never rejects. */
+/** Runs one command line and resolves with the exit code. Rejects only if the code of the command cannot be loaded. */
 export async function runCli(typed: readonly string[], context: CliContext): Promise<number> {
-  const root = buildProgram(context, wordsAfterDashes(typed))
+  const root = await buildProgram(context, wordsAfterDashes(typed), neededBy(typed))
   // An alias may put shared options before every command, and help has no use for them.
   const given = commandOf(typed, root).name() === 'help' ? typed.slice(leadingOptions(typed).flat().length) : typed
   const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))

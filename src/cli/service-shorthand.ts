@@ -36,7 +36,7 @@ export function addCallOptions(command: Command): Command {
 }
 
 /** This command is younger than release 0.2.0, in which a service could have its name. So the two share the word. */
-const sharedWord = 'config'
+export const sharedWord = 'config'
 
 /** Whether the CLI handles this first word itself, so that it cannot be the shorthand for a service. */
 export function isReservedWord(word: string, root: Command): boolean {

@@ -6,11 +6,16 @@ import { systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
 import { connect } from '../client/index.ts'
 import { shellLine } from '../server/index.ts'
 import type { CliContext, InputStream, OutputStream } from './context.ts'
+import { runCli } from './program.ts'
 import { runChild } from './run-child.ts'
 import { obstacleOf } from './runnable.ts'
 
-/** The context of this process; `mainPath` is the script that runs. */
-export function systemContext(mainPath: string): CliContext {
+/** Runs one command line in this process, and resolves with its exit code. `mainPath` is the script that runs. */
+export function runInProcess(args: readonly string[], mainPath: string): Promise<number> {
+  return runCli(args, systemContext(mainPath))
+}
+
+function systemContext(mainPath: string): CliContext {
   return {
     environment: process.env,
     stdout: output(process.stdout),

@@ -2,7 +2,7 @@
 import { systemRandom } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
-import { loadedDocuments } from '../store/index.ts'
+import { loadDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { Agreement } from './agree/agree.ts'
 import { connectOn, startClient } from './client.ts'
@@ -22,7 +22,7 @@ export const nodePlatform: Platform = {
     return (identity ?? encryption) && resolve && nameDialer(resolve, random ?? systemRandom, policy)
   },
   cronOf,
-  loadDocuments: loadedDocuments,
+  loadDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: (settings) => new Agreement(settings),
   loadVerification: async () => (await import('./verify/node.ts')).verification,

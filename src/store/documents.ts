@@ -30,8 +30,10 @@ export interface DocumentsPorts extends UpdatePorts {
   readonly onWarning?: ((warning: DocumentWarning) => void) | undefined
 }
 
-/** Loads the document code: with `import()` in browsers, and statically in Node. */
-export type LoadDocuments = () => Promise<typeof import('../documents/index.ts')>
+export type DocumentsCode = typeof import('../documents/index.ts')
+
+/** Loads the code for documents, which is as large as the rest of a client. */
+export type LoadDocuments = () => Promise<DocumentsCode>
 
 export class LazyDocuments implements DocumentStore {
   private readonly engine: Engine

@@ -4,7 +4,7 @@ import { wordsOf } from '../../src/cli/help.ts'
 import { buildProgram } from '../../src/cli/program.ts'
 import { cliHarness } from './harness.ts'
 
-export const root = buildProgram(cliHarness().context, 0)
+export const root = await buildProgram(cliHarness().context, 0, () => true)
 
 const below = (command: Command): Command[] =>
   command.commands.filter((one) => one.name() !== '__complete').flatMap((one) => [one, ...below(one)])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LazyDocuments, loadedDocuments } from '../../src/store/index.ts'
+import { LazyDocuments, loadDocuments } from '../../src/store/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
@@ -9,7 +9,7 @@ test('code of documents that could not be loaded is asked for again, and is kept
   let loads = 0
   const ports = { clock: time, scheduler: time, random: seededRandom(1) }
   const documents = new LazyDocuments(new FakeLog(time), ports, () =>
-    ++loads < 3 ? Promise.reject(failure) : loadedDocuments(),
+    ++loads < 3 ? Promise.reject(failure) : loadDocuments(),
   )
   await expect(documents.doc('a')).rejects.toBe(failure)
   await expect(documents.doc('a')).rejects.toBe(failure)

@@ -39,3 +39,10 @@ test('whose other end leaves before there is one are refused', async () => {
   near.destroy()
   expect(await codeOf(accepting)).toBe('ConnectionClosed')
 })
+
+test('whose socket fails while the library loads are refused at both ends', async () => {
+  const [near, far] = await pair()
+  const codes = [acceptOver(far, systemScheduler), dialOver(near, systemScheduler, 600_000)].map((one) => codeOf(one))
+  for (const socket of [near, far]) socket.destroy(new Error('reset'))
+  expect(await Promise.all(codes)).toEqual(['ConnectionClosed', 'Unavailable'])
+})

@@ -3,6 +3,7 @@ import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
 import { lookUpCompletions } from '../completion/lookup.ts'
 import { scripts, type CommandCompletions } from '../completion/scripts.ts'
+import type { CommandLine } from '../command-table.ts'
 import type { CliContext } from '../context.ts'
 import { addCallOptions } from '../service-shorthand.ts'
 
@@ -19,7 +20,7 @@ Examples:
 const dynamicPaths =
   /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove)|\/program\/(call|rollback|remove))$/
 
-export function completionCommand(context: CliContext, root: Command): Command {
+export function completionCommand(context: CliContext, { root }: CommandLine): Command {
   return new Command('completion')
     .description('print a script that makes a shell complete commands, services and options')
     .addArgument(oneOf(new Argument('<shell>', 'your shell'), Object.keys(scripts)))
@@ -33,7 +34,7 @@ export function completionCommand(context: CliContext, root: Command): Command {
 }
 
 /** The hidden command that the completion scripts run to look up names. */
-export function completeCommand(context: CliContext, root: Command): Command {
+export function completeCommand(context: CliContext, { root }: CommandLine): Command {
   return new Command('__complete').argument('[words...]').action(async (typed: readonly string[]) => {
     await context.stdout.write((await lookUpCompletions(context, root, typed)).map((word) => `${word}\n`).join(''))
   })

@@ -4,9 +4,7 @@ import { settingNames } from '../../../execution/codec.ts'
 import type { ClusterSettings, Usage } from '../../api/index.ts'
 import { notations, readSettingName, readSettingValue, typedName, unlimited } from '../cluster-settings.ts'
 import type { SettingName } from '../cluster-settings.ts'
-import { commandOf, leadingOptions } from '../command-path.ts'
 import { note, type CliContext } from '../context.ts'
-import { wordsOf } from '../help.ts'
 import { Measure, percent } from '../measures.ts'
 import { printRecord, printRows, type OutputFormat, type Row } from '../output.ts'
 import { shortageNote } from '../resource-status.ts'
@@ -42,19 +40,6 @@ export function clusterConfigCommand(context: CliContext): Command {
     .description('show and change the settings of the cluster')
     .addHelpText('afterAll', examples)
     .addCommand(cluster)
-}
-
-/**
- * Turns a bare `config cluster` into `config cluster get`. Commander's own default command would also receive every
- * misspelt verb.
- */
-export function withDefaultVerb(args: readonly string[], root: Command): readonly string[] {
-  if (wordsOf(commandOf(args, root)).join(' ') !== 'config cluster') return args
-  const afterWord = (words: readonly string[]): readonly string[] =>
-    words.slice(leadingOptions(words).flat().length + 1)
-  const rest = afterWord(afterWord(args))
-  const isBare = leadingOptions(rest).flat().length === rest.length && !rest.includes('--help') && !rest.includes('-h')
-  return isBare ? args.toSpliced(args.length - rest.length, 0, 'get') : args
 }
 
 function getCommand(context: CliContext): Command {

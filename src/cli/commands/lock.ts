@@ -8,6 +8,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { AcquireOptions } from '../../api/index.ts'
 import { duration, lifetime } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
+import type { CommandLine } from '../command-table.ts'
 import type { CliContext } from '../context.ts'
 import { holdFor } from '../hold-lock.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -40,7 +41,7 @@ Examples:
   nitrostate observe scheduler                        # see who leads`
 
 /** Runs a command under a lock. */
-export function lockCommand(context: CliContext, childWords: number): Command {
+export function lockCommand(context: CliContext, { childWords }: CommandLine): Command {
   return holdOptions(addSharedOptions(new Command('lock')))
     .description('run a command while holding a lock, or hold the lock until Ctrl-C')
     .usage('[options] <name> [-- command...]')
@@ -62,7 +63,7 @@ export function lockCommand(context: CliContext, childWords: number): Command {
 }
 
 /** Runs a command as a leader. */
-export function electCommand(context: CliContext, childWords: number): Command {
+export function electCommand(context: CliContext, { childWords }: CommandLine): Command {
   return holdOptions(addSharedOptions(new Command('elect')))
     .description('run a command while leading an election, or lead until Ctrl-C')
     .usage('[options] <name> [value] [-- command...]')

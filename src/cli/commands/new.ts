@@ -4,6 +4,7 @@ import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
+import type { CommandLine } from '../command-table.ts'
 import { note, type CliContext } from '../context.ts'
 import { isReservedWord } from '../service-shorthand.ts'
 import { linkPackage, templates, writeProject } from '../templates/write.ts'
@@ -26,7 +27,7 @@ Examples:
   nitrostate new mailer --template worker # a background program
   nitrostate new helloworld --link        # after "git clone": let tests and editors find nitrostate`
 
-export function newCommand(context: CliContext, root: Command): Command {
+export function newCommand(context: CliContext, { root }: CommandLine): Command {
   return new Command('new')
     .description('write a new service into a folder')
     .argument('<name>', 'name of the service and its folder; may be a path')

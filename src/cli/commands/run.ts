@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
 import { splitOperands } from '../child.ts'
+import type { CommandLine } from '../command-table.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { announce, serviceNameParser, addNamespaceOptions } from '../namespace.ts'
@@ -33,7 +34,7 @@ Examples:
   nitrostate run . --env DATABASE_URL=config:db.url     # a variable from the settings
   nitrostate run jobs --kind worker --single -- node nightly.js`
 
-export function runCommand(context: CliContext, childWords: number): Command {
+export function runCommand(context: CliContext, { childWords }: CommandLine): Command {
   const command = new Command('run')
     .description('keep code running as a service, or update it')
     .usage('[options] [source] [-- command...]')

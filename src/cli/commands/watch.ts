@@ -6,6 +6,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { WatchBatch, WatchEvent, WatchEventType, WatchOptions } from '../../api/index.ts'
 import { duration, integer, oneOf } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
+import type { CommandLine } from '../command-table.ts'
 import { note, type CliContext } from '../context.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -43,7 +44,7 @@ Examples:
   nitrostate watch --prefix jobs/ --rev 100                         # all changes since revision 100
   nitrostate watch --prefix config/ --resume seen -- ./reload.sh    # run a script for each event`
 
-export function watchCommand(context: CliContext, childWords: number): Command {
+export function watchCommand(context: CliContext, { childWords }: CommandLine): Command {
   const command = addSharedOptions(new Command('watch'))
     .description('print changes of keys as they happen, or run a command for each')
     .usage('[options] [key] [-- command...]')

@@ -1,7 +1,7 @@
 /** Asks a server of a development cluster whether it is ready. */
-import { get as httpGet } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { get as httpsGet } from 'node:https'
+import { nodeHttp } from '../../../net/sockets/node-http.ts'
 
 const probeMs = 1_000
 
@@ -10,7 +10,7 @@ const probeMs = 1_000
  * certificate is not verified.
  */
 export async function notReadyReason(address: string, isEncrypted: boolean): Promise<string | undefined> {
-  const get = isEncrypted ? httpsGet : httpGet
+  const get = isEncrypted ? httpsGet : nodeHttp().get
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(probeMs) }
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -5,6 +5,8 @@
  * random number. So they stay in the order in which they were planned, as in an event loop. Events of different processes do not.
  */
 import { assert } from '../../../base/index.ts'
+import * as documents from '../../documents/index.ts'
+import { preloadDocuments } from '../../store/index.ts'
 import type { SeededRandom } from './random.ts'
 import { runTurns } from './event-loop.ts'
 import type { Trace } from './trace.ts'
@@ -40,6 +42,7 @@ export class VirtualTime {
   constructor(random: SeededRandom, trace: Trace) {
     this.random = random
     this.trace = trace
+    preloadDocuments(documents)
   }
 
   /** Plans `run` for a time that has not passed. */

@@ -1,8 +1,8 @@
 /** Finds free loopback ports for services, and runs the runner's TCP and HTTP probes. */
 import { randomInt } from 'node:crypto'
-import { get as httpGet } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../../base/index.ts'
+import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { formatAddress } from '../../../../net/index.ts'
 import type { Probes } from '../host/ports.ts'
 
@@ -60,10 +60,13 @@ function isHealthy(host: string, port: number, health: string): Promise<boolean>
     const path = Buffer.from(health)
       .toString()
       .replaceAll(/[^!-~]+/g, encodeURIComponent)
-    const request = httpGet({ host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) }, (response) => {
-      resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
-      response.destroy()
-    })
+    const request = nodeHttp().get(
+      { host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) },
+      (response) => {
+        resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
+        response.destroy()
+      },
+    )
     request.on('error', () => resolve(false))
     request.once('close', () => resolve(false))
   })

@@ -2,11 +2,11 @@
  * Serves HTTP/2 requests with a handler for HTTP/1 (RFC 9113, section 8.2). Each request gets a connection in memory
  * that has the caller's address, so the handler treats it like any other.
  */
-import { createServer, request as httpRequest } from 'node:http'
 import type { ClientRequest, IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
+import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import type { HttpHandler } from '../../../../net/node.ts'
 import { invalid } from './errors.ts'
 import type { Http2Exchange } from './http2.ts'
@@ -36,7 +36,7 @@ export class Http1Bridge {
     this.scheduler = scheduler
     this.requestsMax = requestsMax
     this.patienceMs = patienceMs
-    this.server = createServer({ requireHostHeader: false }, handler)
+    this.server = nodeHttp().createServer({ requireHostHeader: false }, handler)
     // Node's own listener destroys the connection before its answer is read.
     this.server.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
       if (code === 'HPE_HEADER_OVERFLOW') socket.end('HTTP/1.1 431 Request Header Fields Too Large\r\n\r\n')
@@ -108,7 +108,7 @@ function requestOn(socket: MemorySocket, exchange: Http2Exchange): ClientRequest
     headers.delete(name)
     if (value !== undefined) headers.set(name, value)
   }
-  return httpRequest({
+  return nodeHttp().request({
     method: exchange.method,
     path: exchange.target,
     headers: Object.fromEntries(headers),

@@ -2,8 +2,8 @@
  * The HTTP/1 transport of the etcd JSON API. The body is one request object or a sequence of them. The response is one
  * object or, for a stream, one line per object. A WebSocket can replace both request and response.
  */
-import { STATUS_CODES } from 'node:http'
 import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import { nodeHttp } from '../../../../../net/sockets/node-http.ts'
 import {
   httpStatusOf,
   messageBytesMax,
@@ -170,7 +170,7 @@ export class JsonWire implements CallWire<string, string> {
     const code = rpcCodes[error.code]
     const status = httpStatusOf[error.code]
     if (sink.headersSent) {
-      const last = { grpc_code: code, http_code: status, message, http_status: STATUS_CODES[status] }
+      const last = { grpc_code: code, http_code: status, message, http_status: nodeHttp().STATUS_CODES[status] }
       sink.end(`${JSON.stringify({ error: last })}\n`)
     } else {
       this.head(status)

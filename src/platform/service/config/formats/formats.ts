@@ -1,5 +1,4 @@
 /** Chooses the format of a configuration file, and reads it. Parsers other than that of JSON are loaded on demand. */
-import stripComments from 'strip-json-comments'
 import { NitroError } from '../../../../../base/index.ts'
 import { parseJson } from '../../codecs/json.ts'
 import { deepMerge, isBranch } from '../merge.ts'
@@ -33,9 +32,11 @@ export async function layerOf(
   // JSON is read as such, whatever the name of its file.
   if (isJson(text)) return valuesLayer(parseJson(text))
   switch (format) {
-    case 'json':
+    case 'json': {
+      const { default: stripComments } = await import('strip-json-comments')
       // Comments become spaces, so errors keep their positions.
       return valuesLayer(parseJson(stripComments(text, { trailingCommas: true })))
+    }
     case 'yaml':
       return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
     case 'toml':
