@@ -1,6 +1,8 @@
 import module from 'node:module'
 import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { exportedSources } from './scripts/entries.ts'
 
 /** The engines are held to more than the rest: a wrong branch there is a wrong answer everywhere. */
 const engine = { lines: 95, branches: 90 }
@@ -50,7 +52,10 @@ const long = [
  */
 const isNative = 'registerHooks' in module && !process.argv.includes('--coverage')
 const native = {
-  execArgv: ['--conditions=source', '--import', new URL('test/support/loader.js', import.meta.url).href],
+  execArgv: ['loader.js', 'from-sources.js'].flatMap((name) => [
+    '--import',
+    new URL(`test/support/${name}`, import.meta.url).href,
+  ]),
   experimental: { viteModuleRunner: false, nodeLoader: false },
 }
 
@@ -58,8 +63,12 @@ const all = ['test/**/*.test.ts', 'examples/**/*.test.ts']
 const part = process.env['NITROSTATE_TESTS']
 
 export default defineConfig({
-  resolve: { conditions: ['source'] },
-  ssr: { resolve: { conditions: ['source'] } },
+  resolve: {
+    alias: Object.entries(exportedSources(import.meta.dirname, 'node')).map(([specifier, source]) => ({
+      find: new RegExp(`^${specifier}$`),
+      replacement: join(import.meta.dirname, source),
+    })),
+  },
   test: {
     include: part === 'long' ? long : all,
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],

@@ -76,7 +76,7 @@ unit_tests() {
     echo "The tests have ended without a report."
     return 1
   fi
-  npx --no-install tsx --conditions=source test/reports/main.ts "$report" "$scratch/counts" || code=1
+  npx --no-install tsx test/reports/main.ts "$report" "$scratch/counts" || code=1
   return "$code"
 }
 

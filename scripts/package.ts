@@ -1,7 +1,8 @@
-/** Builds `dist/`: the compiled sources and the dashboard. */
+/** Builds `dist/`: the bundled code, its declarations, and the dashboard. */
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
+import { bundleForBrowsers, bundleForNode } from './bundle.ts'
 import { tsc } from './compiler.ts'
 import { bundleDashboard, dashboardFolder } from './dashboard.ts'
 import { filesUnder } from './files.ts'
@@ -30,9 +31,13 @@ export async function buildPackage(): Promise<void> {
 
   if (process.stderr.isTTY) process.stderr.write('Building the package...\n')
   // `--project` compares contents. `--build` goes by times of modification, and would miss a file restored from a backup.
-  tsc('--project', 'tsconfig.package.json')
+  tsc('--project', 'tsconfig.package.json', '--noCheck')
+  const forNode = await bundleForNode(process.cwd(), 'dist')
+  const forBrowsers = await bundleForBrowsers(process.cwd(), 'dist/browser')
   chmodSync('dist/src/cli/main.js', 0o755)
-  removeStaleOutputs()
+  removeStaleOutputs(
+    new Set([...forNode.map(({ fileName }) => fileName), ...forBrowsers.map(({ fileName }) => `browser/${fileName}`)]),
+  )
   await bundleDashboard(`${stateFolder}/dashboard-metafile.json`)
   writeFileSync(outputsPath, fingerprintOfOutputs())
   writeFileSync(inputsPath, inputs)
@@ -60,11 +65,11 @@ function outputs(): string[] {
   return filesUnder('dist').filter((path) => !path.startsWith(`${stateFolder}/`))
 }
 
-/** The compiler leaves the output of a deleted source behind, where it would be packed. */
-function removeStaleOutputs(): void {
+/** Earlier chunks, and the declarations of deleted sources, would otherwise be packed. */
+function removeStaleOutputs(chunks: ReadonlySet<string>): void {
   for (const path of outputs()) {
-    if (path.startsWith(`${dashboardFolder}/`)) continue
-    const [, name] = /^(.+?)\.(?:js|d\.ts)(?:\.map)?$/.exec(relative('dist', path)) ?? []
-    if (name === undefined || !existsSync(`${name}.ts`)) rmSync(path)
+    const name = relative('dist', path)
+    if (chunks.has(name) || path.startsWith(`${dashboardFolder}/`)) continue
+    if (!name.endsWith('.d.ts') || !existsSync(name.replace(/\.d\.ts$/, '.ts'))) rmSync(path)
   }
 }

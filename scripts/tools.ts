@@ -18,7 +18,6 @@ export async function bundleTool(name: string, entry: string, alias: Record<stri
     alias,
     bundle: true,
     packages: 'external',
-    conditions: ['source'],
     platform: 'node',
     format: 'esm',
     target: 'node20',
@@ -29,7 +28,7 @@ export async function bundleTool(name: string, entry: string, alias: Record<stri
   for (const { path, contents } of outputFiles) writeAtomically(path, contents)
 }
 
-/** Compiles to `build/`. The benchmarks are not bundled, because they must measure the code as the package has it. */
+/** Compiles to `build/`. The benchmarks are not bundled, because they start each other's files, and run on a release's code too. */
 export function compileBenchmarks(): void {
   const staging = mkdtempSync(join(tmpdir(), 'nitrostate-bench-'))
   try {

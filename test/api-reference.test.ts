@@ -50,7 +50,7 @@ const sources = {
     export const limit = 10`,
 }
 
-const conditions = (name) => ({ source: `./src/${name}.ts`, types: `./dist/src/${name}.d.ts` })
+const conditions = (name) => ({ default: `./dist/src/${name}.js`, types: `./dist/src/${name}.d.ts` })
 const exports = {
   '.': { browser: conditions('web'), ...conditions('index') },
   './all/items': conditions('items'),

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { readFileSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { emptyProject } from './empty-project.ts'
@@ -32,6 +32,17 @@ test('an output that was cut short or deleted is written again, although no sour
   for (const damage of [() => writeFileSync(output, ''), () => rmSync(output)]) {
     damage()
     build(project)
-    expect(readFileSync(output, 'utf8')).toContain("'source'")
+    expect(readFileSync(output, 'utf8')).toContain('"source"')
   }
+})
+
+test('the chunks of an earlier build are removed', () => {
+  const project = emptyProject()
+  onTestFinished(() => rmSync(project, { recursive: true, force: true }))
+  writeFileSync(join(project, 'src/cli/main.ts'), "export const load = () => import('./later.ts')\n")
+  for (const version of [1, 2]) {
+    writeFileSync(join(project, 'src/cli/later.ts'), `export const version = ${version}\n`)
+    build(project)
+  }
+  expect(readdirSync(join(project, 'dist/chunks')).filter((name) => name.startsWith('later-'))).toHaveLength(1)
 })

@@ -1,7 +1,8 @@
 /** Makes a project on which tests run the scripts of `scripts/`. */
 import { cpSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { exportedSources, programSources, usedAlone } from '../scripts/entries.ts'
 import { root } from './sources.ts'
 
 /** A project with our build scripts and settings, and with empty sources. The caller removes it. */
@@ -11,11 +12,15 @@ export function emptyProject(): string {
     cpSync(join(root, name), join(project, name), { recursive: true })
   }
   symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'))
-  for (const folder of ['base', 'consensus', 'crdt', 'execution', 'net', 'src/cli', 'src/platform/dashboard/style']) {
-    mkdirSync(join(project, folder), { recursive: true })
-  }
-  for (const name of ['main.tsx', 'yjs.ts', 'style/app.css', 'index.html', 'icon.svg']) {
-    writeFileSync(join(project, 'src/platform/dashboard', name), '')
+  const dashboard = ['main.tsx', 'yjs.ts', 'style/app.css', 'index.html', 'icon.svg'].map(
+    (name) => `src/platform/dashboard/${name}`,
+  )
+  const exported = [exportedSources(root, 'node'), exportedSources(root, 'browser')].flatMap((one) =>
+    Object.values(one),
+  )
+  for (const path of [...exported, ...programSources, ...usedAlone, ...dashboard]) {
+    mkdirSync(dirname(join(project, path)), { recursive: true })
+    writeFileSync(join(project, path), '')
   }
   return project
 }

@@ -1,6 +1,7 @@
 /** Resolves the package's exports from its entry points to the files that declare them. */
 import { dirname, join } from 'node:path'
-import { readSource } from './sources.ts'
+import { exportedSources } from '../scripts/entries.ts'
+import { readSource, root } from './sources.ts'
 
 /** Where an exported symbol is declared. */
 export interface Declared {
@@ -33,8 +34,7 @@ export function exportsOf(path: string): Map<string, Declared> {
 
 /** The declarations of everything that users can import. */
 export function exportedByPackage(): Declared[] {
-  const manifest = JSON.parse(readSource('package.json').text) as { exports: Record<string, { source?: string }> }
-  const entries = Object.values(manifest.exports).flatMap(({ source }) => (source === undefined ? [] : [source]))
+  const entries = Object.values(exportedSources(root, 'node'))
   const all = entries.flatMap((entry) => [...exportsOf(join(entry)).values()])
   return [...new Map(all.map((one) => [`${one.path} ${one.name}`, one])).values()]
 }

@@ -6,8 +6,9 @@ import { build } from 'esbuild'
 import type { Metafile } from 'esbuild'
 import { describe, expect, test } from 'vitest'
 import { buildPage } from '../bench/budgets/web-page.ts'
+import { exportedSources } from '../scripts/entries.ts'
 import type { Source } from './sources.ts'
-import { at, lineAt, readSource, root, typescript } from './sources.ts'
+import { at, lineAt, root, typescript } from './sources.ts'
 
 /** Folder: what its files may import. `types:` marks folders of which only types, or the codec entry, may be taken. */
 const allowed: Readonly<Record<string, string>> = {
@@ -83,7 +84,7 @@ const allowed: Readonly<Record<string, string>> = {
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples: 'nitrostate node: vitest fastify esbuild react react-dom zod',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
-  scripts: 'esbuild oxfmt typescript/unstable/ast typescript/unstable/sync node:',
+  scripts: 'esbuild rolldown oxfmt typescript/unstable/ast typescript/unstable/sync node:',
 }
 
 /** Folders that see everything. */
@@ -115,6 +116,7 @@ const furtherEntries = new Set([
   'net/gossip/values.ts',
   'net/link/name-resolver.ts',
   'net/node.ts',
+  'net/sockets/node-http.ts',
   'net/sockets/system-names.ts',
   'net/sockets/ws-proxy.ts',
   'net/sockets/ws-requests.ts',
@@ -218,7 +220,7 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   const other = folderOf(path)
   if (other === folder) return upward(folder, from, path)
   // Tests and benchmarks look inside; examples see what users see.
-  const inside = folder === 'test' || folder === 'bench'
+  const inside = seesAll.has(folder)
   if (!inside && !publicFiles.has(path.slice(other.length + 1)) && !furtherEntries.has(path))
     return `import from ${other}/index.ts: only what it lists is for other folders`
   if (seesAll.has(folder) || grants.includes(other)) return undefined
@@ -385,7 +387,6 @@ describe('the client', () => {
       packages: 'external',
       // Loaded by devices alone, and by the first deploy of a client that verifies.
       external: ['../storage/device.ts', './deploys.ts'],
-      conditions: ['source'],
       outdir: 'dist',
       logLevel: 'silent',
     })
@@ -424,14 +425,14 @@ describe('the client', () => {
   let page: ReturnType<typeof buildPage> | undefined
 
   test('in a web page it needs no polyfills, and no part of it holds server code', async () => {
-    const { outputs } = await (page ??= buildPage(root))
+    const { outputs } = await (page ??= buildPage(root, exportedSources(root, 'browser')))
     const held = Object.values(outputs).flatMap(heldIn)
     expect(held).toContain('src/client/web-client.ts')
     expect(held.filter((path) => serverOnly.test(path) || /\bws\b/.test(path))).toEqual([])
   })
 
   test('a web page loads documents and the parser of cron expressions when it first uses them', async () => {
-    const { outputs, first, withDocument } = await (page ??= buildPage(root))
+    const { outputs, first, withDocument } = await (page ??= buildPage(root, exportedSources(root, 'browser')))
     const heldBy = (paths: readonly string[]): string[] => paths.flatMap((path) => heldIn(outputs[path]))
     expect(heldBy(first).filter((path) => /^(?:crdt|src\/documents)\/|\bcroner\b/.test(path))).toEqual([])
     expect(heldBy(withDocument)).toContain('crdt/doc/doc.ts')
@@ -439,10 +440,8 @@ describe('the client', () => {
   })
 
   test('its tests follow the same sources as users get', () => {
-    const { exports } = JSON.parse(readSource('package.json').text)
-    expect([exports['./client'].source, exports['./client'].browser.source]).toEqual([
-      `./${entry}`,
-      './src/client/web.ts',
-    ])
+    expect(
+      (['node', 'browser'] as const).map((platform) => exportedSources(root, platform)['nitrostate/client']),
+    ).toEqual([`./${entry}`, './src/client/web.ts'])
   })
 })

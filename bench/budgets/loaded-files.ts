@@ -4,16 +4,17 @@
  */
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { sourcesIn } from '../harness/chunks.ts'
 
 const unwanted = {
-  guests: /^dist\/src\/(?:platform|server|cli|testing)\//,
+  guests: /^src\/(?:platform|server|cli|testing)\//,
   certificates:
-    /^dist\/(?:net\/sockets\/(?:tls|handshake-limiter)|src\/identity\/issuing)\.js$|node_modules\/(?:@peculiar|jose)\//,
-  bft: /^dist\/(?:consensus|src\/replica)\/simplex\//,
+    /^(?:net\/sockets\/(?:tls|handshake-limiter)|src\/identity\/issuing)\.ts$|node_modules\/(?:@peculiar|jose)\//,
+  bft: /^(?:consensus|src\/replica)\/simplex\//,
 }
 
 /**
- * Classifies the URLs of loaded scripts. Throws if no file of the engine is among them, which means that recording
+ * Classifies the sources and libraries of loaded scripts. Throws if no file of the engine is among them, which means that recording
  * failed.
  */
 export function unwantedOf(
@@ -23,8 +24,11 @@ export function unwantedOf(
   const paths = urls.flatMap((url) =>
     url.startsWith('file:') ? [fileURLToPath(url)] : url.startsWith('/') ? [url] : [],
   )
-  const all = [...new Set(paths)].map((path) => relative(root, path))
-  if (!all.some((path) => path.startsWith('dist/src/node/'))) throw new Error('no file of the engine was recorded')
+  const all = [...new Set(paths)].flatMap((path) => {
+    const name = relative(root, path)
+    return name.startsWith('dist/') ? sourcesIn(path).map((source) => source.path) : [name]
+  })
+  if (!all.some((path) => path.startsWith('src/node/'))) throw new Error('no file of the engine was recorded')
   const matching = (pattern: RegExp): string[] => all.filter((path) => pattern.test(path))
   return {
     all,

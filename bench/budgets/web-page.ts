@@ -10,14 +10,12 @@ export interface WebPage {
   /** The chunks that load at startup, and the additional ones that load with the first document. */
   readonly first: readonly string[]
   readonly withDocument: readonly string[]
-  /** Returns the chunk whose entry point is `source`, or an empty string. */
-  readonly entryOf: (source: string) => string
   /** The total size of the chunks in bytes, each gzipped separately. */
   readonly sizeOf: (paths: readonly string[]) => number
 }
 
-/** Fails on any Node-only import, as a user's build would. `root` is the project's top folder. */
-export async function buildPage(root: string): Promise<WebPage> {
+/** Fails on any Node-only import, as a user's build would. `root` is the folder of a built package, unless `alias` leads to its sources. */
+export async function buildPage(root: string, alias: Record<string, string> = {}): Promise<WebPage> {
   const { metafile, outputFiles } = await build({
     stdin: { contents: "export { connect, key, put } from 'nitrostate'", resolveDir: root },
     absWorkingDir: root,
@@ -30,18 +28,20 @@ export async function buildPage(root: string): Promise<WebPage> {
     splitting: true,
     format: 'esm',
     platform: 'browser',
-    conditions: ['source'],
+    alias,
   })
   const { outputs } = metafile
   const sizeOf = (paths: readonly string[]): number => {
     const files = paths.map((path) => outputFiles.find((file) => file.path.endsWith(path)))
     return files.reduce((sum, file) => sum + gzipSync((file as OutputFile).contents).length, 0)
   }
-  const entryOf = (source: string): string =>
-    Object.keys(outputs).find((path) => outputs[path]?.entryPoint === source) ?? ''
+  const documents = Object.keys(outputs).find((path) =>
+    /\/documents(?:\/index|-[\w-]{8})\.[jt]s$/.test(outputs[path]?.entryPoint ?? ''),
+  )
+  if (documents === undefined) throw new Error('the page has no chunk for documents')
   const first = loadedWith('dist/stdin.js', outputs)
-  const withDocument = loadedWith(entryOf('src/documents/index.ts'), outputs, new Set(first))
-  return { outputs, first, withDocument, entryOf, sizeOf }
+  const withDocument = loadedWith(documents, outputs, new Set(first))
+  return { outputs, first, withDocument, sizeOf }
 }
 
 /** Returns a chunk and its transitive static imports. */

@@ -4,6 +4,8 @@
  * A function of this project belongs to the stage of its file. Everything else (base/, Node, libraries, native code) is
  * charged to its caller, so that hashing during apply counts as apply, and a socket's system call counts as the socket.
  */
+import { sourcesIn } from '../harness/chunks.ts'
+import type { BundledSource } from '../harness/chunks.ts'
 import type { ProfileNode } from './inspector.ts'
 
 /** One row of the CPU budget. */
@@ -59,9 +61,14 @@ export const outsideGoalUs: Readonly<Record<string, number>> = {
   [outside.threads]: 0.2,
 }
 
+const chunks = new Map<string, readonly BundledSource[]>()
+
 /** Returns a frame's file: relative to the project or to `node_modules`, and unchanged for Node's own files. */
 export function fileOf({ callFrame }: ProfileNode): string {
-  const { url } = callFrame
+  const { url, lineNumber } = callFrame
+  if (url.includes('/dist/chunks/') && !chunks.has(url)) chunks.set(url, sourcesIn(new URL(url, 'file:')))
+  const source = chunks.get(url)?.findLast(({ line }) => line <= lineNumber)
+  if (source !== undefined) return source.path.replace(/\.ts$/, '')
   const project = /\/dist\/((?:base|consensus|crdt|execution|net|src)\/.*)\.js$/.exec(url)?.[1]
   return project ?? /\/node_modules\/(.*)$/.exec(url)?.[1]?.replace(/^/, '/') ?? url
 }

@@ -27,8 +27,9 @@ export class Thrown {
     try {
       const lines = String((this.value as Error).stack).slice(-stackCharsMax)
       const frames = lines.match(/(?<=^ +)at .*/gm) ?? []
-      const caller = frames.findIndex((frame) => /[/\\]user-programs\.[jt]s:/.test(frame))
-      return caller < 0 ? frames : frames.slice(0, caller)
+      // A bundle has other names of files. One closure stands between `attempt` and the method.
+      const attempt = frames.findIndex((frame) => frame.startsWith('at UserPrograms.attempt '))
+      return attempt < 0 ? frames : frames.slice(0, Math.max(0, attempt - 1))
     } catch {
       return []
     }

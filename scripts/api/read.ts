@@ -8,6 +8,7 @@ import { join, relative } from 'node:path'
 import { format } from 'oxfmt'
 import { API } from 'typescript/unstable/sync'
 import type { Checker, Symbol as CompilerSymbol, Project } from 'typescript/unstable/sync'
+import { sourceOf } from '../entries.ts'
 import { filesUnder, writeAtomically } from '../files.ts'
 import type { ApiSymbol, EntryPoint, Export } from './model.ts'
 import { commentText, describeSymbol, original, partsOf, usedBy } from './symbols.ts'
@@ -18,7 +19,7 @@ interface Manifest {
 }
 
 interface Conditions {
-  readonly source: string
+  readonly default: string
   readonly types: string
   readonly browser?: { readonly types: string }
 }
@@ -61,9 +62,9 @@ function entryPoints(project: Project, root: string, copy: string): EntryPoint[]
   const described = new Set<CompilerSymbol>()
   const entries = Object.entries(manifest.exports).flatMap(([path, conditions]) => {
     if (typeof conditions === 'string') return []
-    const { source, types, browser = conditions } = conditions
+    const { types, browser = conditions } = conditions
     // A declaration file loses its header if the import below the header is dropped.
-    const comment = commentText(readFileSync(join(root, source), 'utf8'))
+    const comment = commentText(readFileSync(join(root, sourceOf(conditions.default)), 'utf8'))
     const exports = merge(exportsOf(project, join(copy, types)), exportsOf(project, join(copy, browser.types)))
     const own = new Set(exports.map(({ symbol }) => symbol).filter((symbol) => !described.has(symbol)))
     for (const symbol of own) described.add(symbol)

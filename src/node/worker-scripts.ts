@@ -1,5 +1,5 @@
 /**
- * Finds the scripts of worker threads. They are files of this package, which a bundler leaves behind, so a bundle takes
+ * Finds the scripts of worker threads. Sources find them beside this file. A bundle, the package's own or a user's, takes
  * them from the installed package.
  *
  * Bundlers rewrite `new URL(path, import.meta.url)`, and follow the paths that are given to imported functions of Node.

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -123,12 +123,15 @@ test('every limit is in one group, under a name of its own', () => {
 })
 
 test('files of guests are found among those that were loaded, and a recording without the engine is refused', () => {
-  const urls = ['node:fs', 'file:///p/dist/src/node/node.js', 'file:///p/dist/src/platform/gateway/etcd/kv.js']
-  urls.push('/p/node_modules/@peculiar/asn1-x509/index.js', 'file:///p/dist/src/replica/simplex-code.js')
-  urls.push('file:///p/dist/net/sockets/tls.js')
-  expect(unwantedOf(urls, '/p')).toMatchObject({
-    guests: ['dist/src/platform/gateway/etcd/kv.js'],
-    certificates: ['node_modules/@peculiar/asn1-x509/index.js', 'dist/net/sockets/tls.js'],
+  const root = mkdtempSync(join(tmpdir(), 'nitrostate-chunks-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const sources = ['src/node/node', 'src/platform/gateway/etcd/kv', 'src/replica/simplex-code', 'net/sockets/tls']
+  mkdirSync(join(root, 'dist'))
+  writeFileSync(join(root, 'dist/chunk.js'), sources.map((path) => `// ${path}.ts\nrun();\n`).join(''))
+  const urls = ['node:fs', `${root}/node_modules/@peculiar/asn1-x509/index.js`, `file://${root}/dist/chunk.js`]
+  expect(unwantedOf(urls, root)).toMatchObject({
+    guests: ['src/platform/gateway/etcd/kv.ts'],
+    certificates: ['node_modules/@peculiar/asn1-x509/index.js', 'net/sockets/tls.ts'],
     bft: [],
   })
   expect(() => unwantedOf(urls, '/elsewhere')).toThrow('no file of the engine')

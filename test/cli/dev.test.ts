@@ -22,7 +22,6 @@ beforeAll(() =>
     platform: 'node',
     format: 'esm',
     packages: 'external',
-    conditions: ['source'],
     target: 'node20',
   }),
 )

@@ -61,7 +61,7 @@ const script = '/usr/bin/script'
 const hasTerminal = process.platform === 'linux' && existsSync(script)
 
 test.runIf(hasTerminal)('a real terminal does not show what is typed', async () => {
-  const command = `'${process.execPath}' --conditions=source --import tsx src/cli/main.ts user add ada; stty -a`
+  const command = `'${process.execPath}' --import tsx src/cli/main.ts user add ada; stty -a`
   // The command exits after the prompt, because it has no endpoint.
   const environment = { ...process.env, NITROSTATE_ENDPOINTS: 'none', NO_COLOR: '1' }
   const terminal = spawn(script, ['-qec', command, '/dev/null'], { cwd: root, env: environment })

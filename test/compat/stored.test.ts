@@ -29,7 +29,14 @@ test.for(formats)(
     execFileSync('tar', ['-xzf', join(folder, `stored/release-${format}.tar.gz`), '-C', directory])
     let printed = ''
     for (const program of programs) {
-      const read = ['--import', 'tsx', '--conditions=source', join(folder, 'programs', program), 'read', directory]
+      const read = [
+        '--import',
+        'tsx',
+        '--import=./test/support/from-sources.js',
+        join(folder, 'programs', program),
+        'read',
+        directory,
+      ]
       printed += (await promisify(execFile)(process.execPath, read, { cwd: root })).stdout
     }
     expect(printed).toBe(readFileSync(join(folder, `stored/release-${format}.txt`), 'utf8'))

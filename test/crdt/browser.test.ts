@@ -24,7 +24,6 @@ async function bundle(entry: string): Promise<BuildResult<{ write: false; metafi
     metafile: true,
     format: 'iife',
     platform: 'browser',
-    conditions: ['source'],
     outdir: 'dist',
     logLevel: 'silent',
   })

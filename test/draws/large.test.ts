@@ -100,7 +100,6 @@ test('for a web page, nitrostate/draws holds nothing of Node, of the engine, or 
     write: false,
     metafile: true,
     format: 'esm',
-    conditions: ['source'],
     logLevel: 'silent',
   })
   const own = Object.keys(metafile.inputs).filter((path) => !/^(?:base\/|<stdin>)|node_modules\/@noble\//.test(path))

@@ -64,7 +64,7 @@ await main('durability', async ({ report, directory, only }) => {
     let verdict: TraceResult | undefined
     await report.check('it runs just as well', async () => {
       const place = join(directory, lie)
-      const executable = breakBuild(join(place, 'build'), lie)
+      const executable = await breakBuild(join(place, 'build'), lie)
       const { path, alone } = await runTraced({ directory: place, executable, puts: 30, largePuts: 0, elections: 2 })
       verdict = checkTrace(path, alone)
     })

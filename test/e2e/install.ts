@@ -6,10 +6,10 @@
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { expect, main, root } from './harness/index.ts'
 import { runExamples } from './install/examples.ts'
-import { brokenLinks, danglingMaps, missingSources, sourcesOf } from './install/content.ts'
+import { brokenLinks, danglingMaps, missingTargets } from './install/content.ts'
 import { checkDraws } from './install/draws.ts'
 import { Project } from './install/project.ts'
 import { runReplicas } from './install/replicas.ts'
@@ -49,20 +49,16 @@ await main('install', async ({ report, directory }) => {
     const dangling = danglingMaps(packed.installed, filesOf(packed))
     expect(dangling.length === 0, dangling.join('\n'))
   })
-  await report.check('every map leads to a source that is installed with it', () => {
-    const missing = missingSources(packed.installed, filesOf(packed))
+  await report.check('every export condition leads to a file that is installed', () => {
+    const missing = missingTargets(packed.installed, filesOf(packed))
     expect(missing.length === 0, missing.join('\n'))
   })
-  await report.check('the declaration of openNode leads to its source, and both have its comment', () => {
+  await report.check('the declaration of openNode has its comment', () => {
     const read = (file: string): string => readFileSync(join(packed.installed, file), 'utf8')
-    const commented = /\*\/\nexport (?:declare |async )?function openNode\b/
+    const commented = /\*\/\nexport declare function openNode\b/
     const declaration = filesOf(packed).find((file) => file.endsWith('.d.ts') && commented.test(read(file)))
     expect(declaration !== undefined, 'no declaration of openNode has a comment')
-    const [, map] = /^\/\/# sourceMappingURL=(\S+)/m.exec(read(declaration)) ?? []
-    expect(map !== undefined, `${declaration} names no map`)
-    const [source] = sourcesOf(packed.installed, join(declaration, '..', map))
-    expect(source !== undefined && commented.test(read(source)), `${source} has no commented openNode`)
-    return `${declaration} leads to ${source}`
+    return declaration
   })
   await report.check('dist has no package.json', () => {
     const manifests = filesOf(packed).filter((file) => /^dist\/(?:.*\/)?package\.json$/.test(file))
@@ -78,5 +74,12 @@ await main('install', async ({ report, directory }) => {
   report.section('programs of README.md and the manual, as written')
   const nodes = (process.env['NODES'] ?? process.execPath).split(':')
   await runExamples(report, packed, nodes)
-  await runReplicas(report, packed, nodes)
+  for (const project of [packed, git]) {
+    report.section(`clusters of the package in ${basename(project.directory)}`)
+    await runReplicas(report, project, nodes)
+    for (const node of nodes) {
+      const version = (await project.run(node, '--version')).trim()
+      await report.check(`Node ${version} runs nitrostate dev`, () => new Project(project.directory, node).runDev())
+    }
+  }
 })

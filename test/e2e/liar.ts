@@ -32,9 +32,11 @@ await main('liar', async ({ directory, only, report }) => {
     options: { seconds: { type: 'string', default: '60' }, requests: { type: 'string', default: '10000' } },
   })
   const requests = Number(values.requests)
-  const ways = Object.entries(behaviours).map(([way, patches], at) => {
-    return { way, main: patches && patchedBuild(join(directory, `build-${at}`), patches) }
-  })
+  const ways = await Promise.all(
+    Object.entries(behaviours).map(async ([way, patches], at) => {
+      return { way, main: patches && (await patchedBuild(join(directory, `build-${at}`), patches)) }
+    }),
+  )
   const msEach = (Number(values.seconds) * 1_000) / ways.length
   expect(msEach > 0 && requests > 0, `--seconds ${values.seconds} --requests ${values.requests}`)
   const program = writeCounterProgram(join(directory, 'counter.mjs'))

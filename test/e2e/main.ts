@@ -25,6 +25,7 @@ const scripts: Readonly<Record<string, string>> = {
   moving: 'keys, leases and users move in from a real etcd, and keys and leases back out; needs etcd and etcdutl',
   kubernetes: 'a control plane of Kubernetes moves from etcd, and works through restarts; needs their programs',
   locks: 'processes fight for locks while servers and holders are killed',
+  bundle: 'the built package: each class once and with its name, stack traces, and what a process loads',
   install: 'the package from git and from a file, its command, types and examples',
   toolchains: 'the package under npm, pnpm and Yarn, in frameworks, bundles and Jest, and on Bun and Deno',
   upgrade: 'members are replaced by those of another release while clients work; needs etcdctl',

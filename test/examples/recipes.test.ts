@@ -6,7 +6,7 @@ import { root } from '../sources.ts'
 
 /** Runs an example to its end; resolves with the lines that it printed. Rejects when it fails. */
 function run(name: string): Promise<string[]> {
-  const args = ['--import', 'tsx', '--conditions=source', join(root, 'examples', `${name}.ts`)]
+  const args = ['--import', 'tsx', '--import=./test/support/from-sources.js', join(root, 'examples', `${name}.ts`)]
   return new Promise((resolve, reject) => {
     execFile(process.execPath, args, { cwd: root, timeout: 110_000 }, (error, out, err) => {
       if (error === null) resolve(out.trimEnd().split('\n'))

@@ -29,7 +29,13 @@ async function ask(at: number, path: string, method = 'GET'): Promise<Record<str
 }
 
 async function start(at: number): Promise<void> {
-  const words = [process.execPath, '--import', 'tsx', '--conditions=source', 'examples/replicated-service.ts']
+  const words = [
+    process.execPath,
+    '--import',
+    'tsx',
+    '--import=./test/support/from-sources.js',
+    'examples/replicated-service.ts',
+  ]
   const env = {
     DISCOVER: peers.join(),
     JOIN_SECRET: secret,

@@ -1,5 +1,6 @@
 import { build } from 'esbuild'
 import { expect, test } from 'vitest'
+import { exportedSources } from '../../scripts/entries.ts'
 import { root } from '../sources.ts'
 
 test.each(['execution', 'execution/wasm', 'consensus', 'crdt'])(
@@ -9,7 +10,7 @@ test.each(['execution', 'execution/wasm', 'consensus', 'crdt'])(
       stdin: { contents: `export * from 'nitrostate/${entry}'`, resolveDir: root },
       absWorkingDir: root,
       platform: 'browser',
-      conditions: ['source'],
+      alias: exportedSources(root, 'browser'),
       external: ['node:*'],
       bundle: true,
       write: false,

@@ -14,7 +14,7 @@ test('workers of node:cluster share an address only where any of them may answer
   const directory = await mkdtemp(join(tmpdir(), 'nitrostate-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const program = fileURLToPath(new URL('cluster-workers.ts', import.meta.url))
-  const args = ['--conditions=source', '--import', loader, program, join(directory, 'app.sock')]
+  const args = ['--import', loader, program, join(directory, 'app.sock')]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   expect(JSON.parse(stdout)).toEqual({
     outcomes: {

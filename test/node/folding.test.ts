@@ -23,7 +23,6 @@ beforeAll(async () => {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    conditions: ['source'],
     logLevel: 'silent',
   })
   const dying = `import { parentPort } from 'node:worker_threads'

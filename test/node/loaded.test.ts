@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 
 test('whoever embeds a plain node loads no code for encryption, issuing certificates, WebAssembly, BFT, curves or services', async () => {
   const program = fileURLToPath(new URL('embedding.ts', import.meta.url))
-  const args = ['--import', 'tsx', '--conditions=source', program]
+  const args = ['--import', 'tsx', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 24 })
   const loaded = stdout.split('\n')
   expect(loaded.filter((url) => /\/net\/sockets\/ws\.ts|\/src\/node\/trust\/index\.ts/.test(url))).toHaveLength(2)

@@ -31,7 +31,6 @@ export class Child {
       bundle: true,
       format: 'esm',
       platform: 'node',
-      conditions: ['source'],
     })
   }
 

@@ -85,7 +85,6 @@ function tryLaws(among: string): Verdict {
     format: 'esm',
     platform: 'node',
     packages: 'external',
-    conditions: ['source'],
     logLevel: 'silent',
   })
   const args = [bundled, '--bail', '--only', among, '--runs', values.runs, '--seed', values.seed]

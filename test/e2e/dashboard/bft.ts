@@ -9,8 +9,8 @@ import type { Fixture } from './fixture.ts'
 const honest = ['n1', 'n2', 'n3']
 
 const falseStatus: Patch = {
-  file: 'src/node/admin/admin-service.js',
-  find: 'return statusValue(this.status());',
+  file: 'src/node/admin/admin-service.ts',
+  find: 'return statusValue(this.status())',
   replace: `return statusValue({ ...this.status(), name: 'n2', commitIndex: 2 ** 30, term: 2 ** 30,
     evidence: [{ member: 'n3', view: 1, votes: ['finalize', 'nullify'] }] });`,
 }

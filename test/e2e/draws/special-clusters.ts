@@ -17,7 +17,7 @@ export async function cheat({ report, directory }: ScenarioContext): Promise<voi
   const cluster = await Cluster.make({ directory, founders })
   try {
     cluster.main = join(root, 'test/e2e/draws/cheater.ts')
-    cluster.start('n1', { environment: { NODE_OPTIONS: '--import=tsx --conditions=source' } })
+    cluster.start('n1', { environment: { NODE_OPTIONS: '--import=tsx' } })
     cluster.main = mainPath
     for (const name of ['n2', 'n3']) cluster.start(name)
     await cluster.whole(founders)

@@ -5,7 +5,7 @@ import { setImmediate, setTimeout } from 'node:timers/promises'
 import { Worker, isMainThread } from 'node:worker_threads'
 import programs from './programs.mjs'
 
-const { openNode } = await import(new URL('../../../dist/src/node/index.js', import.meta.url).href)
+const { openNode } = await import(new URL('../../../dist/src/index.js', import.meta.url).href)
 createHook({ before() {} }).enable()
 const storage = new AsyncLocalStorage()
 const { random } = Math

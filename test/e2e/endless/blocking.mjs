@@ -1,5 +1,5 @@
 /** An application that blocks its thread for longer than the limit of calls, after a call that has logged and made a promise. */
-const { openNode } = await import(new URL('../../../dist/src/node/index.js', import.meta.url).href)
+const { openNode } = await import(new URL('../../../dist/src/index.js', import.meta.url).href)
 
 function log() {
   process.stdout.write('now\n')

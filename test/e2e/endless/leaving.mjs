@@ -9,7 +9,7 @@ const [dataDir, step, kind, thread] = argv
 if (thread === 'worker' && isMainThread) {
   new Worker(new URL(import.meta.url), { argv }).on('exit', (code) => (process.exitCode = code))
 } else {
-  const { openNode } = await import(new URL('../../../dist/src/node/index.js', import.meta.url).href)
+  const { openNode } = await import(new URL('../../../dist/src/index.js', import.meta.url).href)
   const node = await openNode({ dataDir, programs, callTimeoutMs: kind === 'allocate' ? 60_000 : 300 })
   if (step === 'call') {
     await node.programs.call('late', 'count', kind)

@@ -1,7 +1,7 @@
 /** An application whose method is interrupted in the middle of a write to standard output. */
 import assert from 'node:assert/strict'
 
-const { openNode } = await import(new URL('../../../dist/src/node/index.js', import.meta.url).href)
+const { openNode } = await import(new URL('../../../dist/src/index.js', import.meta.url).href)
 const write = Reflect.get(process.stdout, '_write')
 Reflect.set(process.stdout, '_write', () => {
   Reflect.set(process.stdout, '_write', write)

@@ -17,8 +17,8 @@ export const isLiar = (name: string): boolean => name.startsWith(liar)
  * honest member is down.
  */
 const equivocation: Patch = {
-  file: 'consensus/simplex/voter.js',
-  find: 'effects.held.push({ to: 0, message });',
+  file: 'consensus/simplex/voter.ts',
+  find: 'effects.held.push({ to: 0, message })',
   replace:
     'effects.held.push({ to: 0, message });\n' +
     "        if (vote.kind === 'finalize')\n" +
@@ -42,7 +42,7 @@ export async function setUpBft(directory: string, lies: readonly Patch[]): Promi
   const { publicKey } = await makeOperatorKey(operatorKey)
   const foundingSecret = join(folder, 'founding-secret')
   writeFileSync(foundingSecret, randomBytes(32).toString('hex'), { mode: 0o600 })
-  const liarMain = patchedBuild(join(folder, 'build'), [equivocation, ...lies])
+  const liarMain = await patchedBuild(join(folder, 'build'), [equivocation, ...lies])
   return { operatorKey, foundingSecret, liarMain, args: ['--consensus', 'bft', '--operator', publicKey] }
 }
 

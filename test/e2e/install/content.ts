@@ -1,4 +1,4 @@
-/** Finds broken references in an installed package: links in Markdown pages, source maps, and their sources. */
+/** Finds broken references in an installed package: links in Markdown pages, source maps, and export conditions. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -24,16 +24,10 @@ export function danglingMaps(installed: string, files: readonly string[]): strin
   })
 }
 
-/** The files that a source map or declaration map leads to, relative to the package. */
-export function sourcesOf(installed: string, map: string): string[] {
-  const { sources } = JSON.parse(readFileSync(join(installed, map), 'utf8')) as { sources: string[] }
-  return sources.map((source) => join(map, '..', source))
-}
-
-/** Sources that a map leads to and that are not there, as `MAP: SOURCE`. */
-export function missingSources(installed: string, files: readonly string[]): string[] {
-  const present = new Set(files)
-  return files
-    .filter((file) => file.endsWith('.map'))
-    .flatMap((map) => sourcesOf(installed, map).flatMap((source) => (present.has(source) ? [] : [`${map}: ${source}`])))
+/** The targets of `exports` and `bin` in the manifest that are not there. */
+export function missingTargets(installed: string, files: readonly string[]): string[] {
+  const { exports, bin } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
+  const targetsOf = (value: string | object): string[] =>
+    typeof value === 'string' ? [value] : Object.values(value).flatMap(targetsOf)
+  return targetsOf([exports, bin]).filter((target) => !files.includes(join(target)))
 }

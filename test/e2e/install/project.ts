@@ -3,7 +3,7 @@
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { atExit, expect, freePortsInRow, until } from '../harness/index.ts'
 
 const commandMsMax = 600_000
@@ -17,8 +17,11 @@ export class Project {
   readonly directory: string
   /** The folder of the installed package. */
   readonly installed: string
+  private readonly environment: NodeJS.ProcessEnv
 
-  constructor(directory: string) {
+  /** Commands run on the Node whose binary is `node`. */
+  constructor(directory: string, node = process.execPath) {
+    this.environment = { ...environment, PATH: dirname(node) + delimiter + environment['PATH'] }
     this.directory = directory
     this.installed = join(directory, 'node_modules/nitrostate')
     mkdirSync(directory, { recursive: true })
@@ -30,7 +33,7 @@ export class Project {
    */
   run(command: string, ...args: readonly string[]): Promise<string> {
     return new Promise((resolve, reject) => {
-      const options = { cwd: this.directory, env: environment, timeout: commandMsMax } as const
+      const options = { cwd: this.directory, env: this.environment, timeout: commandMsMax } as const
       const child = spawn(command, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
       let out = ''
       let all = ''
@@ -49,7 +52,7 @@ export class Project {
 
   async install(what: string): Promise<void> {
     // From npm 12 on, packages from git must be allowed explicitly.
-    const major = Number.parseInt(execFileSync('npm', ['--version'], { encoding: 'utf8', env: environment }), 10)
+    const major = Number.parseInt(execFileSync('npm', ['--version'], { encoding: 'utf8', env: this.environment }), 10)
     await this.run('npm', 'install', '--no-audit', '--no-fund', ...(major >= 12 ? ['--allow-git=all'] : []), what)
     await this.run('npm', 'pkg', 'set', 'type=module')
   }
@@ -66,7 +69,7 @@ export class Project {
   async runDev(use?: (endpoints: string) => Promise<void>, ...flags: readonly string[]): Promise<void> {
     const ports = await freePortsInRow(3)
     const args = ['nitrostate', 'dev', '--port', String(ports[0]), ...flags]
-    const child = spawn('npx', args, { cwd: this.directory, env: environment, detached: true, stdio: 'ignore' })
+    const child = spawn('npx', args, { cwd: this.directory, env: this.environment, detached: true, stdio: 'ignore' })
     let ended = false
     child.once('exit', () => (ended = true))
     // Signal the process group, as a terminal does.

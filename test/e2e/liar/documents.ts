@@ -12,29 +12,29 @@ const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
 const names = [...honest, liar]
 
-/** Relative to the patched file of the build. */
-const compiledForger = '../../testing/byzantine/false-documents.js'
+/** Relative to the patched file. */
+const forger = '../../testing/byzantine/false-documents.ts'
 
 const lies: readonly Patch[] = [
-  { file: 'src/documents/fold-task.js', find: "all ? 'all' : { keepBytes }", replace: "'all'" },
-  { file: 'src/replica/documents/fold-turns.js', find: 'nowMs + rank *', replace: 'nowMs + 0 *' },
+  { file: 'src/documents/fold-task.ts', find: "all ? 'all' : { keepBytes }", replace: "'all'" },
+  { file: 'src/replica/documents/fold-turns.ts', find: 'nowMs + rank *', replace: 'nowMs + 0 *' },
   {
-    file: 'src/replica/snapshots/backup.js',
+    file: 'src/replica/snapshots/backup.ts',
     find: 'new SnapshotSender({ crypto, view, head })',
     replace: `new SnapshotSender({ crypto, head, view: { close: () => view.close(), async *pages() {
-      const { withAlteredUpdate } = await import(${JSON.stringify(compiledForger)});
+      const { withAlteredUpdate } = await import(${JSON.stringify(forger)});
       const records = [];
       for await (const page of view.pages()) records.push(...page);
       yield withAlteredUpdate(records);
     } } })`,
   },
   // With fewer blocks its state is the smallest, which is requested first.
-  { file: 'src/replica/ports/ports.js', find: 'flushIntervalMs: 200', replace: 'flushIntervalMs: 600_000' },
+  { file: 'src/replica/ports/ports.ts', find: 'flushIntervalMs: 200', replace: 'flushIntervalMs: 600_000' },
 ]
 
 /** One honest member is slow. Otherwise two honest digests might agree before the liar has answered. */
 const slowDigest: Patch = {
-  file: 'src/replica/simplex/state-digest.js',
+  file: 'src/replica/simplex/state-digest.ts',
   find: 'const digest = new StateDigest',
   replace: 'await pause(scheduler, 20_000); const digest = new StateDigest',
 }
@@ -54,9 +54,9 @@ export async function falseDocuments(report: Report, directory: string): Promise
   const keys = Array.from({ length: 8 }, (_, at) => `note/${at}`)
   try {
     const { main } = cluster
-    cluster.main = patchedBuild(join(directory, 'build'), lies)
+    cluster.main = await patchedBuild(join(directory, 'build'), lies)
     cluster.start(liar)
-    cluster.main = patchedBuild(join(directory, 'slow-build'), [slowDigest])
+    cluster.main = await patchedBuild(join(directory, 'slow-build'), [slowDigest])
     cluster.start('n3')
     cluster.main = main
     for (const name of ['n1', 'n2']) cluster.start(name)

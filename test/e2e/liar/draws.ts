@@ -8,20 +8,20 @@ import { CrashInjector } from './crashes.ts'
 
 /** It deals wrong shares, gives others false partial signatures, settles false values, and votes for new keys. */
 export const drawForgeries: readonly Patch[] = [
-  { file: 'src/draws/dealing.js', find: 'valueAt(coefficients, i + 1)', replace: 'valueAt(coefficients, i + 2)' },
+  { file: 'src/draws/dealing.ts', find: 'valueAt(coefficients, i + 1)', replace: 'valueAt(coefficients, i + 2)' },
   {
-    file: 'src/replica/draws/signer.js',
+    file: 'src/replica/draws/signer.ts',
     find: 'id: request.id, parts }',
     replace: 'id: request.id, parts: parts.toReversed() }',
   },
   {
     // The negated signature is a valid point.
-    file: 'src/replica/draws/batcher.js',
-    find: 'name: bytes[at], signature }',
+    file: 'src/replica/draws/batcher.ts',
+    find: 'name: bytes[at] as Uint8Array, signature }',
     replace: 'name: bytes[at], signature: signature.with(0, signature[0] ^ 0x20) }',
   },
   {
-    file: 'src/replica/draws/key-renewal.js',
+    file: 'src/replica/draws/key-renewal.ts',
     find: 'shared && order && this.signerOf(order, shared)',
     replace: "'operator'",
   },
@@ -32,7 +32,7 @@ export async function falseDraws(report: Report, directory: string): Promise<voi
   const honest = ['n1', 'n2', 'n3']
   const cluster = await Cluster.make({ directory, founders: [...honest, 'n4'], args: ['--consensus', 'bft'] })
   try {
-    const build = patchedBuild(join(directory, 'build'), drawForgeries)
+    const build = await patchedBuild(join(directory, 'build'), drawForgeries)
     const members = new CrashInjector(cluster, honest, 'n4')
     await Promise.all([members.start(honest), members.change(build)])
     await checkForgedDraws(report, cluster, 'n4')

@@ -24,8 +24,8 @@ function flood(): Patch {
     args: encodeTxnArgs({ conditions: [], success, failure: [] }),
   })
   return {
-    file: 'src/replica/simplex/pacer.js',
-    find: 'this.maySearch = true;',
+    file: 'src/replica/simplex/pacer.ts',
+    find: 'this.maySearch = true',
     replace: `this.affordable = () => Infinity;
         this.flood ??= [Uint8Array.from(Buffer.from('${hex(command.view())}', 'hex')), { completed() {}, failed() {} }];
         while (this.options.proposals.queued < 1000) this.options.proposals.submit(...this.flood, 0);`,
@@ -48,7 +48,7 @@ export async function floods(report: Report, directory: string): Promise<void> {
     await until('members pay fuel', async () => (await client.admin.fuel()).limitsAll)
     await Promise.all(Array.from({ length: keys }, (_, at) => client.store.put(`many/${(at * 7919) % keys}`, '')))
     const session = await client.session({ ttlMs: 6_000 })
-    await members.change(patchedBuild(join(directory, 'build'), [flood()]))
+    await members.change(await patchedBuild(join(directory, 'build'), [flood()]))
     await until('the flood has begun', async () => (await refusalsOf('n4')) > 0)
     await report.check('honest clients go on, and keep their session', async () => {
       const times = (await Promise.all(honest.map((name) => timePuts(cluster, name)))).flat()

@@ -14,7 +14,6 @@ export async function bundlePrograms(): Promise<Programs> {
     platform: 'node',
     format: 'esm',
     packages: 'external',
-    conditions: ['source'],
     logLevel: 'warning',
     outdir,
   })

@@ -6,8 +6,8 @@ import type { Patch, ScenarioContext } from '../harness/index.ts'
 import { expectCountOnAll, founders, withCluster } from './setup.ts'
 
 const skipsChecks: Patch = {
-  file: 'src/replica/modules/deploy-validator.js',
-  find: 'machine.gate.deployment(caller, name);',
+  file: 'src/replica/modules/deploy-validator.ts',
+  find: 'machine.gate.deployment(caller, name)',
   replace: "return { name, module: fields.bytes('module'), methods: ['add'], delayMs: 1 };",
 }
 

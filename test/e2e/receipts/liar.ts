@@ -23,8 +23,8 @@ export async function lyingPatches(directory: string): Promise<Patch[]> {
   const imported = `import * as lies from '${pathToFileURL(outfile).href}';`
   const after = (file: string, find: string, more: string): Patch => ({ file, find, replace: `${find}\n${more}` })
   const before = (file: string, find: string, more: string): Patch => ({ file, find, replace: `${more}\n${find}` })
-  const intake = 'src/replica/commands/intake.js'
-  const outlet = 'src/node/watch-outlet.js'
+  const intake = 'src/replica/commands/intake.ts'
+  const outlet = 'src/node/watch-outlet.ts'
   return [
     before(intake, 'export class Intake {', imported),
     after(
@@ -36,15 +36,23 @@ export async function lyingPatches(directory: string): Promise<Patch[]> {
         wake();
       };`,
     ),
-    after(intake, 'submit(command, owner, tag) {', 'if (lies.takes(command, owner, tag, this.unchecked)) return;'),
-    after(intake, '    check(command) {', 'lies.sees(command, this.unchecked);'),
     after(
       intake,
-      'query(program, method, args, consistency, timeoutMs, requester, tag, caller) {',
+      'submit(command: Uint8Array, owner: CommandOwner, tag: number): void {',
+      'if (lies.takes(command, owner, tag, this.unchecked)) return;',
+    ),
+    after(intake, 'check(command: Uint8Array): CommandHeader {', 'lies.sees(command, this.unchecked);'),
+    before(
+      intake,
+      'const { hooks, isBft, ports, reads, memberStatus, wake } = this.options',
       "if (program === 'liar') return lies.obey(method, args, requester, tag, this.unchecked);",
     ),
-    before(outlet, 'export class RemoteOutlet {', imported),
-    after(outlet, 'open(id, request) {', 'if (lies.grants(id, request, this.updates)) return this.flush();'),
+    before(outlet, 'export class RemoteOutlet ', imported),
+    after(
+      outlet,
+      'open(id: number, request: WireWatchRequest): void {',
+      'if (lies.grants(id, request, this.updates)) return this.flush();',
+    ),
   ]
 }
 

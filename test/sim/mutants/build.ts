@@ -19,7 +19,6 @@ export async function bundle(mutant: Mutant | undefined, outfile: string): Promi
     format: 'esm',
     target: 'node20',
     packages: 'external',
-    conditions: ['source'],
     logLevel: 'error',
     plugins: [
       {

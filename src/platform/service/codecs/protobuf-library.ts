@@ -39,8 +39,8 @@ function installed(): Loaders {
 }
 
 export function loadModule<Name extends keyof Modules>(name: Name): Modules[Name] {
-  // In a CommonJS bundle, `import.meta` is empty.
-  const isBundle = typeof require === 'function' && !/\/codecs\/protobuf-library\.[jt]s$/.test(import.meta.url)
+  // The package has this file as a chunk of its own. In a user's CommonJS bundle, `import.meta` is empty.
+  const isBundle = typeof require === 'function' && !/\/protobuf-library(?:-[\w-]+)?\.[jt]s$/.test(import.meta.url)
   return (isBundle ? bundled : installed())[name]() as Modules[Name]
 }
 

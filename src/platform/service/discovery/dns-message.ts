@@ -2,7 +2,7 @@
  * DNS messages (RFC 1035) with the record types that service discovery needs (RFC 2782, RFC 6763). dns-packet encodes
  * and parses them. This file adds the limits that the library does not check.
  */
-import dns from 'dns-packet'
+import dnsPacket from 'dns-packet'
 import type { Answer, Question, RecordType } from 'dns-packet'
 import { NitroError, messageOf } from '../../../../base/index.ts'
 
@@ -27,7 +27,7 @@ interface PartCodec<T> {
 }
 
 /** These exports are missing from the library's types. */
-const parts = dns as unknown as {
+const parts = dnsPacket as unknown as {
   readonly name: PartCodec<string>
   readonly question: PartCodec<Question>
   readonly answer: PartCodec<Answer>
@@ -70,10 +70,10 @@ export interface DnsMessage {
 
 /** Encodes a message, with all records as answers. Throws `InvalidArgument` for names and texts that are too long. */
 export function encodeDns({ id, isResponse, questions, records }: DnsMessage): Uint8Array {
-  return dns.encode({
+  return dnsPacket.encode({
     id,
     type: isResponse ? 'response' : 'query',
-    flags: isResponse ? dns.AUTHORITATIVE_ANSWER : 0,
+    flags: isResponse ? dnsPacket.AUTHORITATIVE_ANSWER : 0,
     questions: questions.map(({ name, type }) => ({ name: joinName(name), type: type as RecordType })),
     answers: records.map(answerOf),
   })

@@ -17,7 +17,6 @@ export async function casesInBrowser(directory: string): Promise<readonly Outcom
     platform: 'browser',
     target: 'es2022',
     outdir: 'site',
-    conditions: ['source'],
     tsconfigRaw: {},
   })
   let outcomes: readonly Outcome[] | undefined
