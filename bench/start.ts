@@ -1,8 +1,9 @@
 /**
- * Measures the time from `npm start` in a built checkout until three nodes answer `/health`, and how much a request
- * body in one-byte chunks delays that endpoint:
+ * Measures what a command, a client and an embedded node take to start, and the size of the package, beside the newest
+ * release. Then it measures the time from `npm start` in a built checkout until three nodes answer `/health`, and how much
+ * a request body in one-byte chunks delays that endpoint:
  *
- *   npm run bench -- start [--rounds 3]
+ *   npm run bench -- start [--rounds 5]
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,11 +15,14 @@ import { slowBody, start } from './budgets/limits.ts'
 import { record } from './harness/budget.ts'
 import { spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
+import { compareWithRelease } from './start/comparison.ts'
 
-const { values } = scriptArgs('bench/start.ts', { options: { rounds: { type: 'string', default: '3' } } })
+const { values } = scriptArgs('bench/start.ts', { options: { rounds: { type: 'string', default: '5' } } })
 const host = '127.0.0.1'
 const timeoutMs = 120_000
 const bodyBytes = 256 * 1024
+
+await compareWithRelease(Number(values.rounds))
 
 const seconds: number[] = []
 const delaysMs: number[] = []
