@@ -43,17 +43,18 @@ export async function buildProgram(
   return root
 }
 
-/** Tells which commands a command line may run or describe. */
-function neededBy(args: readonly string[]): (name: string) => boolean {
-  const leading = leadingOptions(args).flat()
-  const first = args[leading.length]
-  if (first === 'completion' || first === '__complete') return () => true
-  if (first === undefined || first === 'help') return (name) => args.includes(name) || args.includes('--all')
-  const isCommand = Object.values(commandTable).some((commands) => Object.hasOwn(commands, first))
-  // Any other word may be a service, or a subcommand of `service`, for which there is a hint.
-  const names = isCommand && first !== sharedWord ? [first] : [first, 'call', 'service']
+/** Whether a command line may run or describe the command of this name. */
+function isNeededBy(args: readonly string[], name: string): boolean {
+  const at = leadingOptions(args).flat().length
+  const first = args[at]
   // An option that takes no value leaves the command among the leading words.
-  return (name) => names.includes(name) || leading.includes(name)
+  if (args.slice(0, at + 1).includes(name) || first === 'completion' || first === '__complete') return true
+  if (first === undefined) return args.includes('--all')
+  if (first === 'help') return isNeededBy(args.slice(at + 1), name)
+  // Any other word may be a service, or a subcommand of `service`, for which there is a hint.
+  const isCommand =
+    first !== sharedWord && Object.values(commandTable).some((commands) => Object.hasOwn(commands, first))
+  return !isCommand && (name === 'call' || name === 'service')
 }
 
 /** Turns `help member add` into `member add --help`. An unknown command gets no `--help`, so that the answer says that it is unknown. */
@@ -84,7 +85,7 @@ async function handleFailure(
 
 /** Runs one command line and resolves with the exit code. Rejects only if the code of the command cannot be loaded. */
 export async function runCli(typed: readonly string[], context: CliContext): Promise<number> {
-  const root = await buildProgram(context, wordsAfterDashes(typed), neededBy(typed))
+  const root = await buildProgram(context, wordsAfterDashes(typed), (name) => isNeededBy(typed, name))
   // An alias may put shared options before every command, and help has no use for them.
   const given = commandOf(typed, root).name() === 'help' ? typed.slice(leadingOptions(typed).flat().length) : typed
   const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))
