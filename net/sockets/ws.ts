@@ -9,7 +9,15 @@ import type { IncomingMessage, Server } from 'node:http'
 import { connect, createServer as createSocketServer } from 'node:net'
 import type { Server as SocketServer, Socket } from 'node:net'
 import type { ServerOptions } from 'ws'
-import { NitroError, OptionRules, systemClock, type Clock, type Logger, type Scheduler } from '../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  messageOf,
+  systemClock,
+  type Clock,
+  type Logger,
+  type Scheduler,
+} from '../../base/index.ts'
 import { formatAddress } from '../link/address.ts'
 import { Admission } from './admission.ts'
 import { bind, mustBeSafe, socketAddressOf } from './bind.ts'
@@ -214,17 +222,33 @@ async function listen(
   }
   const http2 = options.http2 ?? ((socket) => socket.destroy())
   const plainSockets = new Set<Socket>()
-  let tls: Promise<TlsListener> | undefined
+  let tls: Promise<TlsListener | undefined> | undefined
+  let hasWarned = false
   let handshakes: HandshakeCounts = { done: 0, waiting: 0 }
   const secure = async (by: Encryption, socket: Socket, first: Buffer): Promise<void> => {
-    tls ??= loadTls(by).then((loaded) => {
-      const clock = options.clock ?? systemClock
-      const secured = (one: Socket): void => take(one, true)
-      const made = new loaded.TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured, prefersHttp2 })
-      handshakes = made
-      return made
-    })
-    ;(await tls).take(socket, first)
+    tls ??= loadTls(by).then(
+      (loaded) => {
+        const clock = options.clock ?? systemClock
+        const secured = (one: Socket): void => take(one, true)
+        const made = new loaded.TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured, prefersHttp2 })
+        handshakes = made
+        return made
+      },
+      (error: unknown) => {
+        // For example, the package was replaced under this process. That must not let a connection end the process.
+        if (!hasWarned)
+          options.logger?.warn(
+            { reason: messageOf(error) },
+            'encrypted connections are refused, because TLS could not be set up',
+          )
+        hasWarned = true
+        tls = undefined
+        return undefined
+      },
+    )
+    const listener = await tls
+    if (listener === undefined) socket.destroy()
+    else listener.take(socket, first)
   }
   const take = (socket: Socket, isSecure: boolean): void => {
     const plain = encryption?.accepts() ?? 'only'

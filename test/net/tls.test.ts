@@ -320,3 +320,21 @@ async function helloOf(options: ConnectionOptions): Promise<Buffer> {
 function hexOf(bytes: Uint8Array | undefined): string {
   return Buffer.from(bytes ?? []).toString('hex')
 }
+
+test('a port that cannot set up TLS closes such connections, warns once, and tries again', async () => {
+  const warnings = []
+  let failures = 2
+  const prepare = () => (failures-- > 0 ? Promise.reject(new Error('a file is missing')) : Promise.resolve())
+  const transport = secured(
+    { ...(await listening('never')), prepare },
+    { logger: { warn: (fields) => warnings.push(fields) } },
+  )
+  const listener = await transport.listen('127.0.0.1:0', () => {})
+  ends.push(() => listener.close())
+
+  await expect(shake(listener.address)).rejects.toMatchObject({ code: 'ECONNRESET' })
+  await expect(shake(listener.address)).rejects.toMatchObject({ code: 'ECONNRESET' })
+
+  expect(warnings).toEqual([{ reason: 'a file is missing' }])
+  expect((await shake(listener.address)).encrypted).toBe(true)
+})
