@@ -54,7 +54,7 @@ export async function measureProcesses(
   }
   await using server = await openNode({ name: 'n1', listen: '127.0.0.1:0' })
   const bare: Cost[] = []
-  const kinds = Object.entries(kindsOf(String(server.address))).map(([name, args]) => ({
+  const kinds = Object.entries(kindsOf(server.address)).map(([name, args]) => ({
     name,
     args,
     runs: roots.map((): Cost[] => []),

@@ -6,7 +6,9 @@ import { readFileSync } from 'node:fs'
 import module from 'node:module'
 
 const root = new URL('../../', import.meta.url).href
-const { exports } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'))
+/** @type {(text: string) => { exports: Record<string, { default?: string }> }} */
+const parseManifest = JSON.parse
+const { exports } = parseManifest(readFileSync(new URL('package.json', root), 'utf8'))
 
 /** @type {import('node:module').ResolveHook} */
 export const resolve = (specifier, context, next) => {

@@ -66,7 +66,7 @@ export async function checkLoading({ report, directory }: ScenarioContext): Prom
   const preload = join(directory, 'recorder.cjs')
   writeFileSync(preload, recorder)
   await using node = await openNode({ name: 'n1', listen: '127.0.0.1:0' })
-  for (const [name, { args, libraries, needed, unwanted }] of Object.entries(casesFor(String(node.address)))) {
+  for (const [name, { args, libraries, needed, unwanted }] of Object.entries(casesFor(node.address))) {
     await report.check(`${name} loads only what it needs`, async () => {
       await promisify(execFile)(process.execPath, ['--require', preload, ...args], { cwd: root })
       const urls = readFileSync(join(directory, 'loaded'), 'utf8').split('\n')
