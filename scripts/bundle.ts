@@ -45,7 +45,8 @@ async function bundle(
     input: Object.fromEntries([...sources, ...usedAlone].map((path) => [path.slice('./'.length, -'.ts'.length), path])),
     // Every package stays a dependency. The compiler's helper for `await using` only looks like one.
     external: /^(?!@oxc-project\/)[\w@]/,
-    platform: 'neutral',
+    // No package is resolved, so this matters only to `polyfillRequire`, which other platforms ignore.
+    platform: 'node',
     tsconfig: 'tsconfig.base.json',
     transform: { target: 'es2023' },
     // An import from an `index.ts` then loads only the files that declare the imported names.

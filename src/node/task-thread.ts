@@ -135,7 +135,9 @@ export class TaskThread {
     const file = this.options.file ?? fileOf(this.work)
     // Do not inherit the process's options, such as `--eval`, except when running from sources, which may need a
     // loader.
-    const worker = new Worker(file, { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) })
+    const options = { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) }
+    // For `new Worker(file)`, Turbopack would bundle every file beside this one.
+    const worker = Reflect.construct(Worker, [file, options])
     this.worker = worker
     worker.on('message', (message: unknown) => {
       // Ignore a late result from an abandoned thread, which would be mistaken for that of the next task.

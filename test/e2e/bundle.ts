@@ -68,6 +68,13 @@ await main('bundle', async (context) => {
       await build({ absWorkingDir: root, entryPoints, outdir: 'out', platform: 'neutral', bundle: true, write: false })
     },
   )
+  await report.check("a user's bundle has Protocol Buffers, where no package is installed", async () => {
+    const contents = `import { protobuf } from 'nitrostate/service'
+      protobuf('syntax = "proto3"; message Item {} service Stock { rpc Get (Item) returns (Item); }')`
+    const outfile = join(directory, 'app.cjs')
+    await build({ stdin: { contents, resolveDir: root }, outfile, platform: 'node', bundle: true, logLevel: 'error' })
+    execFileSync(process.execPath, [outfile])
+  })
   const { defineProgram, openNode } = await load('dist/src/index.js')
   const shop = defineProgram({ name: 'shop', version: 1, methods: { buy: () => JSON.parse('{') } })
   await using node = await openNode({ programs: [shop], checkPrograms: true })
