@@ -137,7 +137,7 @@ export class TaskThread {
     // loader.
     const options = { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) }
     // For `new Worker(file)`, Turbopack would bundle every file beside this one.
-    const worker = Reflect.construct(Worker, [file, options])
+    const worker = Reflect.construct(Worker, [file, options]) as Worker
     this.worker = worker
     worker.on('message', (message: unknown) => {
       // Ignore a late result from an abandoned thread, which would be mistaken for that of the next task.
