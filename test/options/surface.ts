@@ -29,8 +29,10 @@ export function functionsWithOptions(): Map<string, Map<string, string>> {
 }
 
 function exportedSymbols({ checker, program }: Project): Set<Symbol> {
-  const entries = [...readSource('package.json').text.matchAll(/"source": "(.+)"/g)]
-  const modules = entries.map(([, path]) => checker.getSymbolAtLocation(program.getSourceFile(join(root, path))))
+  const entries = [...readSource('package.json').text.matchAll(/"types": "\.\/dist\/(.+)\.d\.ts"/g)]
+  const modules = entries.map(([, path]) =>
+    checker.getSymbolAtLocation(program.getSourceFile(join(root, `${path}.ts`))),
+  )
   const exported = modules.flatMap((module) => checker.getExportsOfModule(module))
   return new Set(
     exported.map((symbol) => (symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol)),
