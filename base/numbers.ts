@@ -43,8 +43,9 @@ export const programNumbers = {
 
 /**
  * The flag that must be enabled before a program's commands may enter the log; 0 for programs that every release has.
+ * The function lets bundlers leave this table and `flagNumbers` out of web pages.
  */
-export const programFlags: Readonly<Record<keyof typeof programNumbers, number>> = {
+export const programFlags: Readonly<Record<keyof typeof programNumbers, number>> = /* @__PURE__ */ (() => ({
   kv: 0,
   session: 0,
   lease: 0,
@@ -58,7 +59,7 @@ export const programFlags: Readonly<Record<keyof typeof programNumbers, number>>
   modules: flagNumbers.wasm,
   cluster: flagNumbers.settings,
   signed: flagNumbers.signedCommands,
-}
+}))()
 
 /** Kinds of messages between members; clients and meshes send `gossip`, too. */
 export const memberFrames = {

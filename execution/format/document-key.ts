@@ -95,7 +95,7 @@ export function documentNames(
   return [nameIn(start), end === documentsEnd ? undefined : nameIn(end, '\0')]
 }
 
-const documentsEnd = prefixEnd(tag) as string
+const documentsEnd = /* @__PURE__ */ prefixEnd(tag) as string
 
 /** Extracts the document name from a range bound. If the bound contains a complete name, `after` is appended. */
 function nameIn(bound: string, after = ''): string {

@@ -7,7 +7,7 @@
 import { NitroError } from '../../base/index.ts'
 
 /** The body of one entry, in bytes; only an entry of a single longer command may exceed it. */
-export const maxEntryBytes: number = 1024 * 1024
+export const maxEntryBytes: number = 1 << 20
 
 /** The commands of one entry. */
 export const maxEntryCommands = 1024
@@ -110,7 +110,7 @@ export const defaultLimits: MachineLimits = {
 const formatMaximums: Readonly<Record<string, number>> = {
   keyBytes: 0xffff,
   syncNameBytes: 0x7000,
-  leaseTtlMsMax: 2 ** 52,
+  leaseTtlMsMax: 0x10_0000_0000_0000,
 }
 
 /** The limits with some overridden. Throws `InvalidArgument` for a bad value or an unknown name: they are positive safe integers. */

@@ -3,13 +3,13 @@
  * reserved keys that key-value commands can write, once flag 2 is active, are the *product keys* with the prefix `\0n`,
  * where the platform stores data such as the service registry.
  */
-import { NitroError, keyTags } from '../../base/index.ts'
+import { NitroError, keyTags, prefixEnd } from '../../base/index.ts'
 
 /** The first key after all reserved keys. Every user key is at or above it. */
 export const firstUserKey = '\x01'
 
 const productTag = `\0${keyTags.product}`
-const afterProduct = `\0${String.fromCharCode(keyTags.product.charCodeAt(0) + 1)}`
+const afterProduct = /* @__PURE__ */ prefixEnd(productTag) as string
 
 /** Whether a key belongs to the store itself. */
 export function isReserved(key: string): boolean {

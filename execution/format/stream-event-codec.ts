@@ -48,8 +48,13 @@ export const streamLimits = {
 /** The stream to which members append audit events. Only root may change it. */
 export const auditStream = 'nitro/audit'
 
+// 64 MiB and 7 days. Arithmetic here would keep the object in the bundles of web pages.
 /** The default settings of a stream. */
-export const streamDefaults = { partitions: 8, retainBytes: 64 * 1024 * 1024, retainMs: 7 * 24 * 3600 * 1000 } as const
+export const streamDefaults: { readonly partitions: 8; readonly retainBytes: number; readonly retainMs: number } = {
+  partitions: 8,
+  retainBytes: 67_108_864,
+  retainMs: 604_800_000,
+}
 
 /** Which parts an event has. */
 export const eventBits = { key: 1, id: 2, buried: 4, trace: 8, delay: 16, time: 32 } as const

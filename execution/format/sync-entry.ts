@@ -36,11 +36,11 @@ export interface SyncEntry {
 
 const entryFormat = 1
 const tokenAt = 2 + acquireIdBytes
-const fixedBytes = tokenAt + 4 * 8 + 4
 const modes: readonly SyncMode[] = ['exclusive', 'shared']
 
 /** The length of an entry's value. */
 export function syncEntryBytes(label: Uint8Array, value: Uint8Array): number {
+  const fixedBytes = tokenAt + 4 * 8 + 4
   return fixedBytes + 2 + label.length + value.length
 }
 

@@ -145,4 +145,4 @@ export const defaultLinkLimits: LinkLimits = {
 export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', silenceMs: 'number', signal: 'signal' })
 
 /** Validates the listen options of socket transports. */
-export const listenRules = new OptionRules<ListenOptions>({ exclusive: 'boolean' })
+export const listenRules = /* @__PURE__ */ new OptionRules<ListenOptions>({ exclusive: 'boolean' })
