@@ -6,6 +6,7 @@
  */
 import { NitroError } from './errors.ts'
 import { withPath, type ValuePath } from './value-path.ts'
+import { warnOnce } from './warnings.ts'
 
 type Container = Record<string, unknown>
 
@@ -17,11 +18,50 @@ interface Position {
   readonly parent: Position | undefined
 }
 
+/** What an integer becomes if a number would change its digits. */
+export type LargeIntegers = 'bigint' | 'round'
+
+/** Reads that setting for an app or a command. The option overrides the variable. Throws `InvalidArgument`. */
+export function largeIntegersOf(
+  option: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): LargeIntegers {
+  const variable = 'NITROSTATE_LARGE_INTEGERS'
+  const value = option ?? (environment[variable]?.trim() || 'bigint')
+  if (value === 'bigint' || value === 'round') return value
+  throw new NitroError(
+    'InvalidArgument',
+    `${option === undefined ? variable : 'largeIntegers'} must be bigint or round`,
+  )
+}
+
 /**
- * The value of a JSON text. `largeIntegers` decides about integers whose digits a number would change. Throws `SyntaxError`, and
- * `InvalidArgument` for a refused integer or a number that would be infinite; that error has the path but not the digits, which may be secret.
+ * The value of a JSON text. Throws `SyntaxError`, and `InvalidArgument` for an integer that would lose digits or a number that would be
+ * infinite; that error has the path but not the digits, which may be secret.
  */
-export function parseExactJson(text: string, largeIntegers: 'bigint' | 'refuse'): unknown {
+export function parseExactJson(text: string): unknown {
+  return parse(text, (position) => {
+    throw new NitroError('InvalidArgument', problemAt(position))
+  })
+}
+
+/** As {@link parseExactJson}, but refuses no number. A number that changes gives a warning, unless the caller has chosen `round`. */
+export function parseJsonWith(text: string, largeIntegers: LargeIntegers | 'warn'): unknown {
+  if (largeIntegers === 'round') return JSON.parse(text)
+  return parse(text, largeIntegers === 'bigint' ? keepDigits : warnOfRounding)
+}
+
+function keepDigits(position: Position): void {
+  const { rounded, quoted, key } = position
+  if (Number.isFinite(rounded[key])) rounded[key] = BigInt(quoted[key] as string)
+  else warnOfRounding(position)
+}
+
+function warnOfRounding(position: Position): void {
+  warnOnce('rounded number', () => `JSON is read with rounding: ${problemAt(position)}`)
+}
+
+function parse(text: string, onInexact: (position: Position) => void): unknown {
   const value: unknown = JSON.parse(text)
   if (!mayHaveLargeNumber(value, 0)) return value
   const root: Container = { value }
@@ -36,9 +76,7 @@ export function parseExactJson(text: string, largeIntegers: 'bigint' | 'refuse')
         if (rounded[key] !== quoted[key]) pending.push({ rounded, quoted, key, parent: position })
       }
     } else if (typeof quoted === 'string') {
-      if (!Number.isFinite(rounded)) throw refusal('a number is too large for floating point', position)
-      if (largeIntegers === 'refuse') throw refusal('an integer beyond 2^53 would lose digits', position)
-      position.rounded[position.key] = BigInt(quoted)
+      onInexact(position)
     }
   }
   return root['value']
@@ -81,8 +119,11 @@ function isInexact(literal: string): boolean {
   return !Number.isFinite(number) || (/^-?\d+$/.test(literal) && String(number) !== literal)
 }
 
-function refusal(problem: string, position: Position): NitroError {
-  return new NitroError('InvalidArgument', `${withPath(problem, pathOf(position))}; write it as a string`)
+function problemAt(position: Position): string {
+  const problem = Number.isFinite(position.rounded[position.key])
+    ? 'an integer beyond 2^53 would lose digits'
+    : 'a number is too large for floating point'
+  return `${withPath(problem, pathOf(position))}; write it as a string`
 }
 
 function pathOf(position: Position): ValuePath {

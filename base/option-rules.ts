@@ -4,10 +4,14 @@
  * Programs often pass one object to several functions, so an unknown field is allowed unless it is evidently meant as
  * an option: it is a misspelling of an absent option or another library's name for it, or the function lists it as
  * unsupported.
+ *
+ * Release 0.2.0 ignored most mistakes, and its programs must keep working. So a mistake gives a warning, and the function gets the
+ * options as they are. Only a mistake in a critical option is refused.
  */
 import { builtInTag, isBytes } from './realms.ts'
 import { NitroError } from './errors.ts'
 import { isTypoOf, nearestName } from './spelling.ts'
+import { runningProgram, warnOnce } from './warnings.ts'
 
 /**
  * The type of an option's value. The function itself checks the range of the value, and all of an `any` value. `truthy` is a boolean that
@@ -25,33 +29,44 @@ type OptionType =
   | 'signal'
   | 'any'
 
-/** Fields that a function cannot honour and must not ignore. */
+/**
+ * `!` marks a critical option. To ignore a mistake in it would delete or expose the wrong data, or drop a condition or an expiry; or no
+ * release has ever accepted such a mistake.
+ */
+type OptionRule = OptionType | `${OptionType}!`
+
+/** Fields that a function cannot honour. */
 export interface UnsupportedOptions {
   readonly names: readonly string[]
-  /** Refuses only values of this type. Default `any`. */
+  /** Applies only to values of this type. Default `any`. */
   readonly type?: OptionType
   /** `false` and `null` count as absent, except for the one that is named here. */
   readonly significant?: false | null | undefined
   /** Recognises options in which these fields are harmless. */
   readonly unless?: (options: object) => boolean
+  /** Warns instead of refusing. */
+  readonly warns?: boolean
   /** What to do instead. */
   readonly advice: string
 }
 
-/** How a function treats fields that are not its options. */
-interface UnknownFields {
+/** How a function treats mistakes. */
+interface Policy {
+  /** Makes every option critical. */
+  readonly critical?: boolean
   /** Rejects every unknown field. */
   readonly strict?: boolean
   readonly unsupported?: readonly UnsupportedOptions[]
 }
 
-/** A reason to refuse an unknown field. */
+/** A reason to object to an unknown field. */
 type Objection = Omit<UnsupportedOptions, 'names'>
 
 /** The context of a request often has a deadline, which its signal enforces. */
 const deadline: UnsupportedOptions = {
   names: ['deadline'],
   unless: (options) => 'signal' in options || 'timeoutMs' in options,
+  warns: true,
   advice: 'did you mean timeoutMs?',
 }
 
@@ -105,26 +120,24 @@ const cachedNamesMax = 256
 
 /** The options of a function. The compiler demands one entry for each field of `Options`. */
 export class OptionRules<Options> {
-  readonly types: Readonly<Record<keyof Options, OptionType>>
+  readonly types: Readonly<Record<keyof Options, OptionRule>>
   private readonly known: ReadonlyMap<string, OptionType>
-  private readonly unknown: UnknownFields
+  private readonly policy: Policy
   /** Cached by field name, so that a reused options object does not cost a spelling comparison on every call. */
   private readonly objections = new Map<string, readonly Objection[]>()
 
-  constructor(types: Readonly<Record<keyof Options, OptionType>>, unknown: UnknownFields = {}) {
+  constructor(types: Readonly<Record<keyof Options, OptionRule>>, policy: Policy = {}) {
     this.types = types
-    this.known = new Map(Object.entries(types))
-    this.unknown = unknown
+    this.known = new Map(
+      Object.entries<OptionRule>(types).map(([name, rule]) => [name, rule.replace('!', '') as OptionType]),
+    )
+    this.policy = policy
   }
 
-  /** Throws `InvalidArgument`, which names the function as `by`. `null` and `false`, as from `flag && { ... }`, mean no options. */
+  /** Warns, or throws `InvalidArgument`, and names the function as `by`. `null` and `false`, as from `flag && { ... }`, mean no options. */
   check(options: unknown, by: string): void {
     if (options === undefined || options === null || options === false) return
-    if (!isRecord(options)) {
-      throw invalid(
-        `${by} takes an object such as { ${this.names().slice(0, 3).join(', ')} }, not ${describe(options)}`,
-      )
-    }
+    if (!isRecord(options)) return this.reportNoObject(options, by)
     if (this.known.has('schema') && '~standard' in options) {
       throw invalid(`${by} takes its schema among its options: write { schema }`)
     }
@@ -136,7 +149,10 @@ export class OptionRules<Options> {
       }
       const value = options[name]
       if (value !== undefined && value !== null && !hasType(value, type)) {
-        throw invalid(`${name} must be ${typeNames[type]}, not ${describe(value)}`)
+        const meansTrue = type === 'truthy' && typeof value === 'string' && /^(?:yes|on|true)$/i.test(value)
+        // A wrong signal would only fail later, with a TypeError.
+        const isRefused = type === 'signal' || (this.isCritical(name) && !meansTrue)
+        report(isRefused, name, `${name} must be ${typeNames[type]}, not ${describe(value)}`)
       }
     }
   }
@@ -145,14 +161,28 @@ export class OptionRules<Options> {
     return [...this.known.keys()]
   }
 
+  private isCritical(name: string): boolean {
+    return this.policy.critical ?? this.types[name as keyof Options].endsWith('!')
+  }
+
+  private reportNoObject(value: unknown, by: string): void {
+    const names = this.names()
+    // The value may be meant for any option, as in put(key, value, 60), unless it is empty or a signal.
+    const mayBeCritical = Boolean(value) && !hasType(value, 'signal') && names.some((name) => this.isCritical(name))
+    const hasUnknownFields = this.policy.strict === true && Object.keys(value as object).length > 0
+    const message = `${by} takes an object such as { ${names.slice(0, 3).join(', ')} }, not ${describe(value)}`
+    report(mayBeCritical || hasUnknownFields, 'no object', message)
+  }
+
   private checkUnknown(options: Readonly<Record<string, unknown>>, name: string, by: string): void {
-    for (const { type = 'any', advice, unless, significant } of this.objectionsTo(name)) {
+    const isStrict = this.policy.strict === true && Object.hasOwn(options, name)
+    for (const { type = 'any', advice, unless, significant, warns } of this.objectionsTo(name)) {
       const value = options[name]
       if (value === undefined || ((value === null || value === false) && value !== significant)) continue
       if (!hasType(value, type) || unless?.(options) === true) continue
-      throw invalid(`${name}: ${by} has no such option; ${advice}`)
+      return report(isStrict || !warns, advice, `${name}: ${by} has no such option; ${advice}`)
     }
-    if (this.unknown.strict !== true || !Object.hasOwn(options, name)) return
+    if (!isStrict) return
     const nearest = nearestName(name, this.names())
     const advice = nearest === undefined ? `known are ${this.names().join(', ')}` : `did you mean ${nearest}?`
     throw invalid(`${name}: ${by} has no such option; ${advice}`)
@@ -175,7 +205,7 @@ export class OptionRules<Options> {
   private *findObjections(name: string): Generator<Objection> {
     const stem = stemOf(name)
     const isSame = (other: string): boolean => stemOf(other) === stem
-    const { unsupported = [] } = this.unknown
+    const { unsupported = [] } = this.policy
     yield* unsupported.filter(({ names }) => names.some(isSame))
     if (this.known.has('timeoutMs') && deadline.names.some(isSame)) yield deadline
     // A leading underscore marks a private field of the caller.
@@ -190,28 +220,36 @@ export class OptionRules<Options> {
         type: isSynonym && option.endsWith('Ms') ? 'any' : type,
         significant: type === 'boolean' || type === 'truthy' ? false : undefined,
         unless: (options) => this.isGiven(options, option),
+        warns: !this.isCritical(option),
         advice: `did you mean ${option}?`,
       }
     }
   }
 }
 
-/** Checks the names in an object that overrides some of these defaults. Throws `InvalidArgument` for a misspelt name. */
+/** Checks the names in an object that overrides some of these defaults. Warns of a misspelt name. */
 export function checkOverrides(given: unknown, defaults: object, by: string): void {
   const types = Object.fromEntries(Object.keys(defaults).map((name) => [name, 'any'] as const))
   new OptionRules<Record<string, unknown>>(types).check(given, by)
 }
 
-/** Reads a duration that has two spellings, such as `ttlMs` and `ttl`. Throws `InvalidArgument` if they disagree. */
+/** Reads a duration that has two spellings, such as `ttlMs` and `ttl`. If they disagree, a critical one throws `InvalidArgument`. */
 export function durationOf<Name extends string>(
   options: { readonly [Spelling in NoInfer<Name | `${Name}Ms`>]?: number | undefined },
   name: Name,
+  isCritical = true,
 ): number | undefined {
   const short = options[name]
   const long = options[`${name}Ms`]
-  if (long === undefined) return short
+  // The rules of the options have already warned of a wrong type.
+  if (long === undefined || long === null || (!isCritical && typeof long !== 'number')) return short
   if ((short ?? long) === long) return long
-  throw invalid(`${name}Ms is ${long} and ${name} is ${short}; both are milliseconds, so give only ${name}Ms`)
+  report(
+    isCritical,
+    'two spellings',
+    `${name}Ms is ${long} and ${name} is ${short}; both are milliseconds, so give only ${name}Ms`,
+  )
+  return short
 }
 
 /** A name without case, separators and unit of time: `TTL`, `ttl_ms` and `ttlSeconds` all give `ttl`. */
@@ -272,6 +310,11 @@ const typeNames: Readonly<Record<OptionType, string>> = {
 function describe(value: unknown): string {
   if (Number.isNaN(value)) return 'NaN'
   return typeof value === 'object' ? builtInTag(value) : typeof value
+}
+
+function report(isCritical: boolean, kind: string, message: string): void {
+  if (isCritical || runningProgram.method !== undefined) throw invalid(message)
+  warnOnce(kind, () => message)
 }
 
 function invalid(message: string): NitroError {

@@ -27,7 +27,7 @@ function editDistance(from: string, to: string): number {
 
 /**
  * Whether `typed` is `name` with one letter added, left out or replaced, or with two neighbours swapped. This is stricter than
- * {@link nearestName}, because a match refuses a call: `env` is no typo of `end`, nor `port` of `sort`, nor `uid` of `id`.
+ * {@link nearestName}, because a match can refuse a call: `env` is no typo of `end`, nor `port` of `sort`, nor `uid` of `id`.
  * The state machine uses it too, so its results must not change without a flag.
  */
 export function isTypoOf(typed: string, name: string): boolean {

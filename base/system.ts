@@ -16,9 +16,11 @@ declare function clearTimeout(handle: unknown): void
 declare function queueMicrotask(run: () => void): void
 declare const setImmediate: ((run: () => void) => unknown) | undefined
 declare const MessageChannel: new () => { readonly port1: TurnPort; readonly port2: TurnPort }
+declare const console: { warn(...parts: string[]): void }
 declare const process:
   | {
       getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => AsyncLocalStorage } | undefined
+      emitWarning?(message: string, type: string): void
       readonly nextTick?: (run: () => void) => void
     }
   | undefined
@@ -31,6 +33,12 @@ interface AsyncLocalStorage {
 /** Returns the global `WebAssembly`, or undefined if the runtime has none, as in Node with `--jitless`. */
 export function systemWasm(): Wasm | undefined {
   return (globalThis as { readonly WebAssembly?: Wasm }).WebAssembly
+}
+
+/** Emits a process warning. Browsers have no `process`, or a substitute without warnings, and get it on the console. */
+export function systemWarn(message: string): void {
+  if (typeof process !== 'undefined' && process.emitWarning) process.emitWarning(message, 'NitroStateWarning')
+  else console.warn('NitroStateWarning:', message)
 }
 
 export const systemClock: Clock = {

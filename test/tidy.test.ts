@@ -69,7 +69,8 @@ describe('code', () => {
   })
 
   test('only the command line prints', () => {
-    const silent = product.filter(({ path }) => !path.startsWith('src/cli/'))
+    // In a browser, the console is the only place for the warnings of base/system.ts.
+    const silent = product.filter(({ path }) => path !== 'base/system.ts' && !path.startsWith('src/cli/'))
     const prints = /^(?!\s*(?:\*|\/\/|\/\*)).*\bconsole\.\w+\(/
     expect(findings(silent, prints, 'return data, throw a NitroError or take a Logger')).toEqual([])
   })

@@ -81,7 +81,7 @@ const machineRules = new OptionRules<MachineOptions>({
   flags: 'any',
   modules: 'any',
   print: 'any',
-  guard: 'any',
+  guard: 'any!',
   checkPrograms: 'truthy',
   leaseGraceMs: 'number',
   opensOnce: 'truthy',

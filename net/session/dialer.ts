@@ -17,14 +17,14 @@ import { dialOverlapping } from './overlapping-dials.ts'
 import type { Session } from './session.ts'
 import type { Link, Transport } from '../link/transport.ts'
 
-const dialerRules = new OptionRules<DialerOptions>({
+const dialerRules = /* @__PURE__ */ new OptionRules<DialerOptions>({
   transport: 'any',
   scheduler: 'any',
   random: 'any',
   address: 'any',
   hello: 'any',
-  verify: 'function',
-  believes: 'function',
+  verify: 'function!',
+  believes: 'function!',
   up: 'function',
   down: 'function',
   refused: 'function',
@@ -69,7 +69,7 @@ export interface DialerOptions {
   readonly overlapMs?: number
 }
 
-const permanentCodes: ReadonlySet<string> = new Set([
+const permanentCodes: ReadonlySet<string> = /* @__PURE__ */ new Set([
   'WrongCluster',
   'DuplicateName',
   'IdentityLost',

@@ -26,11 +26,15 @@ import type { Link } from '../link/transport.ts'
 const connectRules = new OptionRules<ConnectOptions>({
   scheduler: 'any',
   timeoutMs: 'numeric',
-  verify: 'function',
-  believes: 'function',
+  verify: 'function!',
+  believes: 'function!',
 })
 
-const acceptRules = new OptionRules<AcceptOptions>({ scheduler: 'any', timeoutMs: 'numeric', answer: 'function' })
+const acceptRules = /* @__PURE__ */ new OptionRules<AcceptOptions>({
+  scheduler: 'any',
+  timeoutMs: 'numeric',
+  answer: 'function',
+})
 
 /** Options of {@link connectSession}. */
 export interface ConnectOptions {

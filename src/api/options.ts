@@ -14,30 +14,30 @@ export const waitRules = new OptionRules<WaitOptions>({ ...requestRules.types, w
 export const addMemberRules = new OptionRules<AddMemberOptions>({ learner: 'boolean', ...requestRules.types })
 
 export const newDrawKeyRules = new OptionRules<NewDrawKeyOptions>({ signed: 'object', ...requestRules.types })
-export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object', ...requestRules.types })
+export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object!', ...requestRules.types })
 export const snapshotRules = new OptionRules<SnapshotOptions>({ secretFor: 'object', ...requestRules.types })
 
 export const userAddRules = new OptionRules<UserAddOptions>({
   password: 'string',
-  noPassword: 'truthy',
+  noPassword: 'truthy!',
   ...requestRules.types,
 })
 
 export const inviteRules = new OptionRules<InviteOptions>({
-  user: 'string',
-  service: 'string',
-  role: 'string',
+  user: 'string!',
+  service: 'string!',
+  role: 'string!',
   learner: 'boolean',
-  uses: 'number',
-  ttlMs: 'number',
-  ttl: 'number',
+  uses: 'number!',
+  ttlMs: 'number!',
+  ttl: 'number!',
   ...requestRules.types,
 })
 
 export const namespaceKeyRules = new OptionRules<NamespaceKeyOptions>({ earlier: 'number', ...requestRules.types })
 
 const permissionRules = new OptionRules<PermissionInput>(
-  { access: 'any', key: 'bytes', rangeEnd: 'bytes' },
+  { access: 'any', key: 'bytes!', rangeEnd: 'bytes!' },
   { unsupported: [{ names: expiryNames, advice: 'a permission lasts until it is revoked' }] },
 )
 

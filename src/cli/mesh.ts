@@ -3,8 +3,8 @@
  * values come from untrusted peers, and are escaped for printing.
  */
 import type { Command } from 'commander'
-import { NitroError, isNitroError, parseExactJson, silentLogger } from '../../base/index.ts'
-import type { Logger, Value } from '../../base/index.ts'
+import { NitroError, largeIntegersOf, parseJsonWith, silentLogger } from '../../base/index.ts'
+import type { LargeIntegers, Logger, Value } from '../../base/index.ts'
 import { openMesh } from '../platform/mesh/index.ts'
 import type { Mesh, MeshMember, MeshOptions } from '../platform/mesh/index.ts'
 import { homePath } from '../server/index.ts'
@@ -24,6 +24,7 @@ interface Flags extends Pick<
   readonly output?: OutputFormat
   readonly timeout?: number
   readonly limit?: number
+  readonly largeIntegers?: string
 }
 
 export const meshActions = { members, publish, watch, run }
@@ -80,9 +81,9 @@ async function members(context: CliContext, command: Command): Promise<void> {
 }
 
 async function publish(context: CliContext, command: Command): Promise<void> {
-  const { output = 'table', timeout } = command.optsWithGlobals<Flags>()
+  const { output = 'table', timeout, largeIntegers } = command.optsWithGlobals<Flags>()
   const [, topic = '', json = ''] = command.args
-  const value = valueOf(json)
+  const value = valueOf(json, largeIntegersOf(largeIntegers, context.environment))
   await using mesh = await open(context, command)
   await waitForJoin(mesh, timeout)
   mesh.publish(topic, value)
@@ -90,11 +91,10 @@ async function publish(context: CliContext, command: Command): Promise<void> {
   await printDone(context, output, { topic, from: mesh.id }, `Published on ${escapeText(topic)}.`)
 }
 
-function valueOf(json: string): Value {
+function valueOf(json: string, largeIntegers: LargeIntegers): Value {
   try {
-    return parseExactJson(json, 'bigint') as Value
-  } catch (error) {
-    if (isNitroError(error)) throw error
+    return parseJsonWith(json, largeIntegers) as Value
+  } catch {
     throw new NitroError('InvalidArgument', `the value is not JSON; a text needs quotes of its own: '"hello"'`)
   }
 }

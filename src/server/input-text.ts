@@ -1,13 +1,5 @@
 /** Reads text and JSON from files and standard input, with errors that name the source and the line. */
-import {
-  InputDecoder,
-  NitroError,
-  concatBytes,
-  decodeInput,
-  isNitroError,
-  messageOf,
-  parseExactJson,
-} from '../../base/index.ts'
+import { InputDecoder, NitroError, concatBytes, decodeInput, messageOf, parseJsonWith } from '../../base/index.ts'
 
 const headBytes = 4
 
@@ -37,9 +29,8 @@ export async function* decodeChunks(chunks: AsyncIterable<Uint8Array>, what: str
 export function parseJson(text: string, what: string): unknown {
   if (text.trim() === '') throw new NitroError('InvalidArgument', `${what} is not JSON: it is empty`)
   try {
-    return parseExactJson(text, 'refuse')
+    return parseJsonWith(text, 'warn')
   } catch (error) {
-    if (isNitroError(error)) throw new NitroError('InvalidArgument', `${what}: ${error.message}`, { cause: error })
     const reason = messageOf(error)
     const at = / at position (\d+)/.exec(reason)?.[1]
     const line = at === undefined ? '' : `, line ${text.slice(0, Number(at)).split('\n').length}`

@@ -84,6 +84,7 @@ const expiry: UnsupportedOptions = {
 const manyKeys: UnsupportedOptions = {
   names: ['prefix', 'withPrefix', 'recursive', 'recurse'],
   type: 'boolean',
+  warns: true,
   advice: "select several keys with a range, such as { prefix: 'a/' }",
 }
 const selectors: readonly UnsupportedOptions[] = [
@@ -92,7 +93,7 @@ const selectors: readonly UnsupportedOptions[] = [
     advice: 'keys are selected by key, by prefix, or by start and end',
   },
   { names: ['keys', 'range'], type: 'object', advice: 'keys are selected by key, by prefix, or by start and end' },
-  { names: ['offset', 'skip'], advice: 'begin at a key with start' },
+  { names: ['offset', 'skip'], warns: true, advice: 'begin at a key with start' },
   {
     names: ['gt', 'after'],
     type: 'bytes',
@@ -105,6 +106,8 @@ const selectors: readonly UnsupportedOptions[] = [
     unless: (options) => 'end' in options,
     advice: "did you mean end? It excludes its key, so give key + '\\0' to end with one",
   },
+  // Without a prefix, the range would go on to the last key.
+  { ...manyKeys, warns: false, unless: (options) => 'prefix' in options },
   manyKeys,
 ]
 const filters: UnsupportedOptions = {
@@ -112,7 +115,12 @@ const filters: UnsupportedOptions = {
   advice: 'it covers every key of the range, so select the keys with range() first',
 }
 const dryRun: UnsupportedOptions = { names: ['dryRun'], advice: 'count the keys with range({ countOnly: true })' }
-const order: UnsupportedOptions = { names: ['sortOrder', 'order'], type: 'string', advice: 'use sort and reverse' }
+const order: UnsupportedOptions = {
+  names: ['sortOrder', 'order'],
+  type: 'string',
+  warns: true,
+  advice: 'use sort and reverse',
+}
 const retention: UnsupportedOptions = {
   names: expiryNames,
   unless: describesLease,
@@ -123,11 +131,11 @@ const writing = { unsupported: [conditions, guards] }
 export type PutOpOptions = Pick<WriteOptions, 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
 
 export const putOpRules = new OptionRules<PutOpOptions>(
-  { lease: 'number', prev: 'boolean', ignoreValue: 'boolean', ignoreLease: 'boolean' },
+  { lease: 'number!', prev: 'boolean', ignoreValue: 'boolean!', ignoreLease: 'boolean!' },
   { unsupported: [conditions, guards, expiry] },
 )
 export const conditionalRules = new OptionRules<ConditionalOptions>(
-  { ttlMs: 'number', lease: 'number', ...request, ttl: 'number' },
+  { ttlMs: 'number!', lease: 'number!', ...request, ttl: 'number!' },
   writing,
 )
 export const putRules = new OptionRules<WriteOptions>({ ...conditionalRules.types, ...putOpRules.types }, writing)
@@ -152,7 +160,7 @@ export const deleteRangeRules = new OptionRules<DeleteRangeOptions>(
 )
 
 export const keyRangeRules = new OptionRules<KeyRange>(
-  { prefix: 'bytes', start: 'bytes', end: 'bytes', key: 'bytes' },
+  { prefix: 'bytes!', start: 'bytes!', end: 'bytes!', key: 'bytes!' },
   { unsupported: selectors },
 )
 export const rangeOpRules = new OptionRules<RangeQuery>(
@@ -162,10 +170,10 @@ export const rangeOpRules = new OptionRules<RangeQuery>(
     limit: 'number',
     reverse: 'truthy',
     sort: 'string',
-    minModRevision: 'number',
-    maxModRevision: 'number',
-    minCreateRevision: 'number',
-    maxCreateRevision: 'number',
+    minModRevision: 'number!',
+    maxModRevision: 'number!',
+    minCreateRevision: 'number!',
+    maxCreateRevision: 'number!',
     keysOnly: 'truthy',
     countOnly: 'truthy',
   },
@@ -180,7 +188,7 @@ export const watchRules = new OptionRules<WatchOptions>(
     ...keyRangeRules.types,
     fromRevision: 'number',
     prev: 'boolean',
-    filter: 'any',
+    filter: 'any!',
     progressMs: 'numeric',
     signal: 'signal',
   },
@@ -188,18 +196,23 @@ export const watchRules = new OptionRules<WatchOptions>(
 )
 export const followRules = new OptionRules<FollowOptions>(
   { prev: 'boolean', signal: 'signal', consistency: 'string' },
-  { unsupported: [{ names: ['fromRevision'], advice: 'it begins with the current state; watch() can begin earlier' }] },
+  {
+    unsupported: [
+      { names: ['fromRevision'], warns: true, advice: 'it begins with the current state; watch() can begin earlier' },
+    ],
+  },
 )
 
 /** Options of the store that a collection lacks. */
 const storeOnly = (...names: string[]): UnsupportedOptions => ({
   names,
-  advice: 'the store has this option, but a collection does not',
+  advice: 'only the store has it',
 })
 const untypedWrites = storeOnly('prev', 'ignoreValue')
 export const collectionRules = new OptionRules<CollectionOptions<unknown>>(
   { schema: 'any' },
   {
+    critical: true,
     unsupported: [
       { names: expiryNames, advice: 'give ttlMs to each write' },
       { names: ['indexes'], advice: 'only records have indexes' },
@@ -208,13 +221,16 @@ export const collectionRules = new OptionRules<CollectionOptions<unknown>>(
 )
 export const collectionPutRules = new OptionRules<CollectionPutOptions>(
   { ...conditionalRules.types, ignoreLease: 'boolean' },
-  { unsupported: [untypedWrites] },
+  { critical: true, unsupported: [untypedWrites] },
 )
 export const collectionPutOpRules = new OptionRules<CollectionPutOpOptions>(
   { lease: 'number', ignoreLease: 'boolean' },
-  { unsupported: [untypedWrites] },
+  { critical: true, unsupported: [untypedWrites] },
 )
-export const collectionDeleteRules = new OptionRules<RequestOptions>(request, { unsupported: [untypedWrites] })
+export const collectionDeleteRules = new OptionRules<RequestOptions>(request, {
+  critical: true,
+  unsupported: [untypedWrites],
+})
 export const collectionListRules = new OptionRules<CollectionListOptions>(
   {
     prefix: 'string',
@@ -226,6 +242,7 @@ export const collectionListRules = new OptionRules<CollectionListOptions>(
     ...getRules.types,
   },
   {
+    critical: true,
     unsupported: [
       ...selectors,
       order,
@@ -236,6 +253,7 @@ export const collectionListRules = new OptionRules<CollectionListOptions>(
 export const collectionWatchRules = new OptionRules<CollectionWatchOptions>(
   { id: 'string', prefix: 'string', fromRevision: 'number', progressMs: 'number', signal: 'signal' },
   {
+    critical: true,
     unsupported: [
       ...selectors,
       { names: ['key'], advice: 'did you mean id?' },
@@ -246,6 +264,7 @@ export const collectionWatchRules = new OptionRules<CollectionWatchOptions>(
 export const mirrorRules = new OptionRules<MirrorOptions>(
   { staleAfterMs: 'number', ...request },
   {
+    critical: true,
     unsupported: [
       {
         names: ['prefix', 'start', 'end', 'limit', 'filter', 'where'],
@@ -259,7 +278,7 @@ export const leaseRules = new OptionRules<SessionOptions>({ ttlMs: 'number', id:
 export const timeToLiveRules = new OptionRules<TimeToLiveOptions>({ keys: 'boolean', ...read })
 
 export const docRules = new OptionRules<DocumentOptions>(
-  { initial: 'function', history: 'string', lease: 'number', ...request },
+  { initial: 'function', history: 'string', lease: 'number!', ...request },
   { unsupported: [expiry] },
 )
 const onlyPrefix: UnsupportedOptions = {
@@ -268,52 +287,52 @@ const onlyPrefix: UnsupportedOptions = {
   advice: 'it selects only by prefix',
 }
 export const docsRules = new OptionRules<DocumentsOptions>(
-  { prefix: 'bytes', limit: 'number', ...read },
+  { prefix: 'bytes!', limit: 'number', ...read },
   { unsupported: [onlyPrefix] },
 )
 export const keepDocsRules = new OptionRules<Pick<DocumentsOptions, 'prefix'>>(
-  { prefix: 'bytes' },
+  { prefix: 'bytes!' },
   { unsupported: [onlyPrefix] },
 )
 export const deleteDocRules = new OptionRules<RequestOptions>(request, {
   unsupported: [{ ...conditions, advice: 'it takes no condition' }],
 })
-export const appendUpdateRules = new OptionRules<AppendUpdateOptions>({ createRevision: 'number', ...request })
+export const appendUpdateRules = new OptionRules<AppendUpdateOptions>({ createRevision: 'number!', ...request })
 
 export const streamAppendRules = new OptionRules<RequestOptions>(request, {
   unsupported: [
     { ...conditions, advice: 'use txn().if(...).then(streams.appended(...))' },
     guards,
     retention,
-    { names: ['key', 'id'], type: 'bytes', advice: 'give it in each event, as in [{ value, key, id }]' },
-    { names: ['delayMs', 'dueAtMs'], advice: 'give it in each event, as in [{ value, delayMs }]' },
+    { names: ['id'], type: 'bytes', advice: 'give it in each event, as in [{ value, id }]' },
+    { names: ['key'], type: 'bytes', warns: true, advice: 'give it in each event, as in [{ value, key }]' },
+    { names: ['delayMs', 'dueAtMs'], warns: true, advice: 'give it in each event, as in [{ value, delayMs }]' },
   ],
 })
 export const streamReadRules = new OptionRules<StreamReadOptions>(
   {
     from: 'any',
-    partitions: 'any',
+    partitions: 'any!',
     maxBytes: 'number',
     waitMs: 'number',
-    number: 'number',
+    number: 'number!',
     traceContext: 'truthy',
     ...read,
   },
-  { unsupported: [{ names: ['limit', 'count'], advice: 'a page is limited by maxBytes' }] },
+  { unsupported: [{ names: ['limit', 'count'], warns: true, advice: 'a page is limited by maxBytes' }] },
 )
-export const streamGroupRules = new OptionRules<StreamGroupOptions>({ guard: 'any', number: 'number', ...request })
+export const streamGroupRules = new OptionRules<StreamGroupOptions>({ guard: 'any!', number: 'number!', ...request })
 export const streamSettingsRules = new OptionRules<StreamSettings>(
-  { partitions: 'number', retainBytes: 'number', retainMs: 'number' },
+  { partitions: 'number', retainBytes: 'number!', retainMs: 'number!' },
   { unsupported: [retention] },
 )
-export const streamOrGroupRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
-export const streamRequestRules = new OptionRules<RequestOptions>(request)
-export const waitingKeysRules = new OptionRules<ReadOptions>(read)
+export const streamRemoveRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes!', ...read })
+export const streamStatusRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
 export const streamListRules = new OptionRules<ReadOptions & { prefix: string }>(
-  { prefix: 'string', ...read },
-  { unsupported: [onlyPrefix, { names: ['limit'], advice: 'leave the loop when you have enough' }] },
+  { prefix: 'string!', ...read },
+  { unsupported: [onlyPrefix, { names: ['limit'], warns: true, advice: 'leave the loop when you have enough' }] },
 )
 export const eventRules = new OptionRules<NewStreamEvent>(
-  { value: 'any', key: 'bytes', id: 'bytes', traceContext: 'any', delayMs: 'number', dueAtMs: 'number' },
+  { value: 'any', key: 'bytes', id: 'bytes!', traceContext: 'any', delayMs: 'number', dueAtMs: 'number' },
   { unsupported: [{ names: ['ttl'], advice: retention.advice }] },
 )

@@ -59,7 +59,7 @@ export class Sessions {
     const { leases, clock } = this.ports
     leaseRules.check(options, 'session')
     const { id, timeoutMs, signal } = options
-    const ttlMs = durationOf(options, 'ttl') ?? defaultTtlMs
+    const ttlMs = durationOf(options, 'ttl', false) ?? defaultTtlMs
     const sentMs = clock.monotonicMs()
     const granted = await leases.grant({ ttlMs, id, timeoutMs, signal })
     const session = new HeldSession(this.ports, granted.id, granted.ttlMs, sentMs, () => this.sessions.delete(session))

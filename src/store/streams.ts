@@ -29,6 +29,7 @@ import {
   partitionOf,
   tracesPartition,
 } from '../../execution/format/stream-query-codec.ts'
+import { readRules, requestRules } from '../api/codec.ts'
 import type { PlacedRecord } from '../../execution/format/stream-query-codec.ts'
 import type {
   Engine,
@@ -51,11 +52,10 @@ import { checkNumber, requireNumber } from './input.ts'
 import {
   streamAppendRules,
   streamListRules,
-  streamOrGroupRules,
   streamReadRules,
-  streamRequestRules,
+  streamRemoveRules,
   streamSettingsRules,
-  waitingKeysRules,
+  streamStatusRules,
 } from './options.ts'
 import { explainJobsError, explainStreamError } from './stream-errors.ts'
 import {
@@ -170,7 +170,7 @@ export function createStreams(engine: Engine): EventStreams {
     },
 
     async rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number> {
-      streamRequestRules.check(options, 'rewind')
+      requestRules.check(options, 'rewind')
       const next = to === 'end' ? 0 : Math.max(1, requireNumber(to, 'to'))
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), next)
       try {
@@ -186,7 +186,7 @@ export function createStreams(engine: Engine): EventStreams {
       isRetained: boolean,
       options?: RequestOptions,
     ): Promise<boolean> {
-      streamRequestRules.check(options, 'retainBacklog')
+      requestRules.check(options, 'retainBacklog')
       if (typeof isRetained !== 'boolean') throw new NitroError('InvalidArgument', 'isRetained must be true or false')
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), Number(isRetained))
       try {
@@ -202,7 +202,7 @@ export function createStreams(engine: Engine): EventStreams {
       partition: number,
       options?: ReadOptions,
     ): Promise<StreamWaitingKeys | undefined> {
-      waitingKeysRules.check(options, 'waitingKeys')
+      readRules.check(options, 'waitingKeys')
       const args = encodeGroupAt(streamBytes(stream), groupBytes(group), requireNumber(partition, 'partition'))
       const payload = await newerQuery('waitingKeys', args, options).catch((error: unknown) => {
         throw explainStreamError(error, stream)
@@ -228,7 +228,7 @@ export function createStreams(engine: Engine): EventStreams {
     ): Promise<boolean> {
       // A group name passed here by mistake must not remove the whole stream.
       checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
-      streamOrGroupRules.check(options, 'remove')
+      streamRemoveRules.check(options, 'remove')
       const { group } = options
       if (group === undefined && 'group' in options) {
         throw new NitroError(
@@ -244,7 +244,7 @@ export function createStreams(engine: Engine): EventStreams {
       stream: string,
       options: ReadOptions & { readonly group?: string | undefined } = {},
     ): Promise<StreamStatus | undefined> {
-      streamOrGroupRules.check(options, 'status')
+      streamStatusRules.check(options, 'status')
       const name = streamBytes(stream)
       const group = options.group === undefined ? emptyBytes : groupBytes(options.group)
       const groups: StreamStatus['groups'][number][] = []

@@ -7,7 +7,7 @@ import { describesLease } from './options.ts'
 
 /** The time to live that a write asks for. Throws `InvalidArgument` if the write names a lease, too. */
 export function ttlOf(options: ConditionalOptions): number | undefined {
-  if (options.ttlMs === undefined && options.ttl === undefined) return undefined
+  if ((options.ttlMs ?? options.ttl ?? null) === null) return undefined
   if (options.lease === undefined) return durationOf(options, 'ttl')
   if (describesLease(options)) return undefined
   throw new NitroError('InvalidArgument', 'give either ttlMs or lease')

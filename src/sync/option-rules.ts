@@ -1,7 +1,6 @@
 /** The names and types of the options of locks, elections, barriers and jobs. */
-import { OptionRules, durationOf } from '../../base/index.ts'
+import { OptionRules, checkObject, durationOf } from '../../base/index.ts'
 import { readRules, requestRules } from '../api/codec.ts'
-import { checkOptions } from './options.ts'
 import type {
   AcquireOptions,
   AssignOptions,
@@ -21,15 +20,15 @@ export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes', ...r
 const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
 const background = {
   unsupported: [
-    { names: ['maxHold'], advice: 'the work must limit its own time' },
-    { names: ['session'], advice: 'it outlives its sessions, so end it with signal' },
+    { names: ['maxHold'], warns: true, advice: 'the work must limit its own time' },
+    { names: ['session'], warns: true, advice: 'it outlives its sessions, so end it with signal' },
   ],
 }
 const queueing = { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] }
 
-export const plainUnlockRules = new OptionRules<PlainUnlockOptions>({ token: 'number' })
+export const plainUnlockRules = /* @__PURE__ */ new OptionRules<PlainUnlockOptions>({ token: 'number!' })
 export const acquireRules = new OptionRules<AcquireOptions>(
-  { waitMs: 'number', maxHoldMs: 'number', ...holder, wait: 'number', maxHold: 'number', session: 'any' },
+  { waitMs: 'number', maxHoldMs: 'number!', ...holder, wait: 'number', maxHold: 'number!', session: 'any' },
   queueing,
 )
 export const leaderRules = new OptionRules<LeaderOptions>({ value: 'bytes', ...acquireRules.types }, queueing)
@@ -63,8 +62,8 @@ export const inspectRules = new OptionRules<InspectOptions>({
   ...readRules.types,
 })
 export const syncListRules = new OptionRules<SyncListOptions>(
-  { kind: 'string', prefix: 'bytes', namespace: 'bytes', ...readRules.types },
-  { unsupported: [{ names: ['limit'], advice: 'narrow the list by kind, namespace or prefix' }] },
+  { kind: 'string', prefix: 'bytes!', namespace: 'bytes', ...readRules.types },
+  { unsupported: [{ names: ['limit'], warns: true, advice: 'narrow the list by kind, namespace or prefix' }] },
 )
 
 /**
@@ -76,14 +75,14 @@ export function readSyncOptions<Options extends object>(
   rules: OptionRules<NoInfer<Options>>,
   by: string,
 ): Options {
-  checkOptions(options)
+  checkObject(options, 'options', '{ signal }')
   rules.check(options, by)
   const names = Object.keys(rules.types)
   const copy: Record<string, unknown> = {}
   for (const name of names) {
     if (name.endsWith('Ms') && names.includes(name.slice(0, -2))) continue
     copy[name] = names.includes(`${name}Ms`)
-      ? durationOf(options as Record<string, number>, name)
+      ? durationOf(options as Record<string, number>, name, name === 'maxHold')
       : Reflect.get(options, name)
   }
   return copy as Options

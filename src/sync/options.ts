@@ -47,15 +47,6 @@ export function waitTimeoutError(wait: number | undefined): NitroError {
   return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: wait ?? 0 } })
 }
 
-/** Throws `InvalidArgument` unless `options` is an object. */
-export function checkOptions(options: object): void {
-  if (typeof options === 'object' && options !== null) return
-  throw new NitroError(
-    'InvalidArgument',
-    `options must be an object, not ${options === null ? 'null' : typeof options}`,
-  )
-}
-
 /** Throws `InvalidArgument` unless `signal` is an abort signal or undefined. */
 export function checkSignal(signal: AbortSignal | undefined): void {
   if (signal === undefined || isSignal(signal)) return

@@ -2,13 +2,13 @@
  * Implements `plainSync`, a minimal API for locks and elections by name. It works in memory within one process, or
  * across a cluster when given its `sync`.
  */
-import { NitroError, OptionRules } from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject } from '../../base/index.ts'
 import type { BytesLike, Hold, PlainLeader, PlainLockOptions, PlainSync, PlainUnlockOptions } from '../api/index.ts'
 import { MemoryLocks } from './memory-locks.ts'
 import type { Grants } from './memory-locks.ts'
 import { namespaceBytes } from './names.ts'
 import { acquireRules, plainUnlockRules, readSyncOptions } from './option-rules.ts'
-import { checkFunction, checkOptions } from './options.ts'
+import { checkFunction } from './options.ts'
 
 /** Options of {@link plainSync}. */
 export interface PlainSyncOptions {
@@ -28,7 +28,7 @@ export function plainSync(options: PlainSyncOptions = {}): PlainSync {
   const { cluster, namespace } = readSyncOptions(options, plainRules, 'plainSync')
   namespaceBytes(namespace)
   if (cluster === undefined) return new NamedLocks(new MemoryLocks(), namespace)
-  checkOptions(cluster)
+  checkObject(cluster, 'cluster', 'a node or a client')
   for (const verb of ['lock', 'leader']) checkFunction(Reflect.get(cluster, verb), `cluster.${verb}`)
   return new NamedLocks(cluster, namespace)
 }

@@ -1,5 +1,5 @@
 /** Timeouts for promises. They limit only the wait, not the work itself, and leave no timer or listener behind. */
-import { NitroError, durationOf, timerMsMax } from '../../base/index.ts'
+import { NitroError, durationOf, timerMsMax, warnOnce } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { onAbort, unlessAborted } from './aborts.ts'
 
@@ -41,6 +41,15 @@ export function inTime<T>(
 }
 
 /** The limits that a caller sets on waiting, as in `WaitOptions`. */
+/** Returns a time limit if a timer can keep it. Otherwise there is no limit, as in release 0.2.0, and a mistake gives a warning. */
+export function usableLimit(ms: number | undefined): number | undefined {
+  // The rules of the options have already warned of other types.
+  if (ms === undefined || !Number.isFinite(ms)) return undefined
+  if (ms > 0 && ms <= timerMsMax) return ms
+  warnOnce('time limit', () => `a time limit of ${ms} ms is ignored; it must be above 0 and at most ${timerMsMax}`)
+  return undefined
+}
+
 interface WaitLimits {
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
@@ -58,14 +67,8 @@ export async function withinLimits<T>(
   work: (signal: AbortSignal | undefined) => Promise<T>,
 ): Promise<T> {
   const { signal } = limits
-  const waitMs = durationOf(limits, 'wait') ?? limits.timeoutMs ?? Infinity
-  if (waitMs === Infinity) return work(signal)
-  if (!(waitMs > 0 && waitMs <= timerMsMax)) {
-    throw new NitroError(
-      'InvalidArgument',
-      `the time to wait is ${waitMs} ms; it must be above 0 and at most ${timerMsMax}`,
-    )
-  }
+  const waitMs = usableLimit(durationOf(limits, 'wait', false) ?? limits.timeoutMs)
+  if (waitMs === undefined) return work(signal)
   const late = new AbortController()
   const timer = scheduler.after(waitMs, () =>
     late.abort(new NitroError('Timeout', `gave up waiting after ${waitMs} ms`, { details: { waitMs } })),

@@ -1,13 +1,14 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseExactJson } from '../../base/index.ts'
+import { largeIntegersOf, parseExactJson, parseJsonWith } from '../../base/index.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 test('every integer keeps its digits, whatever strings are around it', () => {
   const strings = fc.string({ unit: fc.constantFrom('"', '\\', '\n', '1234567890123456789', '1e999', ' ') })
   fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), strings, (integer, string) => {
       const quoted = JSON.stringify(string)
-      const parsed = parseExactJson(`{${quoted}: [${quoted}, ${integer}]}`, 'bigint') as Record<string, unknown[]>
+      const parsed = parseJsonWith(`{${quoted}: [${quoted}, ${integer}]}`, 'bigint') as Record<string, unknown[]>
       expect(parsed[string]?.map(String)).toEqual([string, String(integer)])
     }),
     { seed: 1, numRuns: 1000 },
@@ -15,22 +16,41 @@ test('every integer keeps its digits, whatever strings are around it', () => {
 })
 
 test.each([2 ** 53, 2 ** 60, -1e20, 1e21, Number.MAX_VALUE, 0.1 + 0.2])('the number %d stays a number', (number) => {
-  expect(parseExactJson(JSON.stringify([number]), 'refuse')).toEqual([number])
+  expect(parseExactJson(JSON.stringify([number]))).toEqual([number])
 })
 
 test('an integer may be written with a fraction of zeros', () => {
-  expect(parseExactJson('[1234567890123456789.00, 2.0]', 'bigint')).toEqual([1234567890123456789n, 2])
+  expect(parseJsonWith('[1234567890123456789.00, 2.0]', 'bigint')).toEqual([1234567890123456789n, 2])
 })
 
 test('a refusal names the path and the cause', () => {
-  expect(() => parseExactJson('{"a b":[0,{"id":9007199254740993}]}', 'refuse')).toThrow(
+  expect(() => parseExactJson('{"a b":[0,{"id":9007199254740993}]}')).toThrow(
     'an integer beyond 2^53 would lose digits (at ["a b"][1].id); write it as a string',
   )
-  expect(() => parseExactJson('{"a":-1e999}', 'bigint')).toThrow('too large for floating point (at a)')
+  expect(() => parseExactJson('{"a":-1e999}')).toThrow('too large for floating point (at a)')
 })
 
 test('an integer is found at the top and at any depth', () => {
-  expect(parseExactJson('9007199254740993', 'bigint')).toBe(9007199254740993n)
+  expect(parseJsonWith('9007199254740993', 'bigint')).toBe(9007199254740993n)
   const deep = `${'['.repeat(50_000)}9007199254740993${']'.repeat(50_000)}`
-  expect(() => parseExactJson(deep, 'refuse')).toThrow('would lose digits')
+  expect(() => parseExactJson(deep)).toThrow('would lose digits')
+})
+
+test.each([
+  ['warn', '9007199254740993', 2 ** 53, 1],
+  ['bigint', '1e999', Infinity, 1],
+  ['round', '9007199254740993', 2 ** 53, 0],
+] as const)('with %s, %s is read as %d, with %d warnings', (how, text, number, count) => {
+  const warnings = captureWarnings()
+  expect(parseJsonWith(`[${text}, ${text}]`, how)).toEqual([number, number])
+  expect(warnings()).toHaveLength(count)
+})
+
+test('the option for large integers overrides the variable, and both are checked', () => {
+  const environment = { NITROSTATE_LARGE_INTEGERS: 'round' }
+  expect(largeIntegersOf(undefined, {})).toBe('bigint')
+  expect(largeIntegersOf(undefined, environment)).toBe('round')
+  expect(largeIntegersOf('bigint', environment)).toBe('bigint')
+  expect(() => largeIntegersOf('number', {})).toThrow('largeIntegers must be bigint or round')
+  expect(() => largeIntegersOf(undefined, { NITROSTATE_LARGE_INTEGERS: '1' })).toThrow('NITROSTATE_LARGE_INTEGERS must')
 })

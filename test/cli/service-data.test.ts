@@ -34,6 +34,14 @@ describe('service config', () => {
     expect(await app.settings('large').get()).toEqual({ text: String(id), json: id, list: [id] })
   })
 
+  test('rounds large integers if a flag or the variable says so', async () => {
+    await run('config set rounded flag [9007199254740993] --large-integers round')
+    await run('config set rounded variable 9007199254740993 --json', {
+      environment: { NITROSTATE_LARGE_INTEGERS: 'round' },
+    })
+    expect(await app.settings('rounded').get()).toEqual({ flag: [2 ** 53], variable: 2 ** 53 })
+  })
+
   test('writes what an app reads, with the type that was meant', async () => {
     const lines = ['size 20', 'on true', 'url pg://db', 'version 1.10', 'zip 3000 --text', 'list [1,"a"]']
     for (const line of lines) expect((await run(`config set typed db.${line}`)).code, line).toBe(0)

@@ -6,6 +6,7 @@ import os from 'node:os'
 import { pino } from 'pino'
 import { describe, expect, test, vi } from 'vitest'
 import { encodeValue, isNitroError, silentLogger, systemClock } from '../../base/index.ts'
+import { Doc } from '../../crdt/index.ts'
 import { defineProgram, flagsUpTo } from '../../execution/index.ts'
 import type { Method } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
@@ -13,6 +14,7 @@ import { guardOf, methodGuard, strictMethodGuard } from '../../src/node/method-g
 import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 const run = (method: Method, guard = methodGuard, flags = flagsUpTo(10)): Uint8Array => {
   const box = new MachineHarness({ guard, flags, programs: [{ name: 'user', version: 1, methods: { method } }] })
@@ -265,4 +267,14 @@ test('this release of Node offers nothing to methods that was not looked at', ()
     return names.filter((name) => !known.has(name) && !name.startsWith('_')).map((name) => `${holder}.${name}`)
   })
   expect(fresh, 'a clock or chance? close it in src/node/guards/; then add it to runtime-names.ts').toEqual([])
+})
+
+test('a mistaken option is refused inside a method, whether or not the process has warned of it', () => {
+  const warnings = captureWarnings()
+  const method = () => new Doc({ replica: 1, pendingByteMax: 1 }).encode()
+  const first = run(method)
+  method()
+  expect(run(method)).toEqual(first)
+  expect(first).toEqual(run(() => new Doc({ replica: -1 }).encode()))
+  expect(warnings()).toEqual([expect.stringContaining('did you mean pendingBytesMax?')])
 })

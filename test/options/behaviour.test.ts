@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { del, get, keys, openNode, put } from '../../src/index.ts'
 import { service } from '../../src/platform/service/index.ts'
 import { StreamFixture } from '../service/streams/fixture.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 /** Runs a test with a client of a virtual cluster that holds the keys a/1, a/2 and b. */
 async function withClient(run): Promise<void> {
@@ -70,11 +71,16 @@ test.each([Promise.resolve({ n: 9 }), new Map([['n', 9]]), new URLSearchParams('
     }),
 )
 
-test('jobs and assignments refuse a session, which would not end them', () =>
+test('jobs and assignments warn of a session or maxHold, and run', () =>
   withClient(async (client) => {
     const session = await client.session()
-    expect(() => client.sync.once({ name: 'j', everyMs: 1000, session }, () => {})).toThrow('end it with signal')
-    expect(() => client.sync.assign({ group: 'g', items: ['i'], session }, () => {})).toThrow('end it with signal')
+    const warnings = captureWarnings()
+    await new Promise((resolve) => void client.sync.once({ name: 'j', everyMs: 1000, maxHold: 60_000 }, resolve))
+    await new Promise((resolve) => void client.sync.assign({ group: 'g', items: ['i'], session }, resolve))
+    expect(warnings()).toEqual([
+      expect.stringContaining('limit its own time'),
+      expect.stringContaining('end it with signal'),
+    ])
   }))
 
 test('a key or an entry selects one key, and an empty range selects all', () =>
@@ -157,10 +163,9 @@ test.each([
   { KEEPTTL: true },
   { ifVersion: null },
   { leaseId: 1 },
-  { timeout: '5s' },
-  { deadline: 1 },
   { ttl: 30, ttlMs: 30_000 },
-  new AbortController().signal,
+  60,
+  'NX',
 ])('a put with %o writes nothing', (options) =>
   withClient(async ({ store }) => {
     await expect(store.put('k', 'v', options)).rejects.toMatchObject(invalid)
@@ -184,14 +189,18 @@ test('a mistake neither widens a permission nor removes a whole stream', () =>
       await expect(streams.remove('a/s', options)).rejects.toMatchObject(invalid)
   }))
 
-test('a typed client and a broadcast ignore no limit or selector', () =>
+test('a typed client warns of a bare limit, and a broadcast refuses a selector', () =>
   withClient(async (_, { app }) => {
-    await expect(app.client(service('s', { e: {} })).e(1, 5_000)).rejects.toMatchObject(invalid)
+    const warnings = captureWarnings()
+    await expect(app.client(service('s', { e: {} })).e(1, 5_000)).rejects.toMatchObject({ code: 'ServiceNotFound' })
+    expect(warnings()).toEqual([expect.stringContaining('a call takes an object')])
     await expect(app.broadcast('t', 1, { where: () => false })).rejects.toMatchObject(invalid)
   }))
 
 test('the nested options of a node are checked', async () => {
-  await expect(openNode({ sizes: { logSegmentByte: 1024 } })).rejects.toThrow('did you mean logSegmentBytes?')
+  const warnings = captureWarnings()
+  await (await openNode({ sizes: { logSegmentByte: 1024 } })).close()
+  expect(warnings()).toEqual([expect.stringContaining('did you mean logSegmentBytes?')])
   await expect(openNode({ companyLogins: { issuer: 'https://issuer.invalid', aud: 'a' } })).rejects.toThrow(
     'needs audience',
   )
@@ -211,6 +220,7 @@ test('a configuration, a context, an entry, a session or a lock may serve as opt
       { ...granted, lease: granted.id },
       await sync.lock('outer'),
     ]
+    const warnings = captureWarnings()
     for (const options of shared) {
       await store.put('k', 'v', options)
       await store.update('k', () => 'w', options)
@@ -224,6 +234,7 @@ test('a configuration, a context, an entry, a session or a lock may serve as opt
       await (await sync.lock('l', options)).unlock(options)
       await sync.barrier('b').raise(options)
     }
+    expect(warnings()).toEqual([])
   }))
 
 test('null, false and the index of map() are no options', () =>
@@ -255,3 +266,65 @@ test.each(['leader', 'semaphore'])('%s refuses ifAvailable instead of waiting', 
     await expect(sync[method]('s', { permits: 1, ifAvailable: true })).rejects.toThrow('waitMs: 0')
   }),
 )
+
+test.each([
+  ['did you mean timeoutMs?', { timeout: '5s' }],
+  ['did you mean timeoutMs?', { deadline: 1 }],
+  ['prev must be true or false', { prev: 1 }],
+  ['not AbortSignal', new AbortController().signal],
+  ['not number', 0],
+])('a put writes, and warns once: %s', (message, options) =>
+  withClient(async ({ store }) => {
+    const warnings = captureWarnings()
+    await store.put('k', 'v', options)
+    await store.put('k', 'w', options)
+    expect((await store.get('k')).text()).toBe('w')
+    expect(warnings()).toEqual([expect.stringContaining(message)])
+  }),
+)
+
+test('a read warns of a mistaken order or limit, but refuses a mistaken selection', () =>
+  withClient(async ({ store }) => {
+    const warnings = captureWarnings()
+    expect((await store.range({ prefix: 'a/', order: 'desc', limt: 1, recursive: true })).entries).toHaveLength(2)
+    expect(warnings()).toHaveLength(3)
+    for (const range of [{ prefx: 'a/' }, { match: 'a*' }, { start: 'a/', recursive: true }, { minModRevison: 2 }])
+      await expect(store.range(range)).rejects.toMatchObject(invalid)
+  }))
+
+test('a duration of null is absent, and a lock ignores a wait that is no number', () =>
+  withClient(async ({ store, sync }) => {
+    const warnings = captureWarnings()
+    await store.put('k', 'v', { ttl: null, ttlMs: null })
+    expect((await store.get('k')).lease).toBe(0)
+    await sync.lock('l', { ttlMs: null, maxHoldMs: null, waitMs: '5s' })
+    expect(warnings()).toEqual(['waitMs must be a number, not string'])
+  }))
+
+test('a session closes as the listener of a signal', () =>
+  withClient(async (client) => {
+    const warnings = captureWarnings()
+    const session = await client.session()
+    await client.store.put('k', 'v', { lease: session.lease })
+    await session.close('SIGTERM')
+    expect(await client.store.get('k')).toBeUndefined()
+    expect(warnings()).toEqual([expect.stringContaining('close takes an object')])
+  }))
+
+test('a lock takes the shorter of two names, and a barrier ignores a time limit of 0', () =>
+  withClient(async ({ sync, leases }) => {
+    const warnings = captureWarnings()
+    const lock = await sync.lock('l', { ttl: 3_000, ttlMs: 6_000 })
+    expect((await leases.timeToLive(lock.lease)).grantedMs).toBe(3_000)
+    await sync.barrier('b').pass({ timeoutMs: 0 })
+    expect(await sync.barrier('b', { timeoutMs: 0 }).raise()).toBe(true)
+    expect(warnings()).toEqual([expect.stringContaining('give only ttlMs'), expect.stringContaining('0 ms is ignored')])
+  }))
+
+test('a mistake neither widens an invite nor allows plain text', async () => {
+  await withClient(async ({ trust }) => {
+    for (const options of [{ maxUses: 1 }, { expiresIn: 60 }])
+      await expect(trust.invite({ service: 'a/s', ...options })).rejects.toThrow('did you mean')
+  })
+  await expect(openNode({ insecure: 'false' })).rejects.toThrow('insecure must be true or false')
+})

@@ -1,5 +1,6 @@
 /** Calls every public function that takes options as a caller without types might. The compiler supplies the functions and options. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { warnedKinds } from '../../base/index.ts'
 import { StreamFixture } from '../service/streams/fixture.ts'
 import { engineCalls, hostCalls, libraryCalls, serviceCalls } from './calls.ts'
 import type { Calls } from './calls.ts'
@@ -22,6 +23,22 @@ const exempt = [
 const strict =
   /^(openNode|openMesh|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
 
+/** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
+const critical = [
+  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.collection|recoverCluster)/,
+  / (key|prefix|start|end|filter|except|(min|max)\w*Revision|createRevision|guard|number|schema)$/,
+  / (lease|ignoreLease|ignoreValue|maxHold(Ms)?|retain(Ms|Bytes))$/,
+  / (identity|trust|as|encryption|agree|verify|believes|insecure|linksPages|admitConnection|hosts|onBehalfOf|noPassword)$/,
+  /^(\w*Store|Collection)\.\w+ ttl/,
+  /^Trust.invite (user|service|role|uses|ttl)/,
+  /^EventStreams.(remove group|read partitions)/,
+  /^(PlainSync.unlock token|Admin.chooseState signed|restoreSnapshot (key|skipHashCheck))/,
+]
+
+function reactionTo(name: string, option: string): string {
+  return [strict, ...critical].some((pattern) => pattern.test(`${name} ${option}`)) ? 'InvalidArgument' : 'Warning'
+}
+
 // The store loads this on demand, and virtual time would run away meanwhile.
 await import('../../src/store/updates.ts')
 
@@ -40,6 +57,7 @@ const rows = Object.entries(tables).flatMap(([part, calls]) => Object.keys(calls
 
 /** The code and message of the error that a call, or the first step of its iteration, gives. */
 function outcomeOf(call: Calls[string], options: unknown): Promise<string> {
+  warnedKinds.clear()
   const run = async () => {
     const result = await call(options)
     await result?.[Symbol.asyncIterator]?.().next()
@@ -63,7 +81,12 @@ test('the table has every public function that takes options', () => {
 /** Options that the table itself passes. Beside the right name, a similar name is an extra field. */
 const supplied = /^(connect (endpoints|ports)|Doc\S* replica|verifyReceipt clusterId|Stream\S* from)$/
 
-test.each(rows)('%s (%s) refuses wrong options', async (name, part) => {
+test.each(rows)('%s (%s) reports wrong options', async (name, part) => {
+  // A warning throws here, so that no call goes on to change the cluster or open a socket.
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((message) => {
+    throw Object.assign(new Error(String(message)), { code: 'Warning' })
+  })
+  onTestFinished(() => spy.mockRestore())
   const call = tables[part][name]
   // The extra field comes first, so the error would name it if it were refused.
   const extra = strict.test(name) ? {} : { requestId: 'r1' }
@@ -72,15 +95,17 @@ test.each(rows)('%s (%s) refuses wrong options', async (name, part) => {
     const swapped = option.slice(0, -2) + option.at(-1) + option.at(-2)
     for (const typo of [option.toUpperCase(), swapped].filter((one) => one !== option)) {
       const outcome = await outcomeOf(call, { ...extra, [typo]: sampleOf(type) })
-      expect.soft(outcome).toMatch(new RegExp(`^InvalidArgument ${typo}: .*did you mean ${option}(Ms)?\\?`))
+      expect.soft(outcome).toMatch(new RegExp(`^${reactionTo(name, option)} ${typo}: .*did you mean ${option}(Ms)?\\?`))
     }
     for (const value of { number: [NaN, 'soon'], boolean: ['false'], AbortSignal: [new AbortController()] }[type] ??
       []) {
-      expect.soft(await outcomeOf(call, { [option]: value })).toMatch(new RegExp(`^InvalidArgument .*${option}`))
+      expect
+        .soft(await outcomeOf(call, { [option]: value }))
+        .toMatch(new RegExp(`^(InvalidArgument|Warning) .*${option}`))
     }
   }
   // As a listener, close gets the name of a signal or an exit code.
   for (const value of name === 'Node.close' ? [['a']] : [5_000, 'EX', ['a']]) {
-    expect.soft(await outcomeOf(call, value), JSON.stringify(value)).toMatch(/^InvalidArgument/)
+    expect.soft(await outcomeOf(call, value), JSON.stringify(value)).toMatch(/^(InvalidArgument|Warning)/)
   }
 })

@@ -1,8 +1,13 @@
 /** How values survive each path through a real app: calls, HTTP, broadcasts, streams, records and settings. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { z } from 'zod'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { ServiceError, createApp, service, type App } from '../../src/platform/service/index.ts'
+import { ServiceError, createApp, env, file, service, type App } from '../../src/platform/service/index.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 const cycle: Record<string, unknown> = {}
 Object.assign(cycle, { left: cycle, right: cycle })
@@ -31,7 +36,7 @@ beforeAll(async () => {
   await node.ready()
   app = createApp({ name: 'shop', cluster: node, listen: '127.0.0.1:0', logger: silentLogger }).handle({
     show: ({ id }: { id: bigint }) => `${typeof id} ${id}`,
-    pattern: () => ({ pattern: /a/ }),
+    pattern: () => /a/,
     refuse() {
       throw new ServiceError('Taken', 'it is taken', { details })
     },
@@ -58,11 +63,35 @@ const post = (endpoint: string, body = '{}', headers = {}) =>
 
 const db = { patterns: [/a/] }
 
+test.each<[string, (value: unknown) => Promise<unknown>]>([
+  ['a call', (value) => app.call('shop', 'show', value)],
+  ['a broadcast', (value) => app.broadcast('orders', value)],
+  ['a stream', (value) => app.stream('orders').append(value)],
+  ['a record', (value) => app.records('orders').put('1', value)],
+])('%s warns of a part that is emptied, and refuses to lose the whole value', async (_what, send) => {
+  const warnings = captureWarnings()
+  await send({ db })
+  await send({ other: db })
+  await expect(send(/a/)).rejects.toMatchObject({ code: 'NotCanonical' })
+  expect(warnings()).toEqual([expect.stringContaining('(at db.patterns[0])')])
+})
+
+test('a record with an indexed text that is cut inside an emoji can be found and deleted', async () => {
+  const warnings = captureWarnings()
+  const posts = app.records('posts', { indexes: ['preview'] })
+  const find = async () => {
+    const values: unknown[] = []
+    for await (const { value } of posts.find({ order: 'preview' })) values.push(value)
+    return values
+  }
+  await posts.put('a', { preview: 'hi 😀'.slice(0, 4) })
+  expect(await find()).toEqual([{ preview: 'hi \ufffd' }])
+  await posts.delete('a')
+  expect(await find()).toEqual([])
+  expect(warnings()).toEqual([expect.stringContaining('toWellFormed()')])
+})
+
 test.each<[string, () => Promise<unknown>]>([
-  ['a call', () => app.call('shop', 'show', { db })],
-  ['a broadcast', () => app.broadcast('orders', { db })],
-  ['a stream', () => app.stream('orders').append({ db })],
-  ['a record', () => app.records('orders').put('1', { db })],
   ['a setting', () => app.settings().set('db', db)],
   ['a secret', () => app.settings().set('db', db, { secret: true })],
 ])('%s refuses a value that would be emptied, with its path', async (_what, send) => {
@@ -103,4 +132,32 @@ test('details of an error reach callers by HTTP and Connect', async () => {
 
 test('a large integer in a JSON body reaches the handler with all its digits', async () => {
   expect(await (await post('show', '{"id":1234567890123456789}')).json()).toBe('bigint 1234567890123456789')
+})
+
+test('an app may round the large integers of bodies, files and variables', async () => {
+  const digits = '1234567890123456789'
+  const body = `{"id":${digits}}`
+  const directory = mkdtempSync(join(tmpdir(), 'nitrostate-'))
+  onTestFinished(() => {
+    rmSync(directory, { recursive: true })
+    vi.unstubAllEnvs()
+  })
+  writeFileSync(join(directory, 'a.json'), body)
+  vi.stubEnv('ROUNDING_OTHER', digits)
+  const rounding = createApp({
+    name: 'r',
+    cluster: node,
+    listen: '127.0.0.1:0',
+    logger: silentLogger,
+    largeIntegers: 'round',
+  })
+  onTestFinished(() => rounding.close())
+  await rounding.handle({ type: ({ id }) => typeof id }).start()
+  const headers = { 'content-type': 'application/json' }
+  expect(await (await fetch(`http://${rounding.address}/r/type`, { method: 'POST', headers, body })).json()).toBe(
+    'number',
+  )
+  const schema = z.object({ id: z.number(), other: z.number() })
+  const config = await rounding.config({ schema, sources: [file(join(directory, 'a.json')), env('ROUNDING_')] })
+  expect(config.value).toEqual({ id: Number(digits), other: Number(digits) })
 })

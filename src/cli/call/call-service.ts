@@ -177,7 +177,7 @@ async function bodyOf(
   }
   const whole = JSON.stringify(input ?? {})
   if (contract?.manyInputs === true) return manyMessages(context, json ?? (input === undefined ? '-' : whole))
-  return json === undefined ? utf8(whole) : oneMessage(context, json)
+  return json === undefined ? utf8(whole) : oneMessage(context, json, true)
 }
 
 async function* parseMessages(messages: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {

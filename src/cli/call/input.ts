@@ -5,14 +5,14 @@
 import { createReadStream } from 'node:fs'
 import { NitroError, messageOf, utf8 } from '../../../base/index.ts'
 import { decodeChunks, homePath } from '../../server/index.ts'
-import type { CliContext } from '../context.ts'
+import { note, type CliContext } from '../context.ts'
 import { jsonTexts } from '../json-records.ts'
 
 /** Larger than the default message limit of an app. */
 const lengthMax = 4 << 20
 
 /** Reads the whole input as one message. Throws `InvalidArgument`, `RequestTooLarge`. */
-export async function oneMessage(context: CliContext, given: string): Promise<Uint8Array> {
+export async function oneMessage(context: CliContext, given: string, mayBeEmpty = false): Promise<Uint8Array> {
   let text = ''
   for await (const part of textOf(context, given)) {
     text += part
@@ -20,7 +20,9 @@ export async function oneMessage(context: CliContext, given: string): Promise<Ui
   }
   if (text.trim() === '') {
     const source = given === '-' ? 'standard input' : given
-    throw new NitroError('InvalidArgument', `--json: ${source} is empty; for a call without input, leave --json out`)
+    const message = `--json: ${source} is empty; for a call without input, leave --json out`
+    if (!mayBeEmpty || text !== '') throw new NitroError('InvalidArgument', message)
+    await note(context, message)
   }
   return utf8(text)
 }

@@ -5,6 +5,7 @@
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
+import { largeIntegersOption } from '../large-integers.ts'
 import { addSharedOptions } from '../shared-options.ts'
 
 const examples = `
@@ -37,7 +38,8 @@ export function meshCommand(context: CliContext): Command {
     .addCommand(
       member('publish', 'send a value to the subscribers of a topic')
         .argument('<topic>', 'name of the topic')
-        .argument('<json>', 'the value'),
+        .argument('<json>', 'the value')
+        .addOption(largeIntegersOption()),
     )
     .addCommand(
       member('watch', 'print who comes and goes, or the messages of topics, until Ctrl-C')

@@ -42,7 +42,7 @@ const rules = new OptionRules<BackupOptions>(
     command: 'string',
     timeoutMs: 'number',
   },
-  { strict: true },
+  { strict: true, critical: true },
 )
 
 /** Throws `InvalidArgument`. */

@@ -4,7 +4,7 @@
  *
  * The state is that of the process, like the functions that are guarded. Methods are synchronous, so only one runs at a time.
  */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, runningProgram } from '../../../base/index.ts'
 import type { GuardedCall } from '../../../execution/index.ts'
 import { engineClock } from './functions.ts'
 import type { AnyFunction } from './functions.ts'
@@ -23,7 +23,7 @@ export interface RunningMethod {
 
 declare const Temporal: { readonly Instant: { fromEpochMilliseconds(ms: number): unknown } }
 
-export const running: { method: RunningMethod | undefined } = { method: undefined }
+export const running = runningProgram as { method: RunningMethod | undefined }
 
 /** The log's time stands still during a call, so a method that waits for the clock would never end. */
 const clockReadingsMax = 1_000_000

@@ -84,7 +84,7 @@ const meshRules = new OptionRules<MeshOptions>(
     protocols: 'any',
     identity: 'any',
     users: 'any',
-    insecure: 'truthy',
+    insecure: 'truthy!',
     allowOrigin: 'any',
     logger: 'any',
     metrics: 'any',

@@ -70,6 +70,11 @@ export interface AppOptions {
   readonly streams?: StreamAdapter | string | undefined
   /** Encodings in addition to JSON, MessagePack, text and bytes. */
   readonly codecs?: readonly Codec[] | undefined
+  /**
+   * What an integer in a JSON message or configuration becomes if a number would change its digits: a bigint, or the nearest number, as in
+   * release 0.2.0. Default: `NITROSTATE_LARGE_INTEGERS`, or else `bigint`.
+   */
+  readonly largeIntegers?: 'bigint' | 'round' | undefined
   readonly plugins?: readonly Plugin[] | undefined
   /** Origins of web pages that may call the app, such as `https://app.example`. Default: none. */
   readonly allowOrigin?: readonly string[] | undefined

@@ -145,6 +145,7 @@ class ServiceApp implements App {
       host,
       logger,
       store: async () => (await this.whenReachable(() => this.state())).store,
+      largeIntegers: settings.largeIntegers,
       defaultSources: () => [this.settings(), env()],
     })
     this.known = { namespace: settings.namespace, state: undefined }

@@ -1,12 +1,13 @@
 /** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
-import { NitroError, OptionRules, checkObject, nearestName, readOrigin } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, largeIntegersOf, nearestName, readOrigin } from '../../../base/index.ts'
+import type { LargeIntegers, Logger } from '../../../base/index.ts'
 import { chooseAdapter } from './adapters/choice.ts'
 import type { Choice } from './adapters/choice.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
 import type { BroadcastAdapter } from './broadcast/adapter.ts'
 import { broadcastsKind } from './broadcast/schemes.ts'
 import type { Codec } from './codecs/codec.ts'
+import { roundingJson } from './codecs/json.ts'
 import { serviceName } from './definition/names.ts'
 import type { Discovery } from './discovery/discovery.ts'
 import { discoveryKind } from './discovery/schemes.ts'
@@ -47,6 +48,7 @@ const appRules = new OptionRules<AppOptions>(
     timeoutMs: 'any',
     drainMs: 'any',
     codecs: 'any',
+    largeIntegers: 'any',
     plugins: 'any',
     allowOrigin: 'any',
     limits: 'any',
@@ -80,6 +82,7 @@ export interface AppSettings {
   readonly timeoutMs: number
   readonly drainMs: number
   readonly codecs: readonly Codec[]
+  readonly largeIntegers: LargeIntegers
   readonly plugins: readonly Plugin[]
   readonly logger: Logger
   readonly metadata: Readonly<Record<string, string>>
@@ -120,6 +123,7 @@ export function readOptions(
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
   if (listen !== undefined) addressesOf(checkListen(listen))
+  const largeIntegers = largeIntegersOf(options.largeIntegers, environment)
   return {
     name: text('name'),
     version: text('version') ?? '0.0.0',
@@ -136,7 +140,16 @@ export function readOptions(
     metadata: checkMetadata(options.metadata ?? {}),
     timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs', 1),
     drainMs: checkMs(options.drainMs ?? 10_000, 'drainMs', 0),
-    codecs: checkEach(options.codecs ?? [], 'codecs', 'protobuf(source)', (one) => typeof one.encode === 'function'),
+    codecs: [
+      ...(largeIntegers === 'round' ? [roundingJson] : []),
+      ...checkEach<Codec>(
+        options.codecs ?? [],
+        'codecs',
+        'protobuf(source)',
+        (one) => typeof one.encode === 'function',
+      ),
+    ],
+    largeIntegers,
     plugins: checkEach(options.plugins ?? [], 'plugins', "{ name: 'audit' }", ({ name }) => typeof name === 'string'),
     allowOrigins: new Set(
       checkEach(

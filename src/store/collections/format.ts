@@ -176,7 +176,7 @@ export function typedEntry<T>(
 function parse(bytes: Uint8Array): unknown {
   try {
     // Editors on Windows begin a file with a byte order mark.
-    return parseExactJson(strictText(bytes).replace(/^\uFEFF/, ''), 'refuse')
+    return parseExactJson(strictText(bytes).replace(/^\uFEFF/, ''))
   } catch (error) {
     // The parser's message quotes the value, which may be secret.
     throw isNitroError(error) ? error : new Error('it is not JSON in UTF-8')

@@ -1,4 +1,4 @@
-/** Each built-in type, at a random path and in each format, arrives as docs/reference/values.md says or is refused with that path. */
+/** Each built-in type, at a random path and in each format, arrives as docs/reference/values.md says or is reported with that path. */
 import { createSecretKey } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { runInNewContext } from 'node:vm'
@@ -12,6 +12,7 @@ import { json } from '../../../src/platform/service/codecs/json.ts'
 import { msgpack } from '../../../src/platform/service/codecs/msgpack.ts'
 import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
 import { bytes, text } from '../../../src/platform/service/codecs/raw.ts'
+import { captureWarnings } from '../../support/warnings.ts'
 
 const place = { service: 'shop', endpoint: 'echo', side: 'input' } as const
 const through = (codec: Codec) => (value: unknown) => codec.decode(codec.encode(value, place), place)
@@ -36,7 +37,7 @@ class Private {
   }
 }
 
-/** What arrives in each format. A format that is missing refuses the value. */
+/** What arrives in each format. A format that is missing refuses the value, or warns of it. */
 interface Sample {
   value: unknown
   msgpack?: unknown
@@ -137,6 +138,12 @@ function nested(path: (string | number)[], leaf: unknown) {
   return { root: path.reduceRight(wrap, leaf) }
 }
 
+/** MessagePack refuses functions, and so a stream, which has one in its fields. */
+function isRefused(format: string, value: unknown): boolean {
+  if (format === 'canonical' || ArrayBuffer.isView(value)) return true
+  return format === 'msgpack' && (typeof value !== 'object' || value instanceof Readable)
+}
+
 describe.each([
   ['MessagePack', 'msgpack', through(msgpack)],
   ['JSON', 'json', through(json)],
@@ -144,24 +151,40 @@ describe.each([
   ['a document', 'canonical', (value: unknown) => ownValue(value as Value)],
   ['presence', 'canonical', (value: unknown) => decodeValue(encodeWithin(value, 'presenceBytes'))],
 ] as const)('in %s', (_name, format, send) => {
-  test('each built-in type arrives with its content, or is refused with its path', () => {
+  test('each built-in type arrives with its content, or is reported with its path', () => {
+    const warnings = captureWarnings()
     for (const [seed, samples] of [
       ...sendable,
       ...unsendable.map((value) => fc.constant<Sample>({ value })),
     ].entries()) {
       const property = fc.property(samples, paths, (sample, path) => {
+        warnings()
         const sent = nested(path, sample.value)
         const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`)).join('')
-        if (format in sample) expect(send(sent)).toEqual(nested(path, sample[format]))
-        else expect(() => send(sent)).toThrow(`(at root${steps})`)
+        if (format in sample) {
+          expect(send(sent)).toEqual(nested(path, sample[format]))
+          expect(warnings()).toEqual([])
+        } else if (isRefused(format, sample.value)) expect(() => send(sent)).toThrow(`(at root${steps}`)
+        else {
+          send(sent)
+          expect(warnings()[0]).toContain(`(at root${steps})`)
+        }
       })
       fc.assert(property, { seed, numRuns: 20 })
     }
   })
+
+  test('a value of which nothing would be left is refused', () => {
+    for (const value of unsendable) {
+      expect(() => send(value)).toThrow(expect.objectContaining({ code: 'NotCanonical' }))
+      const converting = Object.assign(new Point(), { toJSON: () => value })
+      expect(() => send(converting)).toThrow(expect.objectContaining({ code: 'NotCanonical' }))
+    }
+  })
 })
 
-test.each<[string, Codec, unknown]>([
-  ["Infinity can't be sent as JSON (at a[0])", json, { a: [Infinity] }],
+test.each<[string, Codec, unknown, unknown]>([
+  ["Infinity can't be sent as JSON (at a[0])", json, { a: [Infinity] }, { a: [null] }],
   [
     'two keys of the same name',
     json,
@@ -169,9 +192,29 @@ test.each<[string, Codec, unknown]>([
       [1, 1],
       ['1', 2],
     ]),
+    { 1: 2 },
   ],
-  ["a RegExp can't be sent as JSON (at a.b)", json, { a: { toJSON: () => ({ b: /a/ }) } }],
-  ['(at tea[1])', msgpack, new Map([['tea', new Set([1, /a/])]])],
+  [
+    "a function can't be sent as JSON (at save)",
+    json,
+    { id: 1, save() {}, all: [Symbol('a')] },
+    { id: 1, all: [null] },
+  ],
+  ["a RegExp can't be sent as JSON", json, { a: { toJSON: () => ({ b: /a/ }) } }, { a: { b: {} } }],
+  ['send error.message', json, [{ reason: new Error('private') }], [{ reason: {} }]],
+  ['await it first', msgpack, { a: Promise.resolve(1) }, { a: {} }],
+  ['(at tea[1])', msgpack, new Map([['tea', new Set([1, /a/])]]), new Map([['tea', new Set([1, {}])]])],
+  ['lone surrogate', msgpack, '\ud83d', '\ufffd'],
+  ["can't be sent as text", text, '\ud83d', '\ufffd'],
+  ["can't be sent as bytes", bytes, '\ud83d', Uint8Array.of(0xef, 0xbf, 0xbd)],
+])('the rest arrives, and the sender is warned once: %s', (message, codec, value, arrived) => {
+  const warnings = captureWarnings()
+  for (let i = 0; i < 2; i++) expect(through(codec)(value)).toEqual(arrived)
+  expect(warnings()).toEqual([expect.stringContaining(message)])
+})
+
+test.each<[string, Codec, unknown]>([
+  ['a key that has no string form', json, new Map([[Object.create(null), 1]])],
   ['a field named __proto__', msgpack, JSON.parse('{"__proto__":1}')],
   [
     'nested more than 64 deep',
@@ -181,9 +224,6 @@ test.each<[string, Codec, unknown]>([
       new Set([1]),
     ),
   ],
-  ['lone surrogate', msgpack, '\ud83d'],
-  ["can't be sent as text", text, '\ud83d'],
-  ["can't be sent as bytes", bytes, '\ud83d'],
 ])('the sender is told: %s', (message, codec, value) => {
   expect(() => codec.encode(value, place)).toThrow(message)
 })

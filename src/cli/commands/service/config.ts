@@ -3,7 +3,14 @@
  * `app.settings()` and `app.config()`.
  */
 import { Argument, Command, Option } from 'commander'
-import { NitroError, isNitroError, parseExactJson, text } from '../../../../base/index.ts'
+import {
+  NitroError,
+  isNitroError,
+  largeIntegersOf,
+  parseJsonWith,
+  text,
+  type LargeIntegers,
+} from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
 import { json, withoutSecrets } from '../../../platform/service/tools.ts'
 import { withApp, type AppScope } from '../../app.ts'
@@ -11,6 +18,7 @@ import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
 import { printJson } from '../../json-output.ts'
+import { largeIntegersOption } from '../../large-integers.ts'
 import { Measure } from '../../measures.ts'
 import { announce, addNamespaceOptions, addServiceArgument } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
@@ -18,6 +26,7 @@ import { readPassword } from '../../password.ts'
 import { namespacesWith } from '../../run/namespace-search.ts'
 
 interface SetFlags {
+  readonly largeIntegers?: string
   readonly secret?: true
   readonly text?: true
   readonly json?: true
@@ -95,9 +104,11 @@ function setCommand(context: CliContext): Command {
     .option('--secret', 'encrypt it; it is a text unless --json is given')
     .addOption(new Option('--text', 'the value is a text, whatever it looks like').conflicts('json'))
     .option('--json', 'the value must be JSON')
+    .addOption(largeIntegersOption())
     .action(async (service: string, path: string, given: string | undefined, flags: SetFlags, command: Command) => {
       await announce(context, command)
-      const value = valueOf(given === undefined || given === '-' ? await readValue(context, flags) : given, flags)
+      const typed = given === undefined || given === '-' ? await readValue(context, flags) : given
+      const value = valueOf(typed, flags, largeIntegersOf(flags.largeIntegers, context.environment))
       await change(context, command, service, (settings, { timeoutMs }) =>
         settings.set(path, value, { secret: flags.secret, timeoutMs }).catch(refusedSecret),
       )
@@ -125,15 +136,14 @@ async function readValue(context: CliContext, { secret }: SetFlags): Promise<str
 }
 
 /** Parses the value as JSON, or else keeps it as text. A number that would lose digits, such as `1.10`, stays text. */
-function valueOf(given: string, flags: SetFlags): unknown {
+function valueOf(given: string, flags: SetFlags, largeIntegers: LargeIntegers): unknown {
   if (flags.json !== true && (flags.text === true || flags.secret === true)) return given
   try {
-    const value = parseExactJson(given, 'bigint')
-    const losesDigits = typeof value === 'bigint' || (typeof value === 'number' && String(value) !== given)
-    return losesDigits && flags.json !== true ? given : value
-  } catch (error) {
+    const rounded: unknown = JSON.parse(given)
+    const losesDigits = typeof rounded === 'number' && String(rounded) !== given
+    return losesDigits && flags.json !== true ? given : parseJsonWith(given, largeIntegers)
+  } catch {
     if (flags.json !== true && !/^\s*[{[]/.test(given)) return given
-    if (isNitroError(error)) throw error
     // The parser's message would quote a secret.
     throw new NitroError('InvalidArgument', 'the value is no JSON; if it is a text, say so with --text')
   }

@@ -5,6 +5,7 @@ import type { Definition, Endpoint, Endpoints } from '../definition/contract.ts'
 import type { ClientOf } from '../definition/inference.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from './arguments.ts'
+import { callRules } from './options.ts'
 
 /** The call defaults that a service definition sets for one endpoint. */
 export interface EndpointDefaults {
@@ -61,8 +62,9 @@ function functionOf(
   const takesMany = input !== undefined && 'many' in input
   const optionsOf = (options: CallOptions | undefined): CallOptions => {
     if (!options) return standard
-    // A number or a bare signal is passed on for the call to refuse, because a spread would drop it.
-    return typeof options !== 'object' || 'aborted' in options ? options : { ...standard, ...options }
+    // The spread drops a number or a bare signal, so the call would not see the mistake.
+    if (typeof options !== 'object' || 'aborted' in options) callRules.check(options, 'a call')
+    return { ...standard, ...options }
   }
   const check = (given: unknown): void => {
     if (takesMany === isMany(given)) return

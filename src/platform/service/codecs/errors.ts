@@ -22,10 +22,3 @@ export function tooDeep(format: string): NitroError {
   const what = `a value that is nested more than ${depthMax} deep, or contains itself,`
   return new NitroError('NotCanonical', `${what} can't be sent as ${format}`)
 }
-
-/** Throws `NotCanonical` for half of a surrogate pair, which UTF-8 would replace by another character. */
-export function checkWellFormed(text: string, format: string): void {
-  // Node 20 has this method of ES2024.
-  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return
-  throw unsendable('a string with a lone surrogate, which toWellFormed() would replace,', format)
-}

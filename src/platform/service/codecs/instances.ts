@@ -1,12 +1,13 @@
 /**
  * Decides how the message codecs encode class instances. An instance is sent as its own enumerable fields, and is
- * rejected if its content is stored elsewhere and would be lost.
+ * reported if its content is stored elsewhere and is lost.
  */
 import { builtInTag, isError } from '../../../../base/index.ts'
 import { unsendable } from './errors.ts'
+import { reportLoss, type Encoding } from './losses.ts'
 
-/** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` if its content is not in such fields. */
-export function fieldsOfInstance(value: object, format: string): object {
+/** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` for a typed array, and as `reportLoss`. */
+export function fieldsOfInstance(value: object, encoding: Encoding): object {
   const tag = builtInTag(value)
   const hasFields = Object.keys(value).length > 0
   // The message of an error is an own field, too, but not an enumerable one.
@@ -14,7 +15,10 @@ export function fieldsOfInstance(value: object, format: string): object {
   if (!hidesContent(value, tag, hasFields)) return value
   const className = (value as { readonly constructor?: { readonly name?: string } }).constructor?.name
   const name = tag === 'Object' ? className || tag : tag
-  throw unsendable(`${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`, format)
+  const what = `${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`
+  if (ArrayBuffer.isView(value)) throw unsendable(what, encoding.format)
+  reportLoss('then' in value ? 'promise' : isError(value) ? 'error' : 'instance', what, value, encoding)
+  return value
 }
 
 function hidesContent(value: object, tag: string, hasFields: boolean): boolean {

@@ -6,10 +6,10 @@
  *   Uint8Array          base64
  *   bigint              a decimal string
  *   Map, Set            an object with string keys; an array
- *   NaN                 null
+ *   NaN, Infinity       null
  *   undefined           omitted in objects, null in arrays
  *
- * Any other value that would lose data is rejected. An integer whose digits a number can't preserve is decoded as a
+ * `losses.ts` reports values that lose data. An integer whose digits a number can't preserve is decoded as a
  * bigint.
  *
  * A top-level `undefined` is an empty message as input, and `null` as output, because browsers can't parse an empty
@@ -17,38 +17,47 @@
  */
 import {
   emptyBytes,
-  isNitroError,
   isPlainObject,
-  parseExactJson,
+  parseJsonWith,
   plainBytes,
   strictText,
+  type LargeIntegers,
 } from '../../../../base/index.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
 import { jsonErrorPosition } from './json-error-position.ts'
 import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
-import { depthMax, malformed, tooDeep, unsendable } from './errors.ts'
+import { depthMax, malformed, tooDeep } from './errors.ts'
+import { reportLoss, type Encoding } from './losses.ts'
 
 export const json: Codec = {
   name: 'json',
   types: ['application/json'],
   encode(value, { side, endpoint }) {
     // A contract may have Infinity as a timeout or a bound. In its description, null says that there is no limit.
-    const infinity = endpoint === describeEndpoint ? 'null' : 'refuse'
-    const text = JSON.stringify(isPlain(value, 0) ? value : plain(value, 0, infinity)) as string | undefined
+    const infinity = endpoint === describeEndpoint ? 'null' : 'warn'
+    const text = JSON.stringify(
+      isPlain(value, 0) ? value : plain(value, 0, { format: 'JSON', root: value }, infinity),
+    ) as string | undefined
     if (text !== undefined) return Buffer.from(text)
     return side === 'input' ? emptyBytes : Buffer.from('null')
   },
   decode: (bytes) => (bytes.length === 0 ? undefined : parseJson(textOf(bytes))),
 }
 
+/** The codec of an app with `largeIntegers: 'round'`. */
+export const roundingJson: Codec = {
+  ...json,
+  decode: (bytes) => (bytes.length === 0 ? undefined : parseJson(textOf(bytes), 'round')),
+}
+
 /** The value of a JSON text. Throws `InvalidArgument`, which names line and column. */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, largeIntegers: LargeIntegers = 'bigint'): unknown {
   let value: unknown
   try {
-    value = parseExactJson(text, 'bigint')
-  } catch (error) {
-    throw isNitroError(error) ? error : invalid(text)
+    value = parseJsonWith(text, largeIntegers)
+  } catch {
+    throw invalid(text)
   }
   // Skip the check where possible: nesting depth is at most half the length, and only an escape can disguise
   // `__proto__`.
@@ -100,8 +109,10 @@ function isPlain(value: unknown, depth: number): boolean {
 }
 
 /** Returns a copy in which the types that JSON lacks are converted. */
-function plain(value: unknown, depth: number, infinity: 'null' | 'refuse'): unknown {
-  const level = plainLevel(value, 'JSON', depth)
-  if (infinity === 'refuse' && (level === Infinity || level === -Infinity)) throw unsendable(String(level), 'JSON')
-  return hasParts(level) ? mapParts(level, (part) => plain(part, depth + 1, infinity)) : jsonScalar(level)
+function plain(value: unknown, depth: number, encoding: Encoding, infinity: 'null' | 'warn'): unknown {
+  const level = plainLevel(value, encoding, depth)
+  if (infinity === 'warn' && (level === Infinity || level === -Infinity)) {
+    reportLoss('infinity', String(level), level, encoding)
+  }
+  return hasParts(level) ? mapParts(level, (part) => plain(part, depth + 1, encoding, infinity)) : jsonScalar(level)
 }

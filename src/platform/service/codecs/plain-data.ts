@@ -12,23 +12,30 @@ import {
 } from '../../../../base/index.ts'
 import { fieldsOfInstance } from './instances.ts'
 import { depthMax, tooDeep, unsendable } from './errors.ts'
+import { reportLoss, type Encoding } from './losses.ts'
 
 /**
  * Converts the top level only: the items and fields of the result are still unconverted. Bytes become a `Uint8Array`.
  * Throws `NotCanonical`.
  */
-export function plainLevel(value: unknown, format: string, depth: number): unknown {
-  if (typeof value === 'function' || typeof value === 'symbol') throw unsendable(`a ${typeof value}`, format)
+export function plainLevel(value: unknown, encoding: Encoding, depth: number): unknown {
+  if (typeof value === 'function' || typeof value === 'symbol') {
+    reportLoss('function', `a ${typeof value}`, value, encoding)
+    return undefined
+  }
   if (typeof value !== 'object' || value === null) return value
-  if (depth >= depthMax) throw tooDeep(format)
+  if (depth >= depthMax) throw tooDeep(encoding.format)
   if (Array.isArray(value) || isBytes(value)) return value
   if (isNativeSet(value)) return [...value]
-  if (isNativeMap(value)) return objectOfMap(value, format)
+  if (isNativeMap(value)) return objectOfMap(value, encoding)
   const { toJSON } = value as { readonly toJSON?: unknown }
-  if (typeof toJSON === 'function') return plainLevel(toJSON.call(value), format, depth + 1)
+  if (typeof toJSON === 'function') {
+    const converted: unknown = toJSON.call(value)
+    return plainLevel(converted, value === encoding.root ? { ...encoding, root: converted } : encoding, depth + 1)
+  }
   if (isPlainObject(value)) return value
   if (isArrayBuffer(value)) return new Uint8Array(value)
-  const fields = Object.entries(fieldsOfInstance(value, format))
+  const fields = Object.entries(fieldsOfInstance(value, encoding))
   // Functions in the fields of an instance are its bound methods.
   return Object.fromEntries(fields.filter(([, field]) => typeof field !== 'function'))
 }
@@ -62,12 +69,15 @@ export function jsonScalar(value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value
 }
 
-function objectOfMap(map: ReadonlyMap<unknown, unknown>, format: string): object {
+function objectOfMap(map: ReadonlyMap<unknown, unknown>, encoding: Encoding): object {
   const fields = new Map<string, unknown>()
   for (const [key, value] of map) {
-    const name = fieldName(key)
-    if (name === undefined) throw unsendable('a Map with a key that has no string form', format)
-    if (fields.has(name)) throw RefusedValue.at(unsendable('a Map with two keys of the same name', format), name)
+    const name = fieldName(key) ?? fallbackName(key, map, encoding)
+    try {
+      if (fields.has(name)) reportLoss('key', 'a Map with two keys of the same name', map, encoding)
+    } catch (thrown) {
+      throw RefusedValue.at(thrown, name)
+    }
     fields.set(name, value)
   }
   return Object.fromEntries(fields)
@@ -79,4 +89,12 @@ function fieldName(key: unknown): string | undefined {
   if (typeof key !== 'object' || key === null) return String(key)
   const name = (key as { readonly toString?: () => string }).toString?.()
   return name?.includes('[object ') === false ? name : undefined
+}
+
+/** A name such as `[object Object]`. An object without a prototype has not even that. */
+function fallbackName(key: unknown, map: object, encoding: Encoding): string {
+  const what = 'a Map with a key that has no string form'
+  if (!('toString' in Object(key))) throw unsendable(what, encoding.format)
+  reportLoss('key', what, map, encoding)
+  return String(key)
 }

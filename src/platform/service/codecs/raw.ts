@@ -1,7 +1,8 @@
 /** The `text` and `bytes` codecs, for service messages that are a single string or raw bytes. */
 import { emptyBytes, isArrayBuffer, isBytes, plainBytes, strictText } from '../../../../base/index.ts'
 import type { Codec } from './codec.ts'
-import { checkWellFormed, malformed, unsendable } from './errors.ts'
+import { malformed, unsendable } from './errors.ts'
+import { checkWellFormed } from './losses.ts'
 
 /** UTF-8 text. Numbers, bigints and booleans are converted to strings. Null and undefined become the empty string. */
 export const text: Codec = {
@@ -42,6 +43,6 @@ export const bytes: Codec = {
 }
 
 function utf8Of(value: string, format: string): Uint8Array {
-  checkWellFormed(value, format)
+  checkWellFormed(value, { format, root: value })
   return Buffer.from(value)
 }

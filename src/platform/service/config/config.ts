@@ -134,8 +134,12 @@ class LiveConfig<T> implements Config<T> {
         this.refused = undefined
         if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
         try {
-          const value = await validateConfig(this.options.schema, merged, this.secrets.flat(), (path) =>
-            this.placeOf(trees, path),
+          const value = await validateConfig(
+            this.options.schema,
+            merged,
+            this.secrets.flat(),
+            (path) => this.placeOf(trees, path),
+            this.ports.largeIntegers,
           )
           this.accept({ merged, value })
           this.warnOfTexts(trees)

@@ -22,7 +22,7 @@ interface FileOptions {
   readonly prefix?: string | undefined
 }
 
-const fileRules = new OptionRules<FileOptions>({ format: 'string', prefix: 'string' }, { strict: true })
+const fileRules = new OptionRules<FileOptions>({ format: 'string', prefix: 'string' }, { strict: true, critical: true })
 
 /**
  * A source that reads a file in JSON (also with comments), YAML, TOML or the format of `.env`, and reloads it when it

@@ -2,7 +2,7 @@
  * Validates merged configuration values with a schema. Untyped strings, such as environment variables, are tried as
  * JSON and as booleans if the schema rejects them as strings.
  */
-import { NitroError } from '../../../../base/index.ts'
+import { NitroError, type LargeIntegers } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import { parseJson } from '../codecs/json.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
@@ -31,9 +31,10 @@ export async function validateConfig<T>(
   tree: unknown,
   secrets: Secrets,
   placeOf: PlaceOf,
+  largeIntegers?: LargeIntegers,
 ): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
-  const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text)
+  const read = (text: LooseText): unknown => readAs(attempts.get(text)?.reading ?? 'text', text, largeIntegers)
   for (;;) {
     const value = withTexts(tree, read)
     if (schema === undefined) return value as T
@@ -45,7 +46,8 @@ export async function validateConfig<T>(
     for (const [text, issue] of untried) attempts.set(text, nextAttempt(attempts.get(text), text, issue))
     if (untried.length > 0) continue
     const link = [...refused.keys()].find((text) => text instanceof ServiceLink)
-    if (link !== undefined) return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf)
+    if (link !== undefined)
+      return validateConfig(schema, withoutLink(tree, link) ?? {}, secrets, placeOf, largeIntegers)
     throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,
@@ -58,20 +60,23 @@ export async function validateConfig<T>(
 function nextAttempt(last: Attempt | undefined, text: LooseText, { message }: SchemaIssue): Attempt {
   if (last === undefined) return { reading: 'json' }
   if (last.reading !== 'json') return { ...last, reading: 'text' }
-  return { reading: 'boolean', asJson: jsonOf(text) === undefined ? undefined : formatIssues([{ message }])[0] }
+  return {
+    reading: 'boolean',
+    asJson: jsonOf(text, 'round') === undefined ? undefined : formatIssues([{ message }])[0],
+  }
 }
 
 /** A text that cannot be read in this way keeps its previous reading, since the issue may be that of a neighbour. */
-function readAs(reading: Reading, text: LooseText): unknown {
+function readAs(reading: Reading, text: LooseText, largeIntegers: LargeIntegers | undefined): unknown {
   if (reading === 'text') return text.text
-  const value = (reading === 'boolean' ? text.boolean : undefined) ?? jsonOf(text)
+  const value = (reading === 'boolean' ? text.boolean : undefined) ?? jsonOf(text, largeIntegers)
   return value === undefined ? text.text : value
 }
 
 /** Returns undefined if the text is not valid JSON. */
-function jsonOf({ text }: LooseText): unknown {
+function jsonOf({ text }: LooseText, largeIntegers: LargeIntegers | undefined): unknown {
   try {
-    return parseJson(text)
+    return parseJson(text, largeIntegers)
   } catch {
     return undefined
   }

@@ -19,7 +19,10 @@ export interface DiscoverySuiteOptions {
   readonly outages?: boolean | undefined
 }
 
-const suiteRules = new OptionRules<DiscoverySuiteOptions>({ lists: 'string', outages: 'boolean' }, { strict: true })
+const suiteRules = new OptionRules<DiscoverySuiteOptions>(
+  { lists: 'string', outages: 'boolean' },
+  { strict: true, critical: true },
+)
 
 type Cases = Readonly<Record<string, (trial: DiscoveryTrial) => Promise<void>>>
 

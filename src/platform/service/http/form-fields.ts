@@ -3,7 +3,7 @@
  * ['1', '2'], address: { city: 'Bern' } }`. Strings are coerced where the endpoint's JSON Schema expects a number,
  * boolean or array. A string that can't be coerced is kept, so that validation reports it with its path.
  */
-import { isNitroError, parseExactJson } from '../../../../base/index.ts'
+import { parseJsonWith } from '../../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
 import { resolveReference } from '../definition/shape.ts'
 import { invalid } from './errors.ts'
@@ -125,12 +125,11 @@ function coerce(text: string, types: ReadonlySet<string>): unknown {
   return isNested ? (jsonIn(text) ?? text) : text
 }
 
-/** The value of a JSON text; undefined if it is none. Throws `InvalidArgument` for a number that would change. */
+/** The value of a JSON text; undefined if it is none. */
 function jsonIn(text: string): unknown {
   try {
-    return parseExactJson(text, 'refuse')
-  } catch (error) {
-    if (isNitroError(error)) throw error
+    return parseJsonWith(text, 'warn')
+  } catch {
     return undefined
   }
 }

@@ -21,7 +21,7 @@ import type { Condition } from './conditions.ts'
 
 const findRules = new OptionRules<RecordQuery<Record<string, unknown>>>(
   { where: 'any', range: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
-  { strict: true },
+  { strict: true, critical: true },
 )
 
 const idBytesMax = 512

@@ -26,11 +26,11 @@ const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
 )
 
 const putRecordRules = new OptionRules<PutRecordOptions>(
-  { ttlMs: 'any', ifVersion: 'any', ttl: 'any' },
+  { ttlMs: 'any!', ifVersion: 'any!', ttl: 'any!' },
   { strict: true },
 )
 
-const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any' }, { strict: true })
+const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any!' }, { strict: true })
 
 const valueBytesMax = 512 * 1024
 const fieldMax = 256

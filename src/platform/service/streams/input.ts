@@ -24,7 +24,7 @@ const consumeRules = new OptionRules<ConsumeOptions>(
     backoff: 'any',
     timeoutMs: 'any',
     order: 'any',
-    retainBacklog: 'boolean',
+    retainBacklog: 'boolean!',
     ttlMs: 'any',
     ttl: 'any',
   },

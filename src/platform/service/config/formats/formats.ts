@@ -30,12 +30,12 @@ export async function layerOf(
 ): Promise<Layer> {
   const text = content.replaceAll(/\r\n?/g, '\n')
   // JSON is read as such, whatever the name of its file.
-  if (isJson(text)) return valuesLayer(parseJson(text))
+  if (isJson(text)) return valuesLayer(parseJson(text, ports.largeIntegers))
   switch (format) {
     case 'json': {
       const { default: stripComments } = await import('strip-json-comments')
       // Comments become spaces, so errors keep their positions.
-      return valuesLayer(parseJson(stripComments(text, { trailingCommas: true })))
+      return valuesLayer(parseJson(stripComments(text, { trailingCommas: true }), ports.largeIntegers))
     }
     case 'yaml':
       return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
