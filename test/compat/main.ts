@@ -28,6 +28,7 @@ import { editors } from './engine/editors.ts'
 import { raft } from './engine/raft.ts'
 import { exchange } from './exchange.ts'
 import { brokenLibrary, library } from './library.ts'
+import { mistakes } from './mistakes.ts'
 import { appState, postgresRecords } from './platform/app-state.ts'
 import { calls } from './platform/calls.ts'
 import { runner } from './platform/runner.ts'
@@ -67,6 +68,7 @@ const parts: Readonly<Record<string, Part>> = {
   runner: { run: runner, since: '0.2.0' },
   'app-state': { run: appState, since: '0.2.0' },
   calls: { run: calls, since: '0.2.0' },
+  mistakes: { run: mistakes, since: '0.2.0' },
   postgres: { run: postgresRecords, since: '0.2.0' },
 }
 
