@@ -40,7 +40,6 @@ export function inTime<T>(
   return unlessAborted(timed, signal).finally(() => timer?.cancel())
 }
 
-/** The limits that a caller sets on waiting, as in `WaitOptions`. */
 /** Returns a time limit if a timer can keep it. Otherwise there is no limit, as in release 0.2.0, and a mistake gives a warning. */
 export function usableLimit(ms: number | undefined): number | undefined {
   // The rules of the options have already warned of other types.
@@ -50,6 +49,7 @@ export function usableLimit(ms: number | undefined): number | undefined {
   return undefined
 }
 
+/** The limits that a caller sets on waiting, as in `WaitOptions`. */
 interface WaitLimits {
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
