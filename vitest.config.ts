@@ -73,6 +73,7 @@ export default defineConfig({
     include: part === 'long' ? long : all,
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
     ...(isNative ? native : {}),
+    setupFiles: ['test/support/setup.ts'],
     // This only ends a test that hangs. The slowest tests take half a minute on a busy machine.
     testTimeout: 120_000,
     hookTimeout: 120_000,

@@ -9,6 +9,17 @@ interface Event {
 /** Code that reads the clock more often than this in one event is busy-waiting for time that cannot advance. */
 const looksMax = 1_000_000
 
+/** How often {@link stopVirtualTime} was called. */
+let stops = 0
+
+/**
+ * Ends every `until` that is still running, and leaves its promise pending. A clock that a test file has left running would keep a core
+ * busy during all later files of the process.
+ */
+export function stopVirtualTime(): void {
+  stops++
+}
+
 /** Virtual time. The next event runs once all promise callbacks of the previous one have run. */
 export class VirtualTime implements Scheduler, Clock {
   protected nowMs = 0
@@ -46,9 +57,10 @@ export class VirtualTime implements Scheduler, Clock {
       settled = true
     }
     promise.then(mark, mark)
+    const stopsAtStart = stops
     for (;;) {
       await new Promise((resolve) => setImmediate(resolve))
-      if (settled) return promise
+      if (settled || stops !== stopsAtStart) return promise
       if (!this.step()) throw new Error('nothing is left to happen, but the promise is pending')
     }
   }

@@ -13,7 +13,7 @@ export const codeOf = (work: Promise<unknown>): Promise<string> =>
 
 /** A world for each test of a file; its nodes are closed after the test. */
 export class UsersWorld {
-  world: World = new World()
+  world!: World
   /** The nodes to close after the test. */
   nodes: Node[] = []
 
