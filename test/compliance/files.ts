@@ -94,7 +94,7 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
     it('writes a megabyte at an odd offset', async () => {
       const { files, root } = await setUp()
       const file = await files.open(`${root}/a`, { create: true })
-      const data = Uint8Array.from({ length: 1 << 20 }, (_, at) => at % 251)
+      const data = new Uint8Array(1 << 20).map((_, at) => at % 251)
       await file.write(12_345, data)
       expect(Buffer.compare(await file.read(12_345, data.length + 10), data)).toBe(0)
       await file.close()

@@ -136,7 +136,7 @@ test('a document at its limit is compacted once before a change is refused, and 
 test('the updates and the base of a Yjs document arrive whole, also by follow', async () => {
   const { world, client } = await formed('raft', { sizes: {} })
   const log = await client.store.updates('y')
-  const [long, base] = [1, 2].map((step) => Uint8Array.from({ length: 1_100_000 }, (_, at) => 1 + ((at * step) % 251)))
+  const [long, base] = [1, 2].map((step) => new Uint8Array(1_100_000).map((_, at) => 1 + ((at * step) % 251)))
   const followed = []
   log.follow(({ updates }) => followed.push(...updates.map(({ bytes }) => bytes))).catch(() => undefined)
   for (const update of [key, long, key]) await world.answer(log.append(update))

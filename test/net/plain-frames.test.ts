@@ -34,7 +34,7 @@ function frame(first: number, payload: Uint8Array, key: Uint8Array | undefined):
 const digest = (payload: Uint8Array): string => `${payload.length} ${payload[0]} ${payload.at(-1)}`
 
 const payloadOf = (length: number, byte: number): Uint8Array =>
-  Uint8Array.from({ length }, (_, i) => (i % 251 === 0 ? byte : i))
+  new Uint8Array(length).map((_, i) => (i % 251 === 0 ? byte : i))
 const lengths = fc.oneof(
   { weight: 5, arbitrary: fc.integer({ min: 0, max: 200 }) },
   { weight: 2, arbitrary: fc.integer({ min: 0, max: 3_000 }) },

@@ -12,6 +12,7 @@ import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/inde
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { preloadedCode } from '../../src/testing/ports/preloaded-code.ts'
 import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
+import { cachedKeys } from '../support/cached-keys.ts'
 import { consensus } from '../support/protocol.ts'
 
 // Virtual time would run away while other threads compile.
@@ -97,6 +98,7 @@ export class World {
       kv: this.kv(name),
       transport: this.network.transport(name),
       secrets: this.secrets,
+      keys: cachedKeys,
       certificates: this.certificates,
       wasm: this.wasm(name),
       ...(this.folding && { folding: this.folding }),

@@ -60,7 +60,7 @@ export function entriesFrom(from: number, count: number, term = 1, bytes = 20): 
 
 /** One entry with recognizable data of `bytes` bytes. */
 export function entry(index: number, term = 1, bytes = 20): Entry {
-  const data = Uint8Array.from({ length: bytes }, (_, at) => ((index * 7 + term * 31 + at * 13) % 255) + 1)
+  const data = new Uint8Array(bytes).map((_, at) => ((index * 7 + term * 31 + at * 13) % 255) + 1)
   return { index, term, type: 'normal', data }
 }
 

@@ -14,6 +14,7 @@ import { startYjsGateway } from '../../../src/platform/gateway/yjs/index.ts'
 import type { YjsGateway, YjsGatewayOptions } from '../../../src/platform/gateway/yjs/index.ts'
 import { loadDocument } from '../../../src/platform/gateway/yjs/load.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
+import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { ManualTimers } from '../../net/schedulers.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
@@ -59,7 +60,9 @@ export class YjsWorld {
 
   async open(isEncrypted = false, options: NodeOptions = {}): Promise<void> {
     const { trust } = this
-    const node = (this.node = await (isEncrypted ? trust.node(options) : trust.bareNode(options)))
+    // The tests need passwords only to get tokens, and scrypt is slow on purpose.
+    const all = { ...options, ports: { secrets: simulatedSecrets, ...options.ports } }
+    const node = (this.node = await (isEncrypted ? trust.node(all) : trust.bareNode(all)))
     const identity = isEncrypted ? await trust.identity(node, { service: 'nitro/gateway' }) : undefined
     this.reached = { client: await trust.client(node, identity), identity, endpoints: [node.address] }
   }
