@@ -2,49 +2,12 @@ import module from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { parseCLI } from 'vitest/node'
 import { exportedSources } from './scripts/entries.ts'
+import { patternsOf } from './test/support/tiers.ts'
 
 /** The engines are held to more than the rest: a wrong branch there is a wrong answer everywhere. */
 const engine = { lines: 95, branches: 90 }
-
-/** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
-const long = [
-  'test/sim/{cluster,activation,byzantine,gray}.test.ts',
-  'test/sim/mesh/*.test.ts',
-  'test/sim/receipts/runs.test.ts',
-  'test/sim/replicas/runs.test.ts',
-  'test/consensus/simplex/simplex.test.ts',
-  'test/replica/watch/guarantees.test.ts',
-  'test/{model,execution}/**/*model.test.ts',
-  'test/execution/hostile/*.test.ts',
-  'test/storage/{damage,separated,window}.test.ts',
-  'test/store/collections/types.test.ts',
-  'test/node/bft*.test.ts',
-  'test/node/verify/*.test.ts',
-  'test/node/trust/bft-*.test.ts',
-  'test/node/disk-room.test.ts',
-  'test/replica/catching-up.test.ts',
-  'test/sim/replay/*.test.ts',
-  'test/sim/scrubbing.test.ts',
-  'test/node/draws/*.test.ts',
-  'test/node/replicas/healing.test.ts',
-  'test/node/replicas/interruptions.test.ts',
-  'test/node/replicas/voters.test.ts',
-  'test/examples/{recipes,replicated-service}.test.ts',
-  'test/node/loaded.test.ts',
-  'test/node/recovery/endless-work.test.ts',
-  'test/node/thread/{lifetime,process}.test.ts',
-  'test/cli/dev.test.ts',
-  'test/cli/bft-draws.test.ts',
-  'test/reports/steps.test.ts',
-  'test/compat/stored.test.ts',
-  'test/documents/forged-folds.test.ts',
-  'test/crdt/many-items.test.ts',
-  'test/draws/large.test.ts',
-  'test/wasm/hostile.test.ts',
-  'test/guest/clang.test.ts',
-  'test/guest/libraries.test.ts',
-]
 
 /**
  * Sources run as Node's own modules, which is quicker. Coverage needs Vite's runner. So does Node 20, whose hooks have
@@ -59,8 +22,8 @@ const native = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
 }
 
-const all = ['test/**/*.test.ts', 'examples/**/*.test.ts']
-const part = process.env['NITROSTATE_TESTS']
+const tier = process.env['NITROSTATE_TESTS']
+const namesFiles = tier !== undefined && parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0
 
 export default defineConfig({
   resolve: {
@@ -70,8 +33,7 @@ export default defineConfig({
     })),
   },
   test: {
-    include: part === 'long' ? long : all,
-    exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
+    ...patternsOf(tier, namesFiles),
     ...(isNative ? native : {}),
     setupFiles: ['test/support/setup.ts'],
     // This only ends a test that hangs. The slowest tests take half a minute on a busy machine.
