@@ -7,9 +7,6 @@ import { Configs } from '../../../src/platform/service/config/config.ts'
 import { env } from '../../../src/platform/service/config/env.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
-// Virtual time would run on while the product loads this package.
-await import('strip-json-comments')
-
 export class ConfigFixture {
   readonly environment: Record<string, string> = {}
   readonly files = new Map<string, Uint8Array>()

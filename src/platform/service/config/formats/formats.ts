@@ -1,4 +1,5 @@
 /** Chooses the format of a configuration file, and reads it. Parsers other than that of JSON are loaded on demand. */
+import stripComments from 'strip-json-comments'
 import { NitroError } from '../../../../../base/index.ts'
 import { parseJson } from '../../codecs/json.ts'
 import { deepMerge, isBranch } from '../merge.ts'
@@ -32,11 +33,9 @@ export async function layerOf(
   // JSON is read as such, whatever the name of its file.
   if (isJson(text)) return valuesLayer(parseJson(text, ports.largeIntegers))
   switch (format) {
-    case 'json': {
-      const { default: stripComments } = await import('strip-json-comments')
+    case 'json':
       // Comments become spaces, so errors keep their positions.
       return valuesLayer(parseJson(stripComments(text, { trailingCommas: true }), ports.largeIntegers))
-    }
     case 'yaml':
       return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
     case 'toml':
