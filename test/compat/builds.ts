@@ -3,8 +3,8 @@
  * checks.
  */
 import { spawn } from 'node:child_process'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { compareVersions, findReleases } from '../../bench/budgets/release.ts'
 import type { Release } from '../../bench/budgets/release.ts'
 import { expect, root } from '../e2e/harness/index.ts'
@@ -39,10 +39,12 @@ const compiler = ['typescript@6.0.3', '@types/node@24.10.1']
 /** A command that runs this long is assumed to hang, and is killed. */
 const hungMs = 600_000
 
-/** All packed releases, oldest first, or only the one of this version. Fails if there is none. */
+/** All packed releases, oldest first, or only the one of this version, which may be `newest`. Fails if there is none. */
 export function packedReleases(version?: string): Release[] {
-  const releases = findReleases(root).filter((release) => version === undefined || release.version === version)
-  const wanted = version === undefined ? 'release' : `release ${version}`
+  const all = findReleases(root)
+  const only = version === 'newest' ? all.at(-1)?.version : version
+  const releases = all.filter((release) => only === undefined || release.version === only)
+  const wanted = only === undefined ? 'release' : `release ${only}`
   expect(releases.length > 0, `there is no packed ${wanted}; name the folder of releases in NITROSTATE_RELEASES`)
   return releases
 }
@@ -115,6 +117,18 @@ export async function installed(project: string, archive: string, beside = compi
   const options = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
   await run('npm', ['install', ...options, archive, ...beside], project)
   return buildIn(project)
+}
+
+/**
+ * Lets the programs in `folder` import these packages of the checkout. Installing them in the project could hide that
+ * our package lacks a dependency.
+ */
+export function linkPackages(folder: string, names: readonly string[]): void {
+  for (const name of names) {
+    const link = join(folder, 'node_modules', name)
+    mkdirSync(dirname(link), { recursive: true })
+    symlinkSync(join(root, 'node_modules', name), link)
+  }
 }
 
 /** Runs a command and resolves with its output. Rejects with the output if the exit code or signal is not `end`. */

@@ -7,7 +7,7 @@
  * Every part runs once for each packed release in the folder NITROSTATE_RELEASES. Name parts to run only those; an
  * unknown name prints the known ones. The packages are installed with npm, as a user would install them.
  *
- *   --release VERSION  check against this release alone
+ *   --release VERSION  check against this release alone; `newest` is the one with the highest version
  *   --short            run only the parts that are checked for every change, and those that are named
  *   --jobs N           how many parts run at the same time (default 3)
  */

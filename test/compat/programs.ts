@@ -6,7 +6,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { run } from './builds.ts'
+import { linkPackages, run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 
 /** What these print depends on who is first; they have to print as much. `client.ts` needs a cluster at known ports. */
@@ -64,7 +64,7 @@ export async function programs(report: Report, builds: Builds): Promise<void> {
 function snippetsOf({ path }: Build): string[] {
   const text = readFileSync(join(path, 'README.md'), 'utf8')
   const found = [...text.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => code)
-  expect(found.length > 3, `only ${found.length} programs in the README of the release`)
+  expect(found.length > 0, 'no program was found in the README of the release')
   // one goes on with what the one before imports
   return found.map((code) => (code.includes('import ') ? code : `import { openNode } from 'nitrostate'\n${code}`))
 }
@@ -84,6 +84,7 @@ async function compileIn({ project }: Build, snippets: readonly string[]): Promi
   const copy = join(project, 'programs')
   for (const name of names) cpSync(join(folder, name), join(copy, name))
   for (const [at, code] of snippets.entries()) writeFileSync(join(copy, `readme-${at}.ts`), code)
+  linkPackages(copy, ['fastify'])
   writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(options))
   await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }

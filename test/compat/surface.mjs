@@ -181,11 +181,19 @@ const isHidden = (property) =>
     (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) !==
     0
 const isOptional = ({ flags }) => (flags & ts.SymbolFlags.Optional) !== 0
+/**
+ * Whether a variant of a union has this property only as every object does, such as `toString`. The compiler lists such a
+ * property only if the first variant declares it, and orders variants by when it met them, which differs between the builds.
+ */
+const isOfEveryObject = (type, { name }) =>
+  type.isUnion() &&
+  name in Object.prototype &&
+  type.types.some((variant) => !checker.getPropertiesOfType(variant).some((own) => own.name === name))
 /** The properties of a type, by name. The names of well-known symbols end with a number that varies between runs. */
 const properties = (type) =>
   new Map(
     (type.flags & objectFlag || type.isUnionOrIntersection() ? checker.getPropertiesOfType(type) : [])
-      .filter((property) => !isHidden(property))
+      .filter((property) => !isHidden(property) && !isOfEveryObject(type, property))
       .map((property) => [property.name.replace(/^__@(\w+)@\d+$/, '[$1]'), property]),
   )
 
