@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { isSince, run } from './builds.ts'
-import type { Build, Builds } from './builds.ts'
+import type { Builds } from './builds.ts'
 
 /** The help of one command. */
 interface Help {
@@ -17,7 +17,10 @@ interface Help {
 }
 
 export async function commands(report: Report, builds: Builds): Promise<void> {
-  const { released, current } = builds
+  const script = join(root, 'test/compat/helps.mjs')
+  const released = [script, builds.released.main]
+  // The bundled package has no files that the script could load, so this build runs from its sources.
+  const current = ['--import', 'tsx', '--import=./test/support/from-sources.js', script, join(root, 'src/cli/main.ts')]
   // Since 0.2.0, the first page of the help is a summary.
   const isSummary = isSince('0.2.0', builds)
   const [commandsMin, flagsMin] = isSummary ? [110, 900] : [30, 150]
@@ -57,10 +60,14 @@ function compare(path: string, was: Help, is: Help): void {
 }
 
 /** The help of each of these commands. The empty path stands for the program itself. */
-async function helps({ main }: Build, paths: readonly string[], isSummary: boolean): Promise<(Help | undefined)[]> {
+async function helps(
+  nodeArgs: readonly string[],
+  paths: readonly string[],
+  isSummary: boolean,
+): Promise<(Help | undefined)[]> {
   const first = isSummary ? '--help --all' : '--help'
   const lines = paths.map((path) => (path === '' ? first : `${path} --help`))
-  const texts = (await run(process.execPath, [join(root, 'test/compat/helps.mjs'), main, ...lines], root)).split('\0')
+  const texts = (await run(process.execPath, [...nodeArgs, ...lines], root)).split('\0')
   return paths.map((path, at) => parse(path, texts[at] ?? ''))
 }
 
