@@ -124,7 +124,7 @@ function hasActivator({ liars }: Knobs): boolean {
 }
 
 /**
- * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
+ * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with that release, `usurper` replaces
  * those. On BFT that release has no draws, documents or modules.
  */
 function withMilderBehaviours(knobs: Knobs): Knobs {
@@ -138,7 +138,7 @@ function withMilderBehaviours(knobs: Knobs): Knobs {
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
   const drawn = knobsOf(seed, options.knobs)
-  const mild = options.older === undefined ? drawn : withMilderBehaviours(drawn)
+  const mild = lacks(options.older, flagNumbers.signedBatches) ? withMilderBehaviours(drawn) : drawn
   const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
   const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutOptionalWorkloads(knobs) : knobs, options)
