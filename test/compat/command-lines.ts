@@ -152,4 +152,35 @@ export const laterSessions: Readonly<Record<string, typeof sessions>> = {
     ],
     trust: [['draw'], ['draw a --key'], ['trust invites -o json'], ['trust revoke nobody'], ['invite --uses 0']],
   },
+  '0.3.0': {
+    quotas: [
+      ['config cluster set history-ms 12h -o value'],
+      ['config cluster set quota-keys 1 -o value'],
+      ['config cluster get quota-keys -o value'],
+      ['put beyond-the-quota x'],
+      ['config cluster unset quota-keys -o value'],
+      ['config cluster set no-such-setting 1'],
+    ],
+    undoing: [
+      ['history --prefix c/ -o jsonl'],
+      ['history --prefix c/ --deletes -o json'],
+      ['snapshot revert --prefix c/ --rev 5 --dry-run -o json'],
+      ['snapshot revert --prefix c/ --before 6 --only-missing -o json'],
+      ['range c/ -o value'],
+      ['snapshot revert --prefix c/ --rev 1'],
+    ],
+    streams: [
+      ['service stream rewind orders nobody --to earliest'],
+      ['service stream remove orders --group nobody --yes -o json'],
+      ['service stream remove orders --yes -o json'],
+      ['service stream list -o json'],
+    ],
+    programs: [['program skip 1 0'], ['member choose-state nobody']],
+    trust: [
+      ['trust devices nobody -o json'],
+      ['trust revoke nobody --device 7'],
+      ['member fuel'],
+      ['put a signed --verify'],
+    ],
+  },
 }

@@ -1,43 +1,49 @@
 /**
- * Compiles the frozen user programs in `programs/0.2.0`, runs them with a release and with this build, and compares
+ * Compiles the frozen user programs in `programs/VERSION`, runs them with a release and with this build, and compares
  * their output.
  */
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { run } from './builds.ts'
+import { isSince, linkPackages, run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 import { options } from './programs.ts'
 
 /** A frozen program that takes a mode, a directory and addresses. */
 export interface Program {
   readonly builds: Builds
-  /** Its path without the extension, such as `engine/cluster`. */
+  /** Its path without the extension, such as `0.3.0/state`. Those of 0.2.0 leave the version out: `engine/cluster`. */
   readonly name: string
   /** Members keep their addresses, so every run on the same data gets the same ones. */
   readonly addresses: readonly string[]
 }
 
+const folder = join(root, 'test/compat/programs')
+const startsWithVersion = /^\d+\.\d+\.\d+/
 const compilations = new Map<Builds, Promise<unknown>>()
 
-/** Type-checks and compiles the programs against both packages, once for each release. */
+/** Type-checks and compiles the programs of a release and of earlier ones against both packages, once for each release. */
 export function compile(builds: Builds): Promise<unknown> {
-  const compilation = compilations.get(builds) ?? Promise.all([builds.released, builds.current].map(compileIn))
+  const versions = readdirSync(folder).filter((name) => startsWithVersion.test(name) && isSince(name, builds))
+  const compilation =
+    compilations.get(builds) ??
+    Promise.all([builds.released, builds.current].map((build) => compileIn(build, versions)))
   compilations.set(builds, compilation)
   return compilation
 }
 
-async function compileIn({ project }: Build): Promise<void> {
+async function compileIn({ project }: Build, versions: readonly string[]): Promise<void> {
   const copy = join(project, 'frozen')
-  cpSync(join(root, 'test/compat/programs/0.2.0'), copy, { recursive: true })
+  for (const version of versions) cpSync(join(folder, version), join(copy, version), { recursive: true })
+  linkPackages(copy, ['zod', '@opentelemetry/sdk-trace-node'])
   writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify({ ...options, include: ['**/*.ts'] }))
   await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }
 
 /** The path of a compiled program. */
 export function scriptOf({ project }: Build, name: string): string {
-  return join(project, 'frozen/out', `${name}.js`)
+  return join(project, 'frozen/out', startsWithVersion.test(name) ? '' : '0.2.0', `${name}.js`)
 }
 
 /** Compiles the programs, and takes free addresses for one of them. */
@@ -67,7 +73,7 @@ export async function writeAndRead(program: Program, directory: string): Promise
 
 /**
  * Checks every form in which members store their data. The program must have the modes `close`, `kill`, `read` and
- * `restore`.
+ * `restore`. The release's data stays in the folders `closed` and `killed`.
  */
 export async function checkStoredForms(report: Report, program: Program, directory: string): Promise<void> {
   const { released } = program.builds

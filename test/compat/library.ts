@@ -55,6 +55,19 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       reported: './draws pick: is gone',
     },
   ],
+  '0.3.0': [
+    { file: 'src/node/backups/options.d.ts', find: /readonly cron\?:.*\n/, reported: 'BackupOptions.cron: is gone' },
+    {
+      file: 'src/proofs/verify-receipt.d.ts',
+      find: /readonly minEpoch\?:.*\n/,
+      reported: 'verifyReceipt() options.minEpoch: is gone',
+    },
+    {
+      file: 'src/platform/service/conformance/index.js',
+      find: /export \{ testStreams \}.*\n/,
+      reported: './service/conformance testStreams: is gone',
+    },
+  ],
 }
 
 /** Compares the library of this build with that of the release. */

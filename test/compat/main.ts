@@ -19,6 +19,7 @@ import type { Report } from '../e2e/harness/index.ts'
 import { install, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
+import { embedding } from './embedding.ts'
 import { bftServers } from './engine/bft-servers.ts'
 import { bft } from './engine/bft.ts'
 import { browser } from './engine/browser.ts'
@@ -26,6 +27,9 @@ import { devices } from './engine/devices.ts'
 import { documentValues } from './engine/document-values.ts'
 import { editors } from './engine/editors.ts'
 import { raft } from './engine/raft.ts'
+import { replicas } from './engine/replicas.ts'
+import { signed } from './engine/signed.ts'
+import { state } from './engine/state.ts'
 import { exchange } from './exchange.ts'
 import { brokenLibrary, library } from './library.ts'
 import { mistakes } from './mistakes.ts'
@@ -57,6 +61,10 @@ const parts: Readonly<Record<string, Part>> = {
   programs: { run: programs },
   stored: { run: stored, isShort: true },
   exchange: { run: exchange },
+  state: { run: state, since: '0.3.0' },
+  signed: { run: signed, since: '0.3.0' },
+  replicas: { run: replicas, since: '0.3.0' },
+  embedding: { run: embedding, since: '0.3.0' },
   raft: { run: raft, since: '0.2.0' },
   bft: { run: bft, since: '0.2.0' },
   'bft-servers': { run: bftServers, since: '0.2.0' },

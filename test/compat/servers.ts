@@ -93,7 +93,8 @@ async function type(cluster: Cluster, line: string, input: string, main: string)
 
 /** Loads the release's table of etcd methods. No node is needed, since no handler is called. */
 async function methodsOf(builds: Builds): Promise<readonly Method[]> {
-  const folder = join(builds.released.path, 'dist/src/gateway/etcd', isSince('0.2.0', builds) ? 'services' : '')
+  const gateway = isSince('0.3.0', builds) ? 'dist/src/platform/gateway' : 'dist/src/gateway'
+  const folder = join(builds.released.path, gateway, 'etcd', isSince('0.2.0', builds) ? 'services' : '')
   const anything: unknown = new Proxy(() => {}, { get: () => anything, apply: () => anything })
   const names = ['kv', 'auth', 'cluster', 'election', 'health', 'lease', 'lock', 'maintenance', 'watch']
   const tables = names.map(async (name) => {

@@ -5,6 +5,9 @@
  * To make an archive, run the programs with `die DIR` in a project that has the packed release, and pack DIR with tar.
  * The text file beside the archive is their output in that project when they run with `read`, one after the other, on a
  * copy of DIR.
+ *
+ * Run them with tsx, as this test does. After a crash and a reboot, a member refuses to replay calls of a method whose
+ * source text has changed, and another compiler would give another text.
  */
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -19,6 +22,7 @@ const folder = join(root, 'test/compat')
 const formats = [
   { format: 1, release: '0.1.0', programs: ['keep.ts'] },
   { format: 2, release: '0.2.0', programs: ['keep.ts', '0.2.0/keep.ts'] },
+  { format: 3, release: '0.3.0', programs: ['keep.ts', '0.2.0/keep.ts', '0.3.0/keep.ts'] },
 ]
 
 test.for(formats)(

@@ -1,6 +1,6 @@
 /**
  * Checks the encodings of documents between a release and this build. Each opens what the other has written, with the same
- * bytes. The release refuses a document with a fraction, and reads it again once that is gone.
+ * bytes. Release 0.2.0 refuses a document with a fraction, and reads it again once that is gone.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -14,9 +14,12 @@ import { diceOf } from '../../crdt/laws/history.ts'
 import { sequenceKinds, undoneKinds } from '../../crdt/laws/sequence-kinds.ts'
 import { Cluster, expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
+import { isSince } from '../builds.ts'
 import type { Builds } from '../builds.ts'
 
-export async function documentValues(report: Report, { released, current }: Builds, directory: string): Promise<void> {
+export async function documentValues(report: Report, builds: Builds, directory: string): Promise<void> {
+  const { released, current } = builds
+  const takesAllValues = isSince('0.3.0', builds)
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(released.path, 'dist', file)).href)
   const old = {
     ...((await load('crdt/index.js')) as { Doc: typeof Doc }),
@@ -24,7 +27,7 @@ export async function documentValues(report: Report, { released, current }: Buil
   }
   await report.check('documents of every type have the same bytes in both, and open whole', () => {
     for (const kind of [...cellKinds, ...sequenceKinds, ...undoneKinds])
-      for (let seed = 0; seed < 10; seed++) compare(old.Doc, kind, seed)
+      for (let seed = 0; seed < 10; seed++) compare(old.Doc, kind, seed, !takesAllValues)
   })
 
   const cluster = await Cluster.make({ directory, founders: ['n1'] })
@@ -43,6 +46,13 @@ export async function documentValues(report: Report, { released, current }: Buil
       ['a fraction', 1.5],
       ['a value of 2 MB', 'x'.repeat(2e6)],
     ] as const) {
+      if (takesAllValues) {
+        await report.check(`a client of the release reads a document with ${name}`, async () => {
+          await set(value)
+          expect(isDeepStrictEqual((await early.read()).value(), { it: value }), 'it reads another value')
+        })
+        continue
+      }
       await report.check(
         `a client of the release refuses a document with ${name}, and opens it again without`,
         async () => {
@@ -72,8 +82,8 @@ function codeOf(work: Promise<unknown>): Promise<string | undefined> {
 }
 
 /** A writer of each build edits a document in turns, and then both forget its history. */
-function compare(Released: typeof Doc, kind: DocKind, seed: number): void {
-  const dice = Object.assign(diceOf(seed), { hasNoFractions: true })
+function compare(Released: typeof Doc, kind: DocKind, seed: number, hasNoFractions: boolean): void {
+  const dice = Object.assign(diceOf(seed), { hasNoFractions })
   const docs = [new Released({ replica: 1 }), new Doc({ replica: 2 })] as const
   for (const how of ['merge', 'compact', 'settle'] as const) {
     for (let i = 0; i < 12; i++) docs[dice(2)]?.transact((doc) => kind.edit(doc, dice))

@@ -63,7 +63,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
       return `${load.acknowledged} writes, ${await cluster.hashesAgree(names)}`
     })
     await report.check('no request has failed', () => expect(load.failures.length === 0, load.failures.join('\n')))
-    await upgradedSettings(report, cluster, names)
+    await upgradedSettings(report, builds, cluster, names)
     const useTls = (mode: string): void => rolling.use({ build: builds.current, args: [...bft, '--tls', mode] })
     await switchToTls(report, cluster, promises, useTls)
   } finally {

@@ -149,7 +149,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     await report.check('documents have all changes', () => documents.compare())
     await report.check('hashes agreed all the time', () => hashes.stop())
     await report.check('and at the end', () => cluster.hashesAgree(names))
-    await upgradedSettings(report, cluster, names)
+    await upgradedSettings(report, builds, cluster, names)
   } finally {
     await Promise.allSettled(closing.map((close) => close()))
     await cluster.close()

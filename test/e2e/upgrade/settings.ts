@@ -1,6 +1,8 @@
-/** Checks that an upgrade discards no history and sets no bound, and that the upgraded cluster then takes a quota. */
+/** Checks that an upgrade discards no history and changes no bound, and that the upgraded cluster then takes a quota. */
 import { isNitroError } from '../../../base/index.ts'
 import { defaultLimits } from '../../../execution/index.ts'
+import { isSince } from '../../compat/builds.ts'
+import type { Builds } from '../../compat/builds.ts'
 import { expect, nitrostate, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
@@ -8,8 +10,15 @@ const patient = { timeoutMs: 60_000 }
 const value = 'x'.repeat(100_000)
 
 /** Call it when all members run this build with all flags, and the load has ended. */
-export async function upgradedSettings(report: Report, cluster: Cluster, names: readonly string[]): Promise<void> {
+export async function upgradedSettings(
+  report: Report,
+  builds: Builds,
+  cluster: Cluster,
+  names: readonly string[],
+): Promise<void> {
   report.section('the settings of the upgraded cluster')
+  // Since 0.3.0, a new cluster bounds its history by bytes.
+  const historyBytes = isSince('0.3.0', builds) ? 256 * 2 ** 20 : 0
   const members = await Promise.all(names.map((name) => cluster.only(name)))
   const { store, admin } = await cluster.client(names, patient.timeoutMs)
 
@@ -21,11 +30,14 @@ export async function upgradedSettings(report: Report, cluster: Cluster, names: 
     return `revisions ${oldest} to ${revision}`
   })
 
-  await report.check('no member has a quota, or bounds its history by bytes', async () => {
+  await report.check('no member has a quota, or another bound of its history than the release has set', async () => {
     for (const member of members) {
       await until('flag 10 is in force', async () => (await member.admin.status()).active.includes('flag 10'), patient)
       const settings = await member.admin.settings(patient)
-      expect(settings.historyBytes + settings.quotaBytes + settings.quotaKeys === 0, JSON.stringify(settings))
+      expect(
+        settings.historyBytes === historyBytes && settings.quotaBytes + settings.quotaKeys === 0,
+        JSON.stringify(settings),
+      )
     }
   })
 
@@ -41,7 +53,10 @@ export async function upgradedSettings(report: Report, cluster: Cluster, names: 
     }
     await store.delete('quota/1')
     await store.put('quota/2', value)
-    expect((await admin.settings()).historyBytes === 0, 'setting a quota has bounded the history')
+    expect(
+      (await admin.settings()).historyBytes === historyBytes,
+      'setting a quota has changed the bound of the history',
+    )
     return cluster.hashesAgree(names)
   })
 }
