@@ -15,7 +15,7 @@ export async function replicas(report: Report, builds: Builds, directory: string
   const dataDirOf = (at: number): string => join(directory, String(at))
   /** Resolves with the replica's ticket, and with whether it is the same member as before. */
   const start = async (build: Build, at: number): Promise<{ ticket: number; isSame: boolean }> => {
-    const args = [dataDirOf(at), addresses[at], ...addresses]
+    const args = [dataDirOf(at), addresses[at], addresses.join()]
     running[at] = new ServerProcess({ main: scriptOf(build, name), words: [], args, logPath: `${dataDirOf(at)}.log` })
     const [, ticket, , incarnation] = (await running[at].wrote(/^ticket \d+ for \w+\./m)).split(' ')
     const isSame = incarnation === incarnations[at]

@@ -1,11 +1,11 @@
 /**
- * One of several identical replicas: `replica.js DIRECTORY OWN_ADDRESS ADDRESS...`. It takes a ticket, and prints it with its
+ * One of several identical replicas: `replica.js DIRECTORY OWN_ADDRESS ADDRESS,...`. It takes a ticket, and prints it with its
  * incarnation. Then it runs until SIGTERM.
  */
 import { openNode, put } from 'nitrostate'
 import { logger } from '../0.2.0/engine/members.ts'
 
-const [dataDir, listen, ...discover] = process.argv.slice(2)
+const [dataDir, listen, discover] = process.argv.slice(2)
 const joinSecret = '0123456789abcdef'.repeat(4)
 const node = await openNode({ dataDir, listen, discover, joinSecret, zone: 'north', timeoutMs: 60_000, logger })
 process.once('SIGTERM', () => void node.close())
