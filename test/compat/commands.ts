@@ -77,7 +77,7 @@ function parse(path: string, out: string): Help | undefined {
   if (!usage.startsWith(path)) return undefined
   // The lists are followed by prose and examples, which are not indented.
   const [above = ''] = out.split(/^(?:Examples|\S.*step by step):$/m)
-  const lists = above.replace(/^Arguments:\n(?: .*\n)*/m, '')
+  const lists = above.replace(/^(?:Arguments|Settings):\n(?: .*\n)*/gm, '')
   const flags = [...lists.matchAll(/^ {2}(?:(-\w), )?(--[\w-]+)( [<[][^>\]]+[>\]])?([^]*?)(?=^ {0,2}\S|^$)/gm)]
   return {
     flags: new Map(

@@ -8,7 +8,9 @@ import { pathToFileURL } from 'node:url'
 
 const [main, ...lines] = process.argv.slice(2)
 const { runCli } = await import(new URL(`program${extname(main)}`, pathToFileURL(main)).href)
-const { runInProcess, systemContext } = await import(new URL(`system-context${extname(main)}`, pathToFileURL(main)).href)
+const { runInProcess, systemContext } = await import(
+  new URL(`system-context${extname(main)}`, pathToFileURL(main)).href
+)
 // The releases up to 0.3.0 have no `runInProcess`.
 const run = runInProcess ?? ((args) => runCli(args, systemContext(main)))
 for (const line of lines) {
