@@ -243,7 +243,7 @@ export function durationOf<Name extends string>(
   const long = options[`${name}Ms`]
   // The rules of the options have already warned of a wrong type.
   if (long === undefined || long === null || (!isCritical && typeof long !== 'number')) return short
-  if ((short ?? long) === long) return long
+  if (Object.is(short ?? long, long)) return long
   report(
     isCritical,
     'two spellings',

@@ -15,7 +15,7 @@ import type {
   SyncListOptions,
 } from '../api/index.ts'
 
-export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes', ...requestRules.types })
+export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes!', ...requestRules.types })
 
 const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
 const background = {
@@ -28,7 +28,7 @@ const queueing = { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock,
 
 export const plainUnlockRules = /* @__PURE__ */ new OptionRules<PlainUnlockOptions>({ token: 'number!' })
 export const acquireRules = new OptionRules<AcquireOptions>(
-  { waitMs: 'number', maxHoldMs: 'number!', ...holder, wait: 'number', maxHold: 'number!', session: 'any' },
+  { waitMs: 'number', maxHoldMs: 'number!', ...holder, wait: 'number', maxHold: 'number!', session: 'any!' },
   queueing,
 )
 export const leaderRules = new OptionRules<LeaderOptions>({ value: 'bytes', ...acquireRules.types }, queueing)
@@ -58,11 +58,11 @@ export const assignRules = new OptionRules<AssignOptions>(
 export const inspectRules = new OptionRules<InspectOptions>({
   kind: 'string',
   item: 'string',
-  namespace: 'bytes',
+  namespace: 'bytes!',
   ...readRules.types,
 })
 export const syncListRules = new OptionRules<SyncListOptions>(
-  { kind: 'string', prefix: 'bytes!', namespace: 'bytes', ...readRules.types },
+  { kind: 'string', prefix: 'bytes!', namespace: 'bytes!', ...readRules.types },
   { unsupported: [{ names: ['limit'], warns: true, advice: 'narrow the list by kind, namespace or prefix' }] },
 )
 

@@ -18,7 +18,7 @@ export interface PlainSyncOptions {
   readonly namespace?: BytesLike | undefined
 }
 
-const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes' })
+const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes!' })
 
 /**
  * Creates a minimal API for locks and elections, backed by memory or by a cluster. An application can start in memory

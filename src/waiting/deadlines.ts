@@ -67,6 +67,10 @@ export async function withinLimits<T>(
   work: (signal: AbortSignal | undefined) => Promise<T>,
 ): Promise<T> {
   const { signal } = limits
+  // To a lock, this name with 0 means not to wait at all, so it must never mean to wait for ever.
+  if (typeof limits.waitMs === 'number' && !(limits.waitMs > 0)) {
+    throw new NitroError('InvalidArgument', `the time to wait is ${limits.waitMs} ms; it must be above 0`)
+  }
   const waitMs = usableLimit(durationOf(limits, 'wait', false) ?? limits.timeoutMs)
   if (waitMs === undefined) return work(signal)
   const late = new AbortController()

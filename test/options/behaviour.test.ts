@@ -328,3 +328,12 @@ test('a mistake neither widens an invite nor allows plain text', async () => {
   })
   await expect(openNode({ insecure: 'false' })).rejects.toThrow('insecure must be true or false')
 })
+
+test('a misspelt namespace gives no second holder, and a waitMs that is used up no endless wait', () =>
+  withClient(async ({ sync }) => {
+    const refused = { code: 'InvalidArgument' }
+    await sync.lock('l', { namespace: 'a' })
+    await expect(sync.tryLock('l', { namespce: 'a' })).rejects.toMatchObject(refused)
+    for (const waitMs of [0, -5])
+      await expect(sync.latch('g', { count: 2 }).wait({ waitMs })).rejects.toMatchObject(refused)
+  }))

@@ -30,6 +30,7 @@ const critical = [
   / (lease|ignoreLease|ignoreValue|maxHold(Ms)?|retain(Ms|Bytes))$/,
   / (identity|trust|as|encryption|agree|verify|believes|insecure|linksPages|admitConnection|hosts|onBehalfOf|noPassword)$/,
   /^(\w*Store|Collection)\.\w+ ttl/,
+  /^(\w*Sync\.\w+|plainSync) (namespace|session)$/,
   /^Trust.invite (user|service|role|uses|ttl)/,
   /^EventStreams.(remove group|read partitions)/,
   /^(PlainSync.unlock token|Admin.chooseState signed|restoreSnapshot (key|skipHashCheck))/,
