@@ -7,6 +7,7 @@ import type { AsyncContext } from './ports/async-context.ts'
 import type { Clock, Scheduler } from './ports/clock.ts'
 import type { Random } from './ports/random.ts'
 import type { Wasm } from './ports/wasm.ts'
+import { NitroError, messageOf } from './errors.ts'
 import { untraced } from './open-telemetry.ts'
 
 declare const performance: { now(): number }
@@ -20,6 +21,9 @@ declare const console: { warn(...parts: string[]): void }
 declare const process:
   | {
       getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => AsyncLocalStorage } | undefined
+      getBuiltinModule?(
+        name: 'node:fs',
+      ): { openSync(path: string): number; closeSync(descriptor: number): void } | undefined
       emitWarning?(message: string, type: string): void
       readonly nextTick?: (run: () => void) => void
     }
@@ -39,6 +43,39 @@ export function systemWasm(): Wasm | undefined {
 export function systemWarn(message: string): void {
   if (typeof process !== 'undefined' && process.emitWarning) process.emitWarning(message, 'NitroStateWarning')
   else console.warn('NitroStateWarning:', message)
+}
+
+/**
+ * Loads a part of this package in Node, where `load` calls `import()`. Throws `Unavailable`, with what to do.
+ *
+ * Node 20 remembers a failed read of a module for the life of the process, so nothing is read while descriptors are short.
+ */
+export async function loadOnDemand<Code>(what: string, load: () => Promise<Code>): Promise<Code> {
+  const problem = `the code for ${what} could not be loaded`
+  if (lacksDescriptors()) throw new NitroError('Unavailable', `${problem}, because too many files are open; try again`)
+  try {
+    return await load()
+  } catch (cause) {
+    const advice = 'restart the process, for example if the package nitrostate has been replaced'
+    throw new NitroError('Unavailable', `${problem}; ${advice}: ${messageOf(cause)}`, { cause })
+  }
+}
+
+/** More than the files that one such import reads at a time. */
+const descriptorsForImport = 16
+
+function lacksDescriptors(): boolean {
+  const fs = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:fs')
+  if (fs === undefined) return false
+  const opened: number[] = []
+  try {
+    while (opened.length < descriptorsForImport) opened.push(fs.openSync('/dev/null'))
+    return false
+  } catch (error) {
+    return /^E[MN]FILE/.test(messageOf(error))
+  } finally {
+    for (const descriptor of opened) fs.closeSync(descriptor)
+  }
 }
 
 export const systemClock: Clock = {

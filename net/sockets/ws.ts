@@ -12,6 +12,7 @@ import type { ServerOptions } from 'ws'
 import {
   NitroError,
   OptionRules,
+  loadOnDemand,
   messageOf,
   systemClock,
   type Clock,
@@ -145,7 +146,7 @@ let library: WsLibrary | undefined
 
 /** Loads `ws` for the first listener or connection. A node without a port never needs it. */
 export async function loadLibrary(): Promise<WsLibrary> {
-  return (library = (await import('./ws-library.ts')).wsLibrary())
+  return (library ??= (await loadOnDemand('WebSockets', () => import('./ws-library.ts'))).wsLibrary())
 }
 
 /** Returns the link settings for these options, with defaults filled in. */

@@ -1,6 +1,6 @@
 /** The public `openNode`, which chooses the thread that a node runs on. */
 import type { Program } from '../../execution/index.ts'
-import { untraced } from '../../base/index.ts'
+import { loadOnDemand, untraced } from '../../base/index.ts'
 import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
@@ -23,5 +23,7 @@ export function openNode<const List extends readonly Program[] = readonly []>(
 ): Promise<Node<List>>
 export function openNode(options?: NodeOptions | ThreadNodeOptions): Promise<Node> {
   if (options?.thread !== true) return untraced(() => openLocalNode(options))
-  return import('./thread/thread-node.ts').then(({ openThreadNode }) => untraced(() => openThreadNode(options)))
+  return loadOnDemand('threads', () => import('./thread/thread-node.ts')).then(({ openThreadNode }) =>
+    untraced(() => openThreadNode(options)),
+  )
 }

@@ -8,6 +8,7 @@ import { build } from 'esbuild'
 import { sourcesIn } from '../../bench/harness/chunks.ts'
 import { exportedSources } from '../../scripts/entries.ts'
 import { filesUnder } from '../../scripts/files.ts'
+import { checkFailedLoads } from './bundle/failed-loads.ts'
 import { checkLoading } from './bundle/loading.ts'
 import { expect, main, mainPath, root } from './harness/index.ts'
 
@@ -95,4 +96,5 @@ await main('bundle', async (context) => {
     )
   })
   await checkLoading(context)
+  await checkFailedLoads(context)
 })
