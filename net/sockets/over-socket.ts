@@ -4,32 +4,33 @@ import { NitroError, type Scheduler } from '../../base/index.ts'
 import type { Link } from '../link/transport.ts'
 import { nodeHttp } from './node-http.ts'
 import { dial } from './ws-dial.ts'
-import type { WsLibrary } from './ws-library.ts'
-import { linkSettings, handleUpgrades, loadLibrary } from './ws.ts'
+import { loadWs } from './ws-loader.ts'
+import { linkSettings, handleUpgrades } from './ws.ts'
 
 /** A placeholder where an address is needed; it is never looked up or connected to. */
 const otherEnd = 'localhost:1'
 
 /** Makes a link at the end that waits for the other end's {@link dialOver}. Throws `ConnectionClosed` when the socket ends before. */
 export async function acceptOver(socket: Socket, scheduler: Scheduler): Promise<Link> {
-  const ws = await libraryFor(socket)
+  await loadWsFor(socket)
   return new Promise((resolve, reject) => {
     const left = (): void => reject(new NitroError('ConnectionClosed', 'the other end left before there was a link'))
     if (socket.destroyed) return left()
     const server = nodeHttp().createServer()
     socket.once('close', left)
-    handleUpgrades(ws, server, linkSettings({ scheduler }), { link: resolve })
+    handleUpgrades(server, linkSettings({ scheduler }), { link: resolve })
     server.emit('connection', socket)
   })
 }
 
 /** Makes a link at the end that asks for it. Throws `Unavailable` when there is no answer within `timeoutMs`. */
 export async function dialOver(socket: Socket, scheduler: Scheduler, timeoutMs: number): Promise<Link> {
-  return dial(await libraryFor(socket), otherEnd, { timeoutMs }, linkSettings({ scheduler }), () => socket)
+  await loadWsFor(socket)
+  return dial(otherEnd, { timeoutMs }, linkSettings({ scheduler }), () => socket)
 }
 
 /** While the library loads, a reset must not become an uncaught error. */
-function libraryFor(socket: Socket): Promise<WsLibrary> {
+function loadWsFor(socket: Socket): Promise<void> {
   socket.on('error', () => {})
-  return loadLibrary()
+  return loadWs()
 }

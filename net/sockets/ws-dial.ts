@@ -8,12 +8,11 @@ import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import type { DialOptions, Link } from '../link/transport.ts'
 import { closeTimeoutMs, plainRefused, type LinkSettings } from './wslink-options.ts'
 import { lookup } from './system-names.ts'
-import type { WsLibrary } from './ws-library.ts'
+import { loadedWs } from './ws-loader.ts'
 import { WsLink } from './wslink.ts'
 
 /** Opens a link to `address`. With `over`, uses the socket that it returns instead of connecting. */
 export function dial(
-  { WebSocket }: WsLibrary,
   address: string,
   options: DialOptions,
   settings: LinkSettings,
@@ -36,6 +35,7 @@ export function dial(
       ...(over === undefined ? { lookup } : { createConnection: over }),
       closeTimeout: closeTimeoutMs,
     }
+    const { WebSocket } = loadedWs()
     const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)
     let socket: Socket | undefined
     const giveUp = (error: NitroError): void => {

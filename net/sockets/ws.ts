@@ -12,7 +12,6 @@ import type { ServerOptions } from 'ws'
 import {
   NitroError,
   OptionRules,
-  loadOnDemand,
   messageOf,
   systemClock,
   type Clock,
@@ -44,7 +43,7 @@ import type { TextSocketHandler } from './text-socket.ts'
 import { upgradeRefusal } from '../link/cross-origin.ts'
 import { dial } from './ws-dial.ts'
 import { textSocket } from './ws-texts.ts'
-import type { WsLibrary } from './ws-library.ts'
+import { isWsLoaded, loadWs, loadedWs } from './ws-loader.ts'
 import { WsLink } from './wslink.ts'
 import { closeTimeoutMs, type LinkSettings, plainRefused } from './wslink-options.ts'
 
@@ -142,13 +141,6 @@ export interface WsTransportOptions {
 /** All links of a process write to the same memory, because it is then mostly still in the processor's cache. */
 const arena = new Arena()
 
-let library: WsLibrary | undefined
-
-/** Loads `ws` for the first listener or connection. A node without a port never needs it. */
-export async function loadLibrary(): Promise<WsLibrary> {
-  return (library ??= (await loadOnDemand('WebSockets', () => import('./ws-library.ts'))).wsLibrary())
-}
-
 /** Returns the link settings for these options, with defaults filled in. */
 export function linkSettings(options: WsTransportOptions): LinkSettings {
   return {
@@ -173,18 +165,18 @@ export function wsTransport(options: WsTransportOptions): Transport {
     async dial(address, dialOptions) {
       dialRules.check(dialOptions, 'dial')
       const target = isUrl(address) ? readEndpoint(address) : socketAddressOf(address)
-      const ws = library ?? (await loadLibrary())
-      if (!('host' in target)) return dial(ws, address, dialOptions, settings, () => connect(target))
+      if (!isWsLoaded()) await loadWs()
+      if (!('host' in target)) return dial(address, dialOptions, settings, () => connect(target))
       const node = formatAddress(target.host, target.port)
       const plain = encryption?.dials(node) ?? 'only'
-      if (encryption === undefined || plain === 'only') return dial(ws, address, dialOptions, settings)
+      if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings)
       const isSecure = 'isSecure' in target ? target.isSecure : undefined
-      if (isSecure === false && plain === 'also') return dial(ws, address, dialOptions, settings)
+      if (isSecure === false && plain === 'also') return dial(address, dialOptions, settings)
       if (isSecure === false) throw plainTextError(address)
       tls ??= loadTls(encryption).then(({ TlsDialer }) => TlsDialer.of(encryption))
       const secured = await (await tls).dial(node, dialOptions, scheduler)
-      if (secured !== undefined) return dial(ws, address, dialOptions, settings, () => secured.socket, secured.security)
-      if (plain === 'also' && isSecure === undefined) return dial(ws, address, dialOptions, settings)
+      if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
+      if (plain === 'also' && isSecure === undefined) return dial(address, dialOptions, settings)
       throw new NitroError('Unavailable', `cannot reach ${address}: it does not speak TLS`, { details: { address } })
     },
   }
@@ -208,7 +200,7 @@ async function listen(
   // Bytes in a Unix socket never leave the machine.
   const encryption = 'path' in target ? undefined : options.encryption
   mustBeSafe(target, address, options)
-  const ws = library ?? (await loadLibrary())
+  if (!isWsLoaded()) await loadWs()
   const timeoutMs = options.headersTimeoutMs ?? 10_000
   const admission = new Admission(options)
   const server = requestServer({ scheduler, http: withAdmission(admission, options.http ?? notFound), timeoutMs })
@@ -281,7 +273,7 @@ async function listen(
     if (options.admitConnection?.(socket) === false) socket.destroy()
     else if (admission.accept(socket)) take(socket, false)
   })
-  handleUpgrades(ws, server, settings, {
+  handleUpgrades(server, settings, {
     link: (link, socket) => {
       links.add(link)
       socket.once('close', () => links.delete(link))
@@ -339,12 +331,7 @@ export async function loadTls(encryption: Encryption): Promise<typeof import('./
 const noOrigins: ReadonlySet<string> = new Set()
 
 /** Accepts a server's requests for WebSockets: makes links of them, or WebSockets for `webSocket`. */
-export function handleUpgrades(
-  { WebSocketServer }: WsLibrary,
-  server: Server,
-  settings: LinkSettings,
-  handlers: UpgradeHandlers,
-): void {
+export function handleUpgrades(server: Server, settings: LinkSettings, handlers: UpgradeHandlers): void {
   const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = handlers
   // `ws` has the option `closeTimeout`, but its type declarations lack it.
   const wsOptions: ServerOptions & { closeTimeout: number } = {
@@ -354,6 +341,7 @@ export function handleUpgrades(
     maxPayload: settings.limits.maxFrameBytes,
     closeTimeout: closeTimeoutMs,
   }
+  const { WebSocketServer } = loadedWs()
   const wsServer = new WebSocketServer(wsOptions)
   wsServer.on('wsClientError', (_error, socket) => refuse(socket, 400))
   server.on('upgrade', (request, duplex, head) => {
