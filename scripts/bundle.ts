@@ -2,9 +2,9 @@
  * Bundles the JavaScript of the package, once for Node and once for browsers. The entry points of each share their
  * chunks, so each class exists once (ADR 0074).
  */
-import { relative } from 'node:path'
+import { dirname, relative } from 'node:path'
 import { build } from 'rolldown'
-import type { CodeSplittingGroup, OutputChunk, Plugin } from 'rolldown'
+import type { CodeSplittingGroup, OutputChunk, Plugin, PreRenderedChunk } from 'rolldown'
 import { exportedSources, programSources, usedAlone } from './entries.ts'
 
 /** The chunks for Node that are not left to the bundler. Each takes the sources whose paths match, and what those import. */
@@ -56,7 +56,7 @@ async function bundle(
     output: {
       dir: folder,
       codeSplitting: { groups },
-      chunkFileNames: 'chunks/[name]-[hash].js',
+      chunkFileNames: (chunk) => `chunks/${nameOf(root, chunk)}-[hash].js`,
       minify: false,
       minifyInternalExports: false,
       // Users' bundlers must see the plain calls of `require` that load Protocol Buffers.
@@ -66,4 +66,18 @@ async function bundle(
     },
   })
   return output.filter((file) => file.type === 'chunk')
+}
+
+/** A shared chunk is named after the folder with most of its sources. The name of any one source would mislead in stack traces. */
+function nameOf(root: string, { name, moduleIds, isDynamicEntry }: PreRenderedChunk): string {
+  if (isDynamicEntry || name in namedChunks || moduleIds.length < 2) return name
+  const folders = moduleIds
+    .filter((id) => id.startsWith(root))
+    .map((id) =>
+      dirname(relative(root, id))
+        .replace(/^src\/(?:platform\/)?/, '')
+        .replace(/\/.*/, ''),
+    )
+  const count = (folder: string): number => folders.filter((one) => one === folder).length
+  return folders.toSorted((a, b) => count(b) - count(a))[0] ?? name
 }
