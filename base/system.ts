@@ -50,15 +50,15 @@ export function systemWarn(message: string): void {
  *
  * Node 20 remembers a failed read of a module for the life of the process, so nothing is read while descriptors are short.
  */
-export async function loadOnDemand<Code>(what: string, load: () => Promise<Code>): Promise<Code> {
+export function loadOnDemand<Code>(what: string, load: () => Promise<Code>): Promise<Code> {
   const problem = `the code for ${what} could not be loaded`
-  if (lacksDescriptors()) throw new NitroError('Unavailable', `${problem}, because too many files are open; try again`)
-  try {
-    return await load()
-  } catch (cause) {
+  if (lacksDescriptors()) {
+    return Promise.reject(new NitroError('Unavailable', `${problem}, because too many files are open; try again`))
+  }
+  return load().catch((cause: unknown) => {
     const advice = 'restart the process, for example if the package nitrostate has been replaced'
     throw new NitroError('Unavailable', `${problem}; ${advice}: ${messageOf(cause)}`, { cause })
-  }
+  })
 }
 
 /** More than the files that one such import reads at a time. */
