@@ -31,7 +31,9 @@ async function callAcross(caller: Build, server: Build, directory: string): Prom
     cluster.main = caller.main
     await cluster.startWhole(['n1'])
     const logPath = join(directory, 'app.log')
-    app = new ServerProcess({ main: scriptOf(server, 'services/server'), words: [], args, logPath })
+    // One handler returns the event of its abort, which this build rightly warns of.
+    const environment = { NODE_OPTIONS: '--disable-warning=NitroStateWarning' }
+    app = new ServerProcess({ main: scriptOf(server, 'services/server'), words: [], args, logPath, environment })
     await app.wrote(/^ready$/m)
     const printed = await run(process.execPath, [scriptOf(caller, 'services/caller'), ...args], caller.project)
     expectKnownLines('the caller', printed, 'services/caller')
