@@ -13,7 +13,7 @@ export {
 } from './members/configuration.ts'
 export type { Configuration, Founder, Member } from './members/configuration.ts'
 export type { Group } from './group/group.ts'
-export type { GroupParts } from './data/group-parts.ts'
+export type { MemberData } from './data/member-data.ts'
 export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'

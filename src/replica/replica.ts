@@ -24,7 +24,7 @@ import { Bootstrap, askToJoin } from './members/formation.ts'
 import { AlarmFile } from './divergence/alarm-file.ts'
 import { mendSmallFiles } from './scrub/small-files.ts'
 import { Group } from './group/group.ts'
-import type { GroupParts } from './data/group-parts.ts'
+import type { MemberData } from './data/member-data.ts'
 import { ReportFile } from './interruptions/report-file.ts'
 import { Handshakes } from './members/handshakes.ts'
 import type { LinkProofs } from './members/handshakes.ts'
@@ -209,12 +209,12 @@ export class Replica {
       await this.alarmFile.load()
       if (this.discovery === undefined) await this.moveFile.load()
       if (this.options.programs.length > 0) await this.interruptedCalls.read()
-      const parts = await this.dataDirectory.openMember()
+      const data = await this.dataDirectory.openMember()
       if (this.discovery !== undefined) void this.links.holdUntil(this.discovery.lookForOriginal())
-      this.run(parts)
+      this.run(data)
     } else if (this.discovery !== undefined) {
       const entering = this.discovery.enter(await this.dataDirectory.prepareSeed())
-      entering.then((parts) => this.run(parts)).catch((error: unknown) => this.fatal(error))
+      entering.then((data) => this.run(data)).catch((error: unknown) => this.fatal(error))
     } else if (join.length > 0 || identity.stage === 'joining') {
       this.join().catch((error: unknown) => this.fatal(error))
     } else {
@@ -245,11 +245,11 @@ export class Replica {
     this.handshakes.bootstrap.decide()
     const founders = await this.handshakes.bootstrap.done
     if (this.ending !== undefined) return
-    const parts = await this.dataDirectory.form(founders)
-    this.run(parts)
+    const data = await this.dataDirectory.form(founders)
+    this.run(data)
     this.broadcastFacts()
     this.handshakes.bootstrap = undefined
-    logger.info({ members: parts.position.configuration.members.map((one) => one.name) }, 'cluster formed')
+    logger.info({ members: data.position.configuration.members.map((one) => one.name) }, 'cluster formed')
   }
 
   private async join(): Promise<void> {
@@ -285,12 +285,12 @@ export class Replica {
     this.ports.logger.info({ id: admission.id }, 'admitted to the cluster')
   }
 
-  private run(parts: GroupParts): void {
+  private run(data: MemberData): void {
     if (this.ending !== undefined) return
     const { name, incarnation } = this.dataDirectory.identity
-    const directory = new AddressBook(name, incarnation, parts.position)
-    this.beganWithState = parts.isFounded === true || (parts.machine?.appliedIndex ?? 0) > 0
-    this.group = new Group(parts, {
+    const directory = new AddressBook(name, incarnation, data.position)
+    this.beganWithState = data.isFounded === true || (data.machine?.appliedIndex ?? 0) > 0
+    this.group = new Group(data, {
       selfName: this.options.name,
       startId: this.startId,
       ports: this.ports,

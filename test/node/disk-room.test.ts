@@ -53,7 +53,7 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     await view.close()
     await world.pass(2_000)
     expect(valueFileBytes()).toBeLessThan(1e6)
-    const write = vi.spyOn(node.replica.group.parts.state, 'write')
+    const write = vi.spyOn(node.replica.group.data.state, 'write')
     await world.pass(1_000)
     expect(write).not.toHaveBeenCalled()
   })

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import type { Files } from '../../base/index.ts'
-import { CallJournal } from '../../src/replica/replay/call-journal.ts'
-import { headerBytes, recordBytes } from '../../src/replica/replay/journal-format.ts'
+import { CallJournal } from '../../src/replica/data/call-journal.ts'
+import { headerBytes, recordBytes } from '../../src/replica/data/journal-format.ts'
 import { MemoryFiles } from '../../src/storage/index.ts'
 import { World } from '../node/world.ts'
 

@@ -10,7 +10,7 @@ import {
   silentMetrics,
 } from '../../base/index.ts'
 import { EntryBuilder } from '../../execution/index.ts'
-import type { GroupParts } from '../../src/replica/data/group-parts.ts'
+import type { MemberData } from '../../src/replica/data/member-data.ts'
 import { resolveOptions } from '../../src/replica/ports/options.ts'
 import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import { DataDirectory } from '../../src/replica/data/data-directory.ts'
@@ -57,7 +57,7 @@ function entryOf(index: number) {
   return { index, term: 1, type: 'normal' as const, data: builder.finish(index, 0) }
 }
 
-async function flush({ machine, state, log }: GroupParts): Promise<void> {
+async function flush({ machine, state, log }: MemberData): Promise<void> {
   if (machine === undefined) throw new Error('no machine')
   const [from, last] = [machine.appliedIndex + 1, log.lastIndex()]
   const entries = from > last ? [] : log.entries(from, last + 1, Number.MAX_SAFE_INTEGER)
@@ -73,13 +73,13 @@ async function flush({ machine, state, log }: GroupParts): Promise<void> {
   machine.flushed(sealed)
 }
 
-async function close(vault: DataDirectory, parts: GroupParts): Promise<void> {
+async function close(vault: DataDirectory, parts: MemberData): Promise<void> {
   await parts.state.close()
   await parts.log.close()
   await vault.close(false)
 }
 
-async function openMember(): Promise<{ vault: DataDirectory; parts: GroupParts }> {
+async function openMember(): Promise<{ vault: DataDirectory; parts: MemberData }> {
   const vault = await open()
   return { vault, parts: await vault.openMember() }
 }
@@ -339,7 +339,7 @@ describe('a member', () => {
 
   describe('whose log ends in entries that were never committed', () => {
     /** Entries 2 to 5 are committed, 6 to 8 are not: others may have different ones there. */
-    async function withTail(): Promise<{ vault: DataDirectory; parts: GroupParts }> {
+    async function withTail(): Promise<{ vault: DataDirectory; parts: MemberData }> {
       await member(4)
       const opened = await openMember()
       await opened.parts.log.write({ entries: [6, 7, 8].map(entryOf) })

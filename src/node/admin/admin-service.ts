@@ -366,8 +366,8 @@ export class AdminService {
       commitIndex: group?.ordering.commitIndex ?? 0,
       appliedIndex: machine?.appliedIndex ?? 0,
       durableAppliedIndex: group?.flusher.durable.index ?? 0,
-      firstIndex: group?.parts.log.firstIndex() ?? 0,
-      lastIndex: group?.parts.log.lastIndex() ?? 0,
+      firstIndex: group?.data.log.firstIndex() ?? 0,
+      lastIndex: group?.data.log.lastIndex() ?? 0,
       revision: machine?.revision ?? 0,
       keys: machine?.keyCount ?? 0,
       sessions: machine?.sessionCount ?? 0,
@@ -375,7 +375,7 @@ export class AdminService {
       offered: namesOf(offer),
       heldBack: lacking({ programs: [], flags: flagsUpTo(Infinity, options.consensus) }, offer),
       stateHash: machine === undefined || group?.applier.atBoundary !== true ? '' : hashText(machine.stateHash()),
-      logBytes: group?.parts.log.retainedBytes ?? 0,
+      logBytes: group?.data.log.retainedBytes ?? 0,
       lateMs: Math.round(group?.lateness.lastMs ?? 0),
       worstLateMs: Math.round(group?.lateness.worstMs ?? 0),
       pendingWriteMs: group?.health.pendingWriteMs ?? 0,
@@ -402,8 +402,8 @@ export class AdminService {
     const { role } = group.ordering.status()
     if (role === 'leader') return 'leader'
     if (role === 'candidate') return role
-    const known = memberById(group.configuration, group.parts.raftId) !== undefined
-    return known && memberRole(group.configuration, group.parts.raftId) !== 'learner' ? 'follower' : 'learner'
+    const known = memberById(group.configuration, group.data.raftId) !== undefined
+    return known && memberRole(group.configuration, group.data.raftId) !== 'learner' ? 'follower' : 'learner'
   }
 
   /** The configuration as this node has applied it. */
@@ -421,7 +421,7 @@ export class AdminService {
       role: memberRole(group.configuration, member.id),
       connected: view.connected(member.id),
       leader: member.id === group.leaderId,
-      match: member.id === group.parts.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
+      match: member.id === group.data.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
       ...(group.autopilot?.zoneOf(member.id) ? { zone: group.autopilot.zoneOf(member.id) } : {}),
       ...(hasDeparted(member.id) ? { departed: true as const } : {}),
     }))

@@ -39,7 +39,7 @@ import {
 import type { Configuration, Founder } from '../members/configuration.ts'
 import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
-import type { GroupParts } from './group-parts.ts'
+import type { MemberData } from './member-data.ts'
 import { MemberKeys } from './member-keys.ts'
 import { newMachine, replayFounding, startRevisions } from './new-machine.ts'
 import { OldFiles } from './old-files.ts'
@@ -47,7 +47,7 @@ import { MembershipFile, writeMembership } from '../members/membership-file.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { CallJournal, journalName } from '../replay/call-journal.ts'
+import { CallJournal, journalName } from './call-journal.ts'
 import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { revisionGapOf } from './seed-revision.ts'
@@ -184,12 +184,12 @@ export class DataDirectory {
   }
 
   /** Creates the log and state of a founding member. Discards the files of an interrupted earlier attempt. */
-  async form(founders: readonly Founder[]): Promise<GroupParts> {
+  async form(founders: readonly Founder[]): Promise<MemberData> {
     this.ports.hooks?.('bootstrap:before-form')
     const clusterId = this.ports.crypto.sha256(foundingBytes(founders))
     const configuration = foundingConfiguration(clusterId, founders)
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
-    const parts = await this.create(raftId, async (machine, state, log) => {
+    const data = await this.create(raftId, async (machine, state, log) => {
       if (machine.appliedIndex > 0)
         machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
       startRevisions(machine, founders)
@@ -209,29 +209,29 @@ export class DataDirectory {
       await log.write({ entries: [], hardState: { term, vote: 0, commit: index }, snapshot: { index, term } })
       return { index, term, revision: machine.revision, configuration }
     })
-    const { index, term } = parts.position
+    const { index, term } = data.position
     await writeMembership(this.ports.files, this.options.dataDir, { index, term, configuration })
     if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
     await removeSeed(this.ports.files, this.options.dataDir)
-    return { ...parts, isFounded: true }
+    return { ...data, isFounded: true }
   }
 
   /** Makes the empty log and state of an admitted member, which gets all its state by snapshot. */
-  async admit(configuration: Configuration, raftId: number): Promise<GroupParts> {
-    const parts = await this.create(raftId, () =>
+  async admit(configuration: Configuration, raftId: number): Promise<MemberData> {
+    const data = await this.create(raftId, () =>
       Promise.resolve({ index: 0, term: 0, revision: 0, configuration: { ...configuration, confState: noVoters } }),
     )
     await writeMembership(this.ports.files, this.options.dataDir, { index: 0, term: 0, configuration })
     if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId: configuration.clusterId, raftId })
-    return parts
+    return data
   }
 
   private async create(
     raftId: number,
     fill: (machine: Machine, state: StateDirectory, log: DurableLog) => Promise<DurablePosition>,
-  ): Promise<GroupParts> {
+  ): Promise<MemberData> {
     const { files } = this.ports
     const { dataDir } = this.options
     for (const name of dataNames) await files.remove(`${dataDir}/${name}`)
@@ -250,19 +250,19 @@ export class DataDirectory {
     return this.options.programs.length > 0 && this.options.isInMemory !== true
   }
 
-  private async withJournal(parts: GroupParts, copy: MembershipCopy | undefined): Promise<GroupParts> {
-    if (!this.keepsJournal) return parts
+  private async withJournal(data: MemberData, copy: MembershipCopy | undefined): Promise<MemberData> {
+    if (!this.keepsJournal) return data
     const { dataDir: directory, programs, sizes } = this.options
     this.journal = await CallJournal.open({
       files: this.ports.files,
       logger: this.ports.logger,
       directory,
       programs,
-      appliedIndex: parts.position.index,
-      isAlone: (copy ?? parts.position).configuration.members.length === 1,
+      appliedIndex: data.position.index,
+      isAlone: (copy ?? data.position).configuration.members.length === 1,
       pageRecords: sizes.capacity,
     })
-    return { ...parts, journal: this.journal }
+    return { ...data, journal: this.journal }
   }
 
   private async openState(expected: boolean, ignoreMarker = false): Promise<StateDirectory> {
@@ -295,7 +295,7 @@ export class DataDirectory {
   }
 
   /** Opens log and state of a member. Throws `LogDamaged`. */
-  async openMember(): Promise<GroupParts> {
+  async openMember(): Promise<MemberData> {
     const copy = await this.membership.read()
     if (copy !== undefined) {
       checkKeys(this.keys, this.identity, copy.configuration.members)
@@ -304,7 +304,7 @@ export class DataDirectory {
     return this.withJournal(await this.openLogAndState(copy), copy)
   }
 
-  private async openLogAndState(copy: MembershipCopy | undefined): Promise<GroupParts> {
+  private async openLogAndState(copy: MembershipCopy | undefined): Promise<MemberData> {
     const { logger } = this.ports
     // The state is opened first: its database lock keeps a second process out before anything is written.
     const alone = copy === undefined || copy.configuration.members.length === 1
@@ -368,7 +368,7 @@ export class DataDirectory {
    * Recovers from a damaged state. A log that was never compacted is replayed from the founding; otherwise the state
    * must come from a peer.
    */
-  private async withoutState(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
+  private async withoutState(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<MemberData> {
     const { bootstrap, clusterId } = this.identity
     if (log.firstIndex() !== 2 || bootstrap === undefined || clusterId === undefined)
       return this.awaitingPeer(raftId, log, copy)
@@ -385,7 +385,7 @@ export class DataDirectory {
   }
 
   /** The damaged state may be the only one left in the whole cluster, so its files stay until a peer has sent another state. */
-  private async awaitingPeer(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
+  private async awaitingPeer(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<MemberData> {
     this.ports.logger.warn({ first: log.firstIndex() }, 'fetching the state from a peer')
     this.state = await openTemporaryState({ ...this.stateOptions(), expected: true })
     return { raftId, log, state: this.state, machine: undefined, position: this.positionWithoutState(log, copy) }

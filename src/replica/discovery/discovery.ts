@@ -4,7 +4,7 @@ import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Call, CallValue } from '../../wire/index.ts'
 import type { DataDirectory } from '../data/data-directory.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import type { Group } from '../group/group.ts'
 import type { AddressBook } from '../members/address-book.ts'
 import { decodeAdmission } from '../members/formation.ts'
@@ -97,7 +97,7 @@ export class Discovery {
   }
 
   /** Joins or founds a cluster. `seed` is the digest of the backup in the data directory, or empty. */
-  enter(seed: string): Promise<GroupParts> {
+  enter(seed: string): Promise<MemberData> {
     const { own } = this.replica
     this.seed = seed
     this.waitingFor = `looking for replicas at ${this.options.dns?.host ?? this.options.list.join(', ')}`

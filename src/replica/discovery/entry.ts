@@ -1,6 +1,6 @@
 /** Makes an empty replica a member: it surveys the others until it can join their cluster, or found one with them. */
 import { hex, isNitroError, messageOf } from '../../../base/index.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import { membersIn } from '../members/configuration.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { Admission } from '../members/formation.ts'
@@ -29,7 +29,7 @@ export class Entry {
     this.leaderless = new Streak(context.ports.clock)
   }
 
-  async run(): Promise<GroupParts> {
+  async run(): Promise<MemberData> {
     let pauseMs = pauseMsMin
     let lastReason = ''
     for (;;) {
@@ -43,7 +43,7 @@ export class Entry {
   }
 
   /** Returns the parts of the new member, or what it still waits for. */
-  private async attempt(): Promise<GroupParts | string> {
+  private async attempt(): Promise<MemberData | string> {
     const { dataDirectory, onDisk, options, ports, surveyor } = this.context
     const survey = await surveyor.survey()
     await this.reviewOldFiles(survey)
@@ -56,15 +56,15 @@ export class Entry {
     return step.kind === 'form' ? this.form(step.founders) : 'agreeing on the founding list'
   }
 
-  private async form(founders: readonly Founder[]): Promise<GroupParts> {
+  private async form(founders: readonly Founder[]): Promise<MemberData> {
     const { dataDirectory, onDisk, ports } = this.context
-    const parts = await onDisk(() => dataDirectory.form(founders))
+    const data = await onDisk(() => dataDirectory.form(founders))
     ports.logger.info({ members: membersIn(founders).map(({ name }) => name) }, 'cluster formed')
     // The other founders may have formed long ago, so this one has to catch up like any member.
-    return { ...parts, isFounded: false }
+    return { ...data, isFounded: false }
   }
 
-  private async join(address: string): Promise<GroupParts | string> {
+  private async join(address: string): Promise<MemberData | string> {
     const { dataDirectory, onDisk, ports } = this.context
     let admission: Admission
     try {
@@ -74,9 +74,9 @@ export class Entry {
       return `waiting to be admitted by the leader at ${address} (${messageOf(error)})`
     }
     await onDisk(() => dataDirectory.saveJoining())
-    const parts = await onDisk(() => dataDirectory.admit(admission.configuration, admission.id))
+    const data = await onDisk(() => dataDirectory.admit(admission.configuration, admission.id))
     ports.logger.info({ id: admission.id }, 'admitted to the cluster')
-    return parts
+    return data
   }
 
   /** Old files prevent founding until an operator deletes them, or `reset` does. */

@@ -143,7 +143,7 @@ export class PeerSearch {
 
   private checkQuorum(isGone: boolean): void {
     const goneMs = this.quorumGone.observe(isGone)
-    const isUnused = this.group.parts.log.lastIndex() === 1
+    const isUnused = this.group.data.log.lastIndex() === 1
     if (isUnused && goneMs >= startOverMs) {
       throw new NitroError(
         'QuorumLost',

@@ -30,7 +30,7 @@ import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { Flusher } from '../data/flusher.ts'
 import { zeroTotals, setGauges, setRoleGauges } from './gauges.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import type { GroupOptions } from './group-options.ts'
 import { Divergence } from '../divergence/divergence.ts'
 import { Intake } from '../commands/intake.ts'
@@ -39,7 +39,7 @@ import { EventLoopLag } from '../ports/event-loop-lag.ts'
 import { dispatchPeerMessage } from './peer-messages.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
-import type { CallJournal } from '../replay/call-journal.ts'
+import type { CallJournal } from '../data/call-journal.ts'
 import { ReplayCheck } from '../replay/replay-check.ts'
 import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
@@ -81,7 +81,7 @@ export class Group implements MemberStatus {
   readonly replay: ReplayCheck | undefined
   readonly autopilot: Autopilot | undefined
   readonly peers: Peers
-  readonly parts: GroupParts
+  readonly data: MemberData
   private readonly options: GroupOptions
   private readonly streamReads: StreamReads
   private readonly stored: StoredState
@@ -95,11 +95,11 @@ export class Group implements MemberStatus {
   private hasUsers = false
   private active: ProgramSet | undefined
 
-  constructor(parts: GroupParts, options: GroupOptions) {
-    this.parts = parts
+  constructor(data: MemberData, options: GroupOptions) {
+    this.data = data
     this.options = options
     const { ports, timing, sizes } = options
-    const { machine } = parts
+    const { machine } = data
     const { clock, scheduler } = ports
     this.peers = new Peers(options.links, options.directory)
     this.autopilot = options.discovery && new Autopilot({ member: this, ports, discovery: options.discovery })
@@ -110,7 +110,7 @@ export class Group implements MemberStatus {
     const quorumOf = (voters: number): number =>
       voters - (this.ordering.states?.faultyAmong(voters) ?? Math.floor((voters - 1) / 2))
     this.health = new Health({
-      selfId: parts.raftId,
+      selfId: data.raftId,
       ports,
       timing,
       peers: this.peers,
@@ -161,7 +161,7 @@ export class Group implements MemberStatus {
       isSignedFor(this.configuration.clusterId, frame, ports.signatures ?? nodeSignatures)
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
-      parts,
+      data,
       ports,
       timing,
       sizes,
@@ -202,7 +202,7 @@ export class Group implements MemberStatus {
         failed: (error) => this.fail(error),
       },
     })
-    this.replay = parts.journal && this.checkReplay(parts.journal)
+    this.replay = data.journal && this.checkReplay(data.journal)
     this.interruptions = new InterruptedCalls({
       memberStatus: this,
       ports,
@@ -211,9 +211,9 @@ export class Group implements MemberStatus {
       health: this.health,
       file: options.interruptedCalls,
       timeoutMs: options.callTimeoutMs,
-      isRecorded: (call) => parts.journal?.digestOf(call) !== undefined,
+      isRecorded: (call) => data.journal?.digestOf(call) !== undefined,
       // On BFT an entry is applied before it is written to the log.
-      replayIndex: this.ordering.isBft && parts.isFounded !== true ? Infinity : parts.log.lastIndex(),
+      replayIndex: this.ordering.isBft && data.isFounded !== true ? Infinity : data.log.lastIndex(),
       configuration: () => this.configuration,
       faultyAmong: (voters) => this.ordering.states?.faultyAmong(voters) ?? 0,
       quorumOf,
@@ -231,7 +231,7 @@ export class Group implements MemberStatus {
     )
     if (machine !== undefined) ports.observer?.loaded(machine)
     this.stored = new StoredState({
-      parts,
+      data,
       ports,
       sizes,
       space: options.disk,
@@ -259,10 +259,10 @@ export class Group implements MemberStatus {
       ports,
       memberStatus: this,
       intervalMs: options.scrubIntervalMs,
-      state: parts.state,
+      state: data.state,
       damage: this.damage,
       isReadable: () => !this.stopped && this.flusher.isIntact,
-      logs: () => [parts.log, this.ordering.voteLog].filter((log) => log !== undefined),
+      logs: () => [data.log, this.ordering.voteLog].filter((log) => log !== undefined),
       mendFiles: (mended) => {
         this.draws.mendShares(() => mended('shares'))
         return options.mendFiles(() => this.flusher.durable, mended)
@@ -390,7 +390,7 @@ export class Group implements MemberStatus {
   }
 
   private checkReplay(journal: CallJournal): ReplayCheck {
-    const { log, isRebuilding = false } = this.parts
+    const { log, isRebuilding = false } = this.data
     const replay = new ReplayCheck({
       journal,
       logger: this.options.ports.logger,
@@ -416,9 +416,9 @@ export class Group implements MemberStatus {
     this.space.tick()
     this.ordering.start()
     this.divergence.start()
-    if (this.parts.isFounded !== true) this.catchUp.start()
+    if (this.data.isFounded !== true) this.catchUp.start()
     this.modules.review()
-    if (this.applier.machine === undefined) this.snapshots.fetch(this.parts.position.index)
+    if (this.applier.machine === undefined) this.snapshots.fetch(this.data.position.index)
   }
 
   get isLeader(): boolean {
@@ -453,7 +453,7 @@ export class Group implements MemberStatus {
 
   /** This member's raft id. */
   get selfId(): number {
-    return this.parts.raftId
+    return this.data.raftId
   }
 
   /** This member's state; undefined while it is repaired from a peer. */
@@ -474,7 +474,7 @@ export class Group implements MemberStatus {
 
   private activity(): Activity {
     const { machine, ordering } = this
-    const { log } = this.parts
+    const { log } = this.data
     // On BFT, commits wait for the vote log, and entries are written afterwards.
     const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
     const isHeld = this.space.mustWait() || this.stored.isHeldForRepair
@@ -520,7 +520,7 @@ export class Group implements MemberStatus {
   private ticked(lateMs: number): void {
     const { ports, timing, links } = this.options
     const electionMs = timing.electionTicks * timing.tickMs
-    if (this.parts.log.failure !== undefined) this.fail(this.parts.log.failure)
+    if (this.data.log.failure !== undefined) this.fail(this.data.log.failure)
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
     this.space.tick()
@@ -540,7 +540,7 @@ export class Group implements MemberStatus {
     this.methodCounts.report(ports.metrics)
     const isQuiet = this.applier.tick()
     this.divergence.tick(isQuiet)
-    if (isQuiet) this.parts.log.rest()
+    if (isQuiet) this.data.log.rest()
     if (!this.stopped) this.stored.reclaim(isQuiet)
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
@@ -636,13 +636,13 @@ export class Group implements MemberStatus {
 
   /** The member table changed. Ids only rise: a table whose next id is above this node's id, but without this node, has removed it. */
   private configured(index: number, term: number): void {
-    const { configuration, parts } = this
+    const { configuration, data } = this
     this.options.directory.applied(index, configuration)
     this.options.events.configured({ index, term, configuration })
     this.peers.relink()
     this.changed()
     this.ordering.wake()
-    if (configuration.nextId <= parts.raftId || memberById(configuration, parts.raftId) !== undefined) return
+    if (configuration.nextId <= data.raftId || memberById(configuration, data.raftId) !== undefined) return
     this.fail(new NitroError('Removed', `${this.selfName} was removed from the cluster`))
   }
 
@@ -708,8 +708,8 @@ export class Group implements MemberStatus {
     await this.interruptions.idle()
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()
-    await this.parts.state.close()
-    await this.parts.log.close()
-    await this.parts.journal?.close()
+    await this.data.state.close()
+    await this.data.log.close()
+    await this.data.journal?.close()
   }
 }

@@ -13,7 +13,7 @@ import { takeMessages } from './inbox.ts'
 import type { InboxParts } from './inbox.ts'
 import { LogWriter } from './log-writer.ts'
 import { Outbox } from './outbox.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import type { StateView } from '../data/state-checks.ts'
 import { decodeConfiguration } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -29,7 +29,7 @@ import { Participation } from './participation.ts'
 import { Proposer } from './proposer.ts'
 
 export interface RaftOptions {
-  readonly parts: GroupParts
+  readonly data: MemberData
   readonly ports: ReplicaPorts
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
@@ -77,11 +77,11 @@ export class RaftOrdering implements Ordering, InboxParts {
 
   constructor(options: RaftOptions) {
     this.options = options
-    const { events, health, parts, peers, ports, proposals, memberStatus, timing } = options
-    const { log, machine, position } = parts
+    const { events, health, data, peers, ports, proposals, memberStatus, timing } = options
+    const { log, machine, position } = data
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
-    this.core = makeCore(parts, ports, timing, options.newestSnapshot)
+    this.core = makeCore(data, ports, timing, options.newestSnapshot)
     const outbox = new Outbox(
       (to, channel, frame) => peers.sendParts(to, channel, frameKinds.raft, frame),
       (to) => this.core.reportUnreachable(to),
@@ -138,7 +138,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   get selfId(): number {
-    return this.options.parts.raftId
+    return this.options.data.raftId
   }
 
   get isLeader(): boolean {
@@ -174,8 +174,8 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   start(): void {
-    const { parts, peers, ports, timing } = this.options
-    const { log, raftId } = parts
+    const { data, peers, ports, timing } = this.options
+    const { log, raftId } = data
     ports.observer?.opened({ raftId, log, core: this.core })
     peers.relink()
     this.driver.start(this.writer)
@@ -187,7 +187,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (voters.length === 1 && voters[0] === raftId) this.core.campaign()
     // A new cluster has no leader to wait for either. The cluster id selects one founder to campaign, which avoids
     // split votes.
-    else if (parts.isFounded && voters[(clusterId[0] ?? 0) % voters.length] === raftId)
+    else if (data.isFounded && voters[(clusterId[0] ?? 0) % voters.length] === raftId)
       this.firstElectionTicks = timing.electionTicks
   }
 
@@ -302,7 +302,7 @@ export class RaftOrdering implements Ordering, InboxParts {
    */
   private openElection(): void {
     this.firstElectionTicks--
-    if (this.term === this.options.parts.position.term) this.core.campaign()
+    if (this.term === this.options.data.position.term) this.core.campaign()
   }
 
   /**

@@ -12,7 +12,7 @@ import { hasSkipped, isSamePlace } from '../interruptions/report.ts'
 import type { Report } from '../interruptions/report.ts'
 import type { WasmCompiler } from '../modules/index.ts'
 import { Interruption } from '../ports/interrupter.ts'
-import type { CallJournal } from '../replay/call-journal.ts'
+import type { CallJournal } from '../data/call-journal.ts'
 import type { SurvivorOptions, SurvivorPorts } from './options.ts'
 
 export interface ReplayParts {

@@ -9,7 +9,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { CallObserver, CallOutcome, MethodCall } from '../../../execution/index.ts'
-import type { CallJournal } from './call-journal.ts'
+import type { CallJournal } from '../data/call-journal.ts'
 
 export interface ReplayCheckOptions {
   readonly journal: CallJournal

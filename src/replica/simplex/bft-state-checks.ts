@@ -33,7 +33,7 @@ export class BftStateChecks extends StateSearch {
   private readonly checkpoints: Checkpoints
   private readonly everyMs: number
 
-  constructor({ events, parts, peers, ports, sizes, memberStatus, viewHere }: RaftOptions, order: OrderingParts) {
+  constructor({ events, data, peers, ports, sizes, memberStatus, viewHere }: RaftOptions, order: OrderingParts) {
     const { batches, voterSet, neededFrom, submit, tell, term, tip } = order
     super({
       ports,
@@ -50,7 +50,7 @@ export class BftStateChecks extends StateSearch {
       viewHere,
       everyMs: this.everyMs,
       send: (to, frame) => {
-        events.peerFetches(to, Math.max(this.checkpoints.neededFrom, parts.log.firstIndex() - 1))
+        events.peerFetches(to, Math.max(this.checkpoints.neededFrom, data.log.firstIndex() - 1))
         tell(to, frame)
       },
       end: () => {
@@ -60,7 +60,7 @@ export class BftStateChecks extends StateSearch {
       },
       propose: () => {
         if (!batches.lacksMark) return
-        submit(makeBatch(undefined, term() + viewsAllowed, ports.random.u32(), parts.raftId, ports.crypto))
+        submit(makeBatch(undefined, term() + viewsAllowed, ports.random.u32(), data.raftId, ports.crypto))
       },
       damaged: (error) => {
         // Otherwise the state is being replaced already.

@@ -13,7 +13,7 @@ import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../..
 import { decodeCertificate, decodeNote, encodeCertificate, encodeNote } from '../../../consensus/simplex/index.ts'
 import type { Base, Note } from '../../../consensus/simplex/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import { openVoteLog } from '../data/vote-log-files.ts'
 import type { VoteLogLocation, VoteLogPorts } from '../data/vote-log-files.ts'
 
@@ -42,7 +42,7 @@ interface NotePosition {
 }
 
 /** Returns the initial base of a member that has not taken part in consensus yet; undefined if it has. */
-export function foundingOf({ log, machine, position }: GroupParts, clusterId: string): Base | undefined {
+export function foundingOf({ log, machine, position }: MemberData, clusterId: string): Base | undefined {
   const isNew = log.lastIndex() === log.firstIndex() - 1 && machine?.appliedIndex === log.lastIndex()
   if (!isNew) return undefined
   const { index, term } = position

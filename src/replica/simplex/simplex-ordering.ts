@@ -92,8 +92,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   constructor(options: SimplexOrderingOptions) {
     super()
     this.options = options
-    const { parts, peers, ports, proposals, timing } = options
-    const { machine, position, raftId } = parts
+    const { data, peers, ports, proposals, timing } = options
+    const { machine, position, raftId } = data
     this.delayMs = (timing.electionTicks * timing.tickMs) / 2
     this.voterSet = new VoterSet(position.configuration, {
       ...options,
@@ -148,7 +148,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       metrics: ports.metrics,
       readState: (context, index) => options.events.readState(context, index),
     })
-    this.finalLog = new FinalLog(parts.log, ports.scheduler, {
+    this.finalLog = new FinalLog(data.log, ports.scheduler, {
       written: (recoveryPoint) => this.writer?.reached(recoveryPoint),
       failed: (error) => options.events.failed(error),
     })
@@ -264,11 +264,11 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   private async open(): Promise<void> {
     const { options } = this
-    const { events, parts, ports } = options
+    const { events, data, ports } = options
     await this.voterSet.open()
     await this.evidenceStore.load()
     const { epochs } = this.voterSet
-    const first = foundingOf(parts, latin1(this.configuration.clusterId))
+    const first = foundingOf(data, latin1(this.configuration.clusterId))
     const founding = first && (epochs.baseOf(epochs.newest) ?? first)
     const { notes, remembered } = await Notes.open(ports, options, founding)
     if (this.isStopped) return notes.close()
@@ -280,12 +280,12 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.batches.restoreRecent(remembered.recent)
     for (const bytes of remembered.batches) this.batches.restore(bytes)
     // Replay the entries that the log has and the state lacks. A damaged state may have been replaced meanwhile.
-    const applied = Math.max(parts.machine?.appliedIndex ?? parts.position.index, this.stateTransfer.installedAt ?? 0)
+    const applied = Math.max(data.machine?.appliedIndex ?? data.position.index, this.stateTransfer.installedAt ?? 0)
     const entries = this.finalLog.entriesFrom(applied + 1)
-    this.committer.index = Math.max(this.committer.index, parts.log.lastIndex())
+    this.committer.index = Math.max(this.committer.index, data.log.lastIndex())
     if (entries.length > 0) events.apply({ entries })
     // A newly admitted member needs a state before it can follow consensus.
-    if (parts.machine?.appliedIndex === 0) events.needState(1)
+    if (data.machine?.appliedIndex === 0) events.needState(1)
     else this.instance.resume(remembered.base, remembered.notes)
     this.ticker.start()
   }
@@ -410,7 +410,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (!this.committer.run()) return
     this.stateTransfer.reset()
     const again = core.chain.isCaughtUp
-      ? this.own.resubmit(this.batches.expire(core.finalView, this.options.parts.raftId), core.view)
+      ? this.own.resubmit(this.batches.expire(core.finalView, this.options.data.raftId), core.view)
       : []
     if (again.length > 0) this.submit(core, again)
     this.wake()

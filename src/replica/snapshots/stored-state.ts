@@ -11,7 +11,7 @@ import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import { Compactor } from '../data/compaction.ts'
 import { Flusher } from '../data/flusher.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Health } from '../health/health.ts'
@@ -30,7 +30,7 @@ export interface StoredStateOptions {
   readonly sizes: ReplicaSizes
   /** An empty machine that reads its blocks through the function given. */
   readonly newMachine: (readBlock: BlockReader) => Machine
-  readonly parts: GroupParts
+  readonly data: MemberData
   readonly space: DiskSpace
   readonly applier: Applier
   readonly peers: Peers
@@ -71,24 +71,24 @@ export class StoredState {
 
   constructor(options: StoredStateOptions) {
     this.options = options
-    const { applier, failed, newMachine, ordering, parts, peers, ports, sizes } = options
-    this.compactor = new Compactor(parts.log, sizes, failed)
-    this.flusher = new Flusher(parts.machine, parts.position, parts.state, ports, sizes, {
+    const { applier, failed, newMachine, ordering, data, peers, ports, sizes } = options
+    this.compactor = new Compactor(data.log, sizes, failed)
+    this.flusher = new Flusher(data.machine, data.position, data.state, ports, sizes, {
       flushed: () => this.flushed(),
       failed,
       diskFull: (error) => void options.space.retryWithRoom(error, () => this.flushAgain()).catch(failed),
       atBoundary: () => applier.atBoundary,
-      rewrite: () => (parts.state.keepsGarbage ? undefined : this.reclaimer.rewrite()),
+      rewrite: () => (data.state.keepsGarbage ? undefined : this.reclaimer.rewrite()),
     })
-    this.reclaimer = new Reclaimer({ space: options.space, state: parts.state, flusher: this.flusher, sizes, failed })
+    this.reclaimer = new Reclaimer({ space: options.space, state: data.state, flusher: this.flusher, sizes, failed })
     this.damage = new StateDamage(ports, () => this.backgroundRepair.reset())
     const connected = (): readonly number[] =>
-      options.members().filter((id) => id !== parts.raftId && peers.connected(id))
+      options.members().filter((id) => id !== data.raftId && peers.connected(id))
     this.snapshots = new Snapshots({
       ports,
-      selfId: parts.raftId,
+      selfId: data.raftId,
       flusher: this.flusher,
-      state: parts.state,
+      state: data.state,
       newMachine,
       send: (to, channel, kind, payload) => peers.send(to, channel, kind, payload),
       sendChunk: (to, frame) => peers.sendParts(to, 'bulk', frameKinds.snapshotChunk, frame),
@@ -111,11 +111,11 @@ export class StoredState {
     this.holds = new LogHolds({
       ports,
       sizes,
-      log: parts.log,
+      log: data.log,
       connected: (id) => peers.connected(id),
       matchOf: (id) => (ordering.isBft ? undefined : ordering.view().progress(id)?.match),
     })
-    this.ownState = new OwnState({ ports, state: parts.state, snapshots: this.snapshots, newMachine })
+    this.ownState = new OwnState({ ports, state: data.state, snapshots: this.snapshots, newMachine })
     this.exchange = new StateExchange({
       ports,
       applier,
@@ -123,7 +123,7 @@ export class StoredState {
       snapshots: this.snapshots,
       exchanged: (machine, repaired, chosenFrom) => {
         if (machine.appliedIndex >= this.restoringTo) this.restoringTo = 0
-        parts.machine = undefined
+        data.machine = undefined
         options.exchanged(machine, repaired, chosenFrom)
         this.damage.replaced()
       },
@@ -136,8 +136,7 @@ export class StoredState {
       memberStatus: options.memberStatus,
       health: options.health,
       snapshots: this.snapshots,
-      peerDelays: () =>
-        ordering.states?.delaysFor(parts.state.kv.fileUsage.liveBytes) ?? { betweenMs: 0, prepareMs: 0 },
+      peerDelays: () => ordering.states?.delaysFor(data.state.kv.fileUsage.liveBytes) ?? { betweenMs: 0, prepareMs: 0 },
       obstacle: () => this.obstacleToRepair(),
       resumeApplying: () => applier.resume(),
       failed: (why) => this.damage.repairFailed(why),
@@ -148,9 +147,9 @@ export class StoredState {
     this.snapshots.tick()
     this.ownState.tick()
     this.holds.tick()
-    const { parts, space } = this.options
+    const { data, space } = this.options
     // Moving a damaged block would take the state out of use, so garbage stays for as long as there is room.
-    parts.state.keepsGarbage = this.damage.readError !== undefined && space.level === 'ok'
+    data.state.keepsGarbage = this.damage.readError !== undefined && space.level === 'ok'
     if (this.damage.found !== undefined && this.flusher.isIntact) this.backgroundRepair.tick()
   }
 
@@ -165,9 +164,9 @@ export class StoredState {
   }
 
   private obstacleToRepair(): string | undefined {
-    const { isMemoryShort, isShort, mayShare, parts, space } = this.options
+    const { isMemoryShort, isShort, mayShare, data, space } = this.options
     if (!mayShare()) return 'the states of the members differ'
-    const fits = this.snapshots.isReceiving || parts.state.kv.fileUsage.liveBytes <= space.spareBytes
+    const fits = this.snapshots.isReceiving || data.state.kv.fileUsage.liveBytes <= space.spareBytes
     return fits && !isShort() && !isMemoryShort() ? undefined : 'disk or memory has no room for a second state'
   }
 
@@ -199,7 +198,7 @@ export class StoredState {
   /** Gives room back to the disk. Call it at each tick; `isQuiet` says that no entry was applied since the last one. */
   reclaim(isQuiet: boolean): void {
     if (this.restoringTo > 0 || !this.flusher.isIntact) return
-    if (!this.options.parts.state.keepsGarbage) this.reclaimer.tick(isQuiet)
+    if (!this.options.data.state.keepsGarbage) this.reclaimer.tick(isQuiet)
     // A peer that held the log back at the last flush may have caught up since.
     if (isQuiet) this.compactLog(this.compactableIndex)
   }
@@ -217,7 +216,7 @@ export class StoredState {
 
   /** Fetches the state from a peer, because it is damaged here. */
   repair(reason: unknown): Promise<void> {
-    this.options.parts.machine = undefined
+    this.options.data.machine = undefined
     const repaired = this.exchange.repair(reason)
     this.backgroundRepair.reset()
     return repaired
@@ -225,9 +224,9 @@ export class StoredState {
 
   /** Drops the state from memory, and with `fromDisk` also from the disk, to make room for that of a peer. */
   async drop(fromDisk: boolean): Promise<void> {
-    const { applier, parts } = this.options
+    const { applier, data } = this.options
     while (!applier.atBoundary) await applier.boundary()
-    parts.machine = undefined
+    data.machine = undefined
     if (this.hasMachine) await this.exchange.fetchAnew()
     else await this.exchange.idle()
     // A snapshot that was complete already may have taken the place of the state.
@@ -237,19 +236,19 @@ export class StoredState {
   }
 
   private async flushAgain(): Promise<void> {
-    const { parts, reopened } = this.options
-    if (parts.state.kv.mustReopen) {
-      await this.exchange.whileDetached(() => parts.state.kv.reopen())
+    const { data, reopened } = this.options
+    if (data.state.kv.mustReopen) {
+      await this.exchange.whileDetached(() => data.state.kv.reopen())
       reopened()
     }
     await this.flusher.repeat()
   }
 
   private flushed(): void {
-    const { applier, parts, ports } = this.options
+    const { applier, data, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    const acknowledgedIndex = Math.max(applier.acknowledgedIndex, parts.position.index)
+    const acknowledgedIndex = Math.max(applier.acknowledgedIndex, data.position.index)
     this.compactableIndex = Math.min(this.flusher.durable.index, acknowledgedIndex)
     this.compactLog(this.compactableIndex)
   }
@@ -261,9 +260,9 @@ export class StoredState {
   }
 
   private compactLog(done: number): void {
-    const { ordering, parts, sizes, space } = this.options
+    const { ordering, data, sizes, space } = this.options
     // Entries that are held for peers must not make the disk short.
-    const mayHold = parts.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
+    const mayHold = data.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
     this.compactor.run(done, mayHold ? Math.min(this.neededByPeers, ordering.neededFrom) : Infinity)
   }
 }

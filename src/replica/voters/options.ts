@@ -1,7 +1,7 @@
 /** The dependencies of the code that assigns votes among discovered replicas. */
 import type { Ordering } from '../commands/ordering.ts'
 import type { Flusher } from '../data/flusher.ts'
-import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberData } from '../data/member-data.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
 import type { CatchUp } from '../health/catch-up.ts'
 import type { Health } from '../health/health.ts'
@@ -19,7 +19,7 @@ export interface RunningMember extends MemberStatus {
   readonly catchUp: CatchUp
   readonly flusher: Flusher
   readonly draws: MemberDraws
-  readonly parts: GroupParts
+  readonly data: MemberData
 }
 
 /** What discovery knows about this replica. */

@@ -52,12 +52,12 @@ export class StatusExchange {
   }
 
   absences(): readonly Absence[] {
-    const { ordering, parts, peers } = this.member
+    const { ordering, data, peers } = this.member
     return this.others
       .filter((id) => !peers.hasSession(id))
       .map((id) => {
         const peer = this.peer(id)
-        peer.absentAfterIndex ??= Math.max(parts.log.lastIndex(), ordering.commitIndex)
+        peer.absentAfterIndex ??= Math.max(data.log.lastIndex(), ordering.commitIndex)
         return { id, lastIndex: peer.absentAfterIndex }
       })
   }

@@ -13,7 +13,7 @@ import { ShareFile } from '../../../src/replica/draws/share-file.ts'
 import { ReportFile } from '../../../src/replica/interruptions/report-file.ts'
 import { readMembership, writeMembership } from '../../../src/replica/members/membership-file.ts'
 import { MoveFile } from '../../../src/replica/members/move-file.ts'
-import { CallJournal } from '../../../src/replica/replay/call-journal.ts'
+import { CallJournal } from '../../../src/replica/data/call-journal.ts'
 import { openEpochs, saveEpochs } from '../../../src/replica/simplex/epochs-file.ts'
 import { Evidence } from '../../../src/replica/simplex/evidence.ts'
 import {

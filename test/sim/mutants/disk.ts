@@ -115,7 +115,7 @@ export const disk: readonly Mutant[] = [
       {
         file: 'src/replica/snapshots/stored-state.ts',
         find: 'this.compactor.run(done, ',
-        replace: 'this.compactor.run(this.options.parts.log.lastIndex(), ',
+        replace: 'this.compactor.run(this.options.data.log.lastIndex(), ',
       },
     ],
     breaks: ['state survives crashes'],

@@ -2,7 +2,7 @@
 import type { Mutant } from './mutant.ts'
 
 const check = 'src/replica/replay/replay-check.ts'
-const journal = 'src/replica/replay/call-journal.ts'
+const journal = 'src/replica/data/call-journal.ts'
 
 /** Broken journals and checks. */
 export const replay: readonly Mutant[] = [

@@ -1,10 +1,10 @@
 import type { Machine } from '../../../execution/index.ts'
 import type { DurableLog, StateDirectory } from '../../storage/index.ts'
-import type { CallJournal } from '../replay/call-journal.ts'
+import type { CallJournal } from './call-journal.ts'
 import type { DurablePosition } from './flusher.ts'
 
 /** The result of opening a member's data directory: its id, log, state database and loaded state machine. */
-export interface GroupParts {
+export interface MemberData {
   readonly raftId: number
   readonly log: DurableLog
   readonly state: StateDirectory
