@@ -9,6 +9,7 @@
  * Membership is fixed during an epoch. A block with a membership change ends the epoch. View numbers continue in the
  * next one.
  */
+import { faultyOf } from '../../base/index.ts'
 
 /** A member's id in the log; never 0. */
 export type MemberId = number
@@ -129,10 +130,7 @@ export function quorumOf(members: number): number {
   return members - faultyOf(members)
 }
 
-/** Returns f, the number of members that may be Byzantine or down: fewer than a third. */
-export function faultyOf(members: number): number {
-  return Math.floor((members - 1) / 3)
-}
+export { faultyOf }
 
 /** The index of the block after this one. */
 export function nextIndexOf({ index, batches }: Block): number {

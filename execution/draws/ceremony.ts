@@ -2,7 +2,7 @@
  * The replicated state of the distributed key generation for draws (the random beacon): which members hold a share of
  * the key, and the progress of the current round. These are plain values and are stored with their field names.
  */
-import { emptyBytes, equalBytes, sharedKeyBytes } from '../../base/index.ts'
+import { emptyBytes, equalBytes, faultyOf, sharedKeyBytes } from '../../base/index.ts'
 import type { EnterStatement, HoldStatement, RevealStatement, SealedDealing, Verdict } from '../format/draw-codec.ts'
 
 /** The members among which a key is shared. */
@@ -115,7 +115,7 @@ export function holdersNeeded(committee: Committee): number {
 }
 
 export function faultyAmong(members: readonly number[]): number {
-  return Math.floor((members.length - 1) / 3)
+  return faultyOf(members.length)
 }
 
 /** The public key in commitments. */

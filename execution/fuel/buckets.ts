@@ -5,7 +5,7 @@
  * Some commands may overdraw an empty bucket. The overdraft is counted apart, so that no debt blocks them, and is
  * repaid first, so that it adds nothing to the rate.
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, faultyOf } from '../../base/index.ts'
 import type { FuelOrder, FuelReport } from '../format/fuel-codec.ts'
 import type { Makers } from './makers.ts'
 
@@ -49,7 +49,7 @@ export class Buckets {
   }
 
   private get faulty(): number {
-    return Math.max(0, Math.floor((this.makers.members.length - 1) / 3))
+    return Math.max(0, faultyOf(this.makers.members.length))
   }
 
   /** The fuel of each member per second, which is also the size of its bucket; 0 for no limit. */

@@ -1,5 +1,5 @@
 /** The handlers of the built-in cluster program, for settings, fuel and reports of shortages. None of them takes a revision. */
-import { NitroError, decodeValue, emptyBytes, encodeValue } from '../../base/index.ts'
+import { NitroError, decodeValue, emptyBytes, encodeValue, faultyOf } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { checkedChanges, decodeShortageReport } from '../format/cluster-codec.ts'
@@ -75,7 +75,7 @@ function reportDistrusted(
   if (isRelayed && (confirmed.includes(shortage.member) || !members.some(({ name }) => name === shortage.member)))
     return
   const others = members.filter(({ name }) => name !== shortage.member && confirmed.includes(name))
-  const isBelieved = !isRelayed && others.length >= Math.floor((members.length - 1) / 3)
+  const isBelieved = !isRelayed && others.length >= faultyOf(members.length)
   space.shortages.report(isBelieved ? shortage : harmless(shortage), leases.logTime, !isRelayed)
 }
 

@@ -2,6 +2,7 @@
  * Combines the statuses of the members of a BFT cluster, for the command line and the dashboard. A member's word counts
  * for that member only. A claim about the cluster or about another member needs f + 1 members, of which one is honest.
  */
+import { faultyOf } from '../../base/index.ts'
 import type { NodeStatus, ProvenLie } from './admin.ts'
 
 export interface BftSummary {
@@ -41,7 +42,7 @@ export function largestGroup<T>(items: readonly T[], keyOf: (item: T) => unknown
 
 /** `statuses` has one checked status for each member that answered, under a name that the member has not chosen. */
 export function summarizeBft(statuses: readonly NodeStatus[], members: number): BftSummary {
-  const tolerated = Math.max(0, Math.floor((members - 1) / 3))
+  const tolerated = Math.max(0, faultyOf(members))
   // If fewer members have answered, the facts on which they agree are still the best ones to show.
   const enough = Math.max(1, Math.min(tolerated + 1, statuses.length))
   const reached = (of: (status: NodeStatus) => number | undefined): number => {

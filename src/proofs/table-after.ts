@@ -1,5 +1,5 @@
 /** Applies a signed change to the member table of a BFT cluster, and refuses changes that would make it unsafe. */
-import { NitroError, equalBytes } from '../../base/index.ts'
+import { NitroError, equalBytes, faultyOf } from '../../base/index.ts'
 import { isMemberName, memberByName, removedMax, wasRemoved } from './member-table.ts'
 import type { Configuration, Member } from './member-table.ts'
 import { membersMax } from './signed-change.ts'
@@ -68,7 +68,7 @@ function checkSize(before: number, staying: number, after: number): void {
       ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, several in one change if need be`
       : after > membersMax
         ? `${after} members are more than ${membersMax}`
-        : staying <= 2 * Math.floor((before - 1) / 3)
+        : staying <= 2 * faultyOf(before)
           ? `of ${before} members, only ${staying} would stay. Exchange them one after the other`
           : undefined
   if (why !== undefined) throw new NitroError('UnsafeMembershipChange', why, { details: { members: after } })

@@ -7,7 +7,15 @@
  * read at different revisions. Other reads are compared, and retried if the answers differ because the data is
  * changing.
  */
-import { ByteReader, ByteWriter, NitroError, capabilities, equalBytes, isNitroError } from '../../../base/index.ts'
+import {
+  ByteReader,
+  ByteWriter,
+  NitroError,
+  capabilities,
+  equalBytes,
+  faultyOf,
+  isNitroError,
+} from '../../../base/index.ts'
 import { checkCommand, decodeRangeArgs, encodeRangeArgs, encodeTxnArgs } from '../../../execution/codec.ts'
 import type { Consistency, Engine } from '../../api/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
@@ -45,7 +53,7 @@ export class Agreement implements CommandChannel, QueryChannel {
     checkSettings(settings)
     const { endpoints, ports, timeoutMs } = settings
     this.settings = settings
-    this.needed = Math.floor((endpoints.length - 1) / 3) + 1
+    this.needed = faultyOf(endpoints.length) + 1
     const common = { ...ports, defaultTimeoutMs: timeoutMs, channel: this }
     this.logins = new MemberLogins(settings, this.needed)
     this.commands = new CommandSession({ ...common, caller: () => this.logins.principal })

@@ -5,7 +5,7 @@
  * earlier epoch could forge receipts for it. So every node is asked: on each new connection, when a receipt names a newer
  * epoch, and at intervals. The history only grows, and the signer stores its newest epoch for the next process.
  */
-import { Fields, NitroError, asNitroError, equalBytes, messageOf } from '../../../base/index.ts'
+import { Fields, NitroError, asNitroError, equalBytes, faultyOf, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { isUrl, normalEndpoint } from '../../../net/index.ts'
 import { Epochs } from '../../proofs/member-history.ts'
@@ -65,7 +65,7 @@ export class LightClient {
 
   /** How many members may be Byzantine. Without a history, any number may. */
   get faulty(): number {
-    return this.known === undefined ? Infinity : Math.floor((this.known.votersOf().length - 1) / 3)
+    return this.known === undefined ? Infinity : faultyOf(this.known.votersOf().length)
   }
 
   /** Why no history is trusted, for each node. */

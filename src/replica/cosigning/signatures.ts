@@ -1,5 +1,5 @@
 /** What the signatures of a co-signed command cover, and when they are enough. */
-import { ByteWriter } from '../../../base/index.ts'
+import { ByteWriter, faultyOf } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
 import type { CosignedCommand } from '../../../execution/index.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -18,5 +18,5 @@ export function cosignedText(crypto: Crypto, clusterId: Uint8Array, command: Cos
 
 /** f + 1: so many members include an honest one. */
 export function signersNeeded({ members }: Configuration): number {
-  return Math.floor((members.length - 1) / 3) + 1
+  return faultyOf(members.length) + 1
 }
