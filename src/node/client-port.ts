@@ -319,13 +319,13 @@ export class ClientPort {
 
   /** Sends one message. If too many bytes are unsent, the node reads nothing from this client for a while. */
   send(kind: number, payload: Uint8Array): void {
-    this.options.replica.group?.replay?.beforeSend()
+    this.options.replica.group?.parts.replay?.beforeSend()
     if (!this.isClosed) this.sent(this.session.send(kind, payload))
   }
 
   /** As {@link send}, but the caller may reuse the payload's memory afterwards. */
   sendCopy(kind: number, payload: Uint8Array): void {
-    this.options.replica.group?.replay?.beforeSend()
+    this.options.replica.group?.parts.replay?.beforeSend()
     if (!this.isClosed) this.sent(this.session.sendCopy(kind, payload))
   }
 

@@ -5,7 +5,7 @@
  * joining one, or from disk. It then runs as a `Group` until it is closed or hits a fatal error. Peer links exist from
  * the start; commands and reads fail with `NotBootstrapped` until there is a group.
  */
-import { NitroError, asNitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
+import { NitroError, asNitroError, faultyOf, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import { signedBatchesFlag } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
 import type { OtherEnd, Session } from '../../net/index.ts'
@@ -22,7 +22,6 @@ import { PeerBans } from './members/peer-bans.ts'
 import { AddressBook } from './members/address-book.ts'
 import { Bootstrap, askToJoin } from './members/formation.ts'
 import { AlarmFile } from './divergence/alarm-file.ts'
-import { mendSmallFiles } from './scrub/small-files.ts'
 import { Group } from './group/group.ts'
 import type { MemberData } from './data/member-data.ts'
 import { ReportFile } from './interruptions/report-file.ts'
@@ -87,7 +86,7 @@ export class Replica {
   private readonly moveFile: MoveFile
   /** Set while this node is a member without `discover`. */
   private moves: Moves | undefined
-  private readonly interruptedCalls: ReportFile
+  private readonly reportFile: ReportFile
 
   /**
    * Opens the data directory and begins to form, join or run. Throws `InvalidArgument`, `IdentityLost`, `LogDamaged`,
@@ -136,7 +135,7 @@ export class Replica {
     this.alarmFile = new AlarmFile(ports, options.dataDir)
     this.moveFile = new MoveFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
-    this.interruptedCalls = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
+    this.reportFile = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
     const signing: Pick<LinkProofs, 'sign' | 'verify'> = {
       sign: (message) => dataDirectory.keys.pair.sign(message),
       verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
@@ -208,7 +207,7 @@ export class Replica {
     if (identity.stage === 'member') {
       await this.alarmFile.load()
       if (this.discovery === undefined) await this.moveFile.load()
-      if (this.options.programs.length > 0) await this.interruptedCalls.read()
+      if (this.options.programs.length > 0) await this.reportFile.read()
       const data = await this.dataDirectory.openMember()
       if (this.discovery !== undefined) void this.links.holdUntil(this.discovery.lookForOriginal())
       this.run(data)
@@ -290,28 +289,18 @@ export class Replica {
     const { name, incarnation } = this.dataDirectory.identity
     const directory = new AddressBook(name, incarnation, data.position)
     this.beganWithState = data.isFounded === true || (data.machine?.appliedIndex ?? 0) > 0
+    const { alarmFile, discovery, reportFile } = this
     this.group = new Group(data, {
-      selfName: this.options.name,
+      settings: this.options,
       startId: this.startId,
       ports: this.ports,
-      timing: this.options.timing,
-      watchMemory: this.options.watchMemory,
-      acceptChangedResults: this.options.acceptChangedResults === true,
-      callTimeoutMs: this.options.callTimeoutMs,
-      scrubIntervalMs: this.options.scrubIntervalMs,
-      mendFiles: (table, mended) => mendSmallFiles(this.dataDirectory, table, mended),
-      interruptedCalls: this.interruptedCalls,
-      sizes: this.options.sizes,
+      dataDirectory: this.dataDirectory,
+      addressBook: directory,
       links: this.links,
       keys: () => this.publicKeys(),
+      hasSigned: (member, message, signature) => this.hasSigned(member, message, signature),
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
-      loadModules: this.ports.loadModules,
-      home: this,
-      alarmFile: this.alarmFile,
-      disk: this.dataDirectory.space,
-      directory,
-      discovery: this.discovery,
-      newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
+      partInputs: { alarmFile, reportFile, discovery, loadModules: this.ports.loadModules },
       events: {
         configured: (copy) => {
           this.dataDirectory.membership.remember(copy)
@@ -365,7 +354,7 @@ export class Replica {
       return
     }
     // Only `Removed` is final: a peer that lags behind may not know this member yet, but a member that the log removed stays removed.
-    const faulty = this.simplex?.faultyOf(this.group.configuration.members.length) ?? 0
+    const faulty = this.group.ordering.isBft ? faultyOf(this.group.configuration.members.length) : 0
     if (error.code === 'Removed' && this.refusals.count('Removed') > faulty) this.fatal(error)
   }
 
@@ -432,7 +421,7 @@ export class Replica {
     if (group === undefined) return ''
     if (group.autopilot?.waitingFor) return group.autopilot.waitingFor
     if (!group.catchUp.isDone) return 'not caught up yet'
-    return group.draws.awaitsShare ? 'waiting for a share of the key of draws' : ''
+    return group.parts.draws.awaitsShare ? 'waiting for a share of the key of draws' : ''
   }
 
   /** What this node waits for before it can serve; empty when it can. */
@@ -444,7 +433,7 @@ export class Replica {
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (group.snapshots.isReceiving && group.leaderId !== 0) return 'receiving a snapshot'
-    if (!group.modules.areReady) return 'preparing the deployed programs'
+    if (!group.parts.modules.areReady) return 'preparing the deployed programs'
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }
 
@@ -477,7 +466,7 @@ export class Replica {
   get ready(): boolean {
     const { group } = this
     if (group === undefined || this.ending !== undefined) return false
-    return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0 && group.modules.areReady
+    return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0 && group.parts.modules.areReady
   }
 
   /** Resolves at the next change of role, leader, members or readiness. */

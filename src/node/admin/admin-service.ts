@@ -138,11 +138,11 @@ export class AdminService {
       }
       case 'chooseState': {
         const { signed } = params
-        await this.group.divergence.choose(text(params, 'name'), isBytes(signed) ? signed : undefined)
+        await this.group.parts.divergence.choose(text(params, 'name'), isBytes(signed) ? signed : undefined)
         return null
       }
       case 'skipCall':
-        return this.group.interruptions.approve({
+        return this.group.parts.interruptions.approve({
           index: wholeNumber(params, 'index'),
           position: wholeNumber(params, 'position'),
         })
@@ -238,7 +238,7 @@ export class AdminService {
     // The code is that of every other change without a signature.
     if (ordering.isBft && isForLearner) throw noLearners(operators > 0 ? 'PermissionDenied' : undefined)
     const takeOut: typeof ordering.change = (plan) =>
-      group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
+      group.parts.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
     switch (method) {
       case 'addMember':
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
@@ -259,7 +259,7 @@ export class AdminService {
         return null
       case 'newDrawKey':
         group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.want }))
-        await group.draws.renew(isBytes(params['signed']) ? params['signed'] : undefined)
+        await group.parts.draws.renew(isBytes(params['signed']) ? params['signed'] : undefined)
         return null
       case 'transferLeadership':
         return ordering.transfer(optionalText(params, 'to'))
@@ -283,7 +283,8 @@ export class AdminService {
 
   /** Signs the choice of a member's state with this node's own key. Returns undefined on Raft, which needs no signature. */
   signChoice(name: string): Uint8Array | undefined {
-    const { configuration, divergence, ordering } = this.group
+    const { configuration, ordering } = this.group
+    const { divergence } = this.group.parts
     if (!ordering.isBft) return undefined
     const choice = { member: text({ name }, 'name'), timeMs: divergence.choices.nextTimeMs }
     return signChoice(configuration.clusterId, choice, (bytes) => this.replica.dataDirectory.keys.pair.sign(bytes))
@@ -349,8 +350,6 @@ export class AdminService {
     const quorum = group?.ordering.quorumStatus
     const operators = group?.ordering.operators?.map(({ name, key }) => ({ name, key: hex(key) }))
     const certificateEndMs = this.certificateEndMs()
-    const draws = group?.draws.status()
-    const divergence = group?.divergence.status
     const backupStatus = this.backupStatus()
     const methods = group?.methodCounts.list() ?? []
     return {
@@ -388,8 +387,7 @@ export class AdminService {
       ...(quorum === undefined ? {} : { quorum }),
       ...(operators === undefined ? {} : { operators }),
       ...(methods.length === 0 ? {} : { methods }),
-      ...(draws === undefined ? {} : { draws }),
-      ...(divergence === undefined ? {} : { divergence }),
+      ...group?.partStatus(),
       ...(backupStatus === undefined ? {} : { backup: backupStatus }),
       ...resourceStatus(replica),
     }

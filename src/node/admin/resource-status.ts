@@ -1,19 +1,17 @@
-/** Gathers the part of a node's status that shows trouble coming: the state's size, disk, memory and damage. */
+/** Gathers the part of a node's status that shows trouble coming: the state's size, disk and memory. */
 import type { Machine } from '../../../execution/index.ts'
 import type { NodeStatus, SpaceStatus } from '../../api/index.ts'
 import { memberByName } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
 
-type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory' | 'scrub'>
+type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory'>
 
 export function resourceStatus({ group, dataDirectory, ports }: Replica): ResourceStatus {
   const { freeBytes, totalBytes } = dataDirectory.space
-  const scrub = group?.scrubber.status
   return {
     ...(group?.machine === undefined ? {} : { space: spaceStatus(group.machine, group) }),
     ...(totalBytes === Infinity ? {} : { disk: { freeBytes, totalBytes } }),
     ...(ports.memory === undefined ? {} : { memory: ports.memory.usage() }),
-    ...(scrub === undefined ? {} : { scrub }),
   }
 }
 

@@ -431,7 +431,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
 
   private async catchUp(options: RequestOptions | undefined): Promise<void> {
     // No read barrier passes then, and the operator must be able to log in to skip the call.
-    if (this.options.replica.group?.interruptions.blocksCluster === true) return
+    if (this.options.replica.group?.parts.interruptions.blocksCluster === true) return
     await this.owner.query('auth', 'status', emptyBytes, options)
   }
 

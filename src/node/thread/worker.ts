@@ -28,7 +28,7 @@ async function open(): Promise<Opened> {
   channel.handle({ report })
   channel.beforeFlush = () => {
     // As for a client, the outcomes of calls are in the journal before anybody learns of them.
-    node.replica.group?.replay?.beforeSend()
+    node.replica.group?.parts.replay?.beforeSend()
     channel.send('position', node.position(), node.auth.enabled)
     flushResults()
     if (!isReportDue) return

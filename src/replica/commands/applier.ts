@@ -142,14 +142,19 @@ export class Applier {
     if (!this.scheduled) this.run()
   }
 
+  /** Whether no entry was applied since the last tick, and none is open. */
+  get isQuiet(): boolean {
+    const { machine } = this
+    return machine?.appliedIndex === this.tickedIndex && this.atBoundary && machine.damage === undefined
+  }
+
   /** Called periodically. If no entry was applied since the last call, releases memory and returns true. */
   tick(): boolean {
-    const { machine } = this
+    const { isQuiet, machine } = this
     if (machine === undefined || !this.atBoundary || machine.damage !== undefined) return false
-    const isIdle = machine.appliedIndex === this.tickedIndex
     this.tickedIndex = machine.appliedIndex
-    if (isIdle) machine.rest()
-    return isIdle
+    if (isQuiet) machine.rest()
+    return isQuiet
   }
 
   /** Resumes applying after `mustWait`, or after a machine was installed or a module became ready. */

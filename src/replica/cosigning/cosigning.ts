@@ -23,6 +23,8 @@ import { Wakeup } from '../../waiting/index.ts'
 import type { CosigningPorts } from '../commands/ordering.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { Cosigner } from './cosigner.ts'
 import type { CosignCheck, CosignerOptions } from './cosigner.ts'
 import { decodeCosignFrame, encodeCosignFrame } from './frames.ts'
@@ -43,7 +45,17 @@ interface Collection {
 /** How long the others may still sign once only f of them, who may all be Byzantine, have not answered. */
 const afterRefusalsMs = 2_000
 
-export class Cosigning {
+/** Undefined on Raft. */
+export function cosigningOf(
+  { failed, memberStatus, ordering, peers, ports }: MemberContext,
+  divergence: { readonly refusal: NitroError | undefined },
+): Cosigning | undefined {
+  const options = { memberStatus, ports, peers, refusal: () => divergence.refusal, damaged: failed }
+  return ordering.cosigning && new Cosigning({ ...ordering.cosigning, ...options })
+}
+
+export class Cosigning implements MemberPart {
+  readonly frames: FrameHandlers = { [memberFrames.cosign]: (from, payload) => this.message(from, payload) }
   private readonly options: CosigningOptions
   private readonly cosigner: Cosigner
   private readonly collections = new Map<number, Collection>()
@@ -154,12 +166,12 @@ export class Cosigning {
     collection.wakeup.notify()
   }
 
-  linkLost(peer: number): void {
+  linkChanged(peer: number, isUp: boolean): void {
+    if (isUp) return
     for (const id of this.collections.keys()) this.answered(id, peer, { refusal: 'its link was lost' })
   }
 
-  /** To be called when the member has halted. */
-  stop(): void {
+  halt(): void {
     for (const { wakeup } of this.collections.values()) wakeup.notify()
   }
 }

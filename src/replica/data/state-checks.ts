@@ -16,8 +16,6 @@ export interface StateChecks {
   readonly neededFrom: number
   /** The least time between two checkpoints, and a generous time for the digest of a state of this size. */
   delaysFor(stateBytes: number): { readonly betweenMs: number; readonly prepareMs: number }
-  /** Returns how many Byzantine members a cluster of this size tolerates. */
-  faultyAmong(members: number): number
   /**
    * Chooses the peer and index from which to fetch a state at `minIndex` or above. Returns undefined until the correct
    * digest is known.

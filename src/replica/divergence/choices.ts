@@ -77,12 +77,12 @@ export class Choices {
   }
 
   private isAuthorized(choice: Choice): boolean {
-    const { isOwnSignature, ordering, ports } = this.options
+    const { hasSigned, memberStatus, ordering, ports } = this.options
     if (!ordering.isBft) return true
     const text = choiceText(ordering.configuration.clusterId, choice)
     const { loneOperator: operator } = ordering
     if (operator !== undefined && (ports.keys ?? nodeKeys).verify(operator, text, choice.signature)) return true
-    return isOwnSignature(text, choice.signature)
+    return hasSigned(memberStatus.selfName, text, choice.signature)
   }
 }
 

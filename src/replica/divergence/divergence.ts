@@ -11,6 +11,8 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { DivergenceStatus } from '../../api/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { FrameHandlers, MemberPart, PartStatus } from '../part/member-part.ts'
 import type { AlarmRecord } from './alarm-file.ts'
 import { Choices } from './choices.ts'
 import { Comparison } from './comparison.ts'
@@ -29,7 +31,12 @@ const patienceMs = 1_000
 const stopWithinMs = 1_000
 const warnEveryMs = 60_000
 
-export class Divergence {
+export class Divergence implements MemberPart {
+  readonly frames: FrameHandlers = {
+    [frameKinds.divergence]: (from, payload) => this.message(from, payload),
+    // Members of older releases send only their hashes.
+    [frameKinds.hash]: (from, payload) => this.exchange.noted(from, decodeHashNote(payload)),
+  }
   readonly calls: RecentCalls = new RecentCalls()
   readonly choices: Choices
   /** The error for requests; undefined without an alarm. */
@@ -70,13 +77,18 @@ export class Divergence {
     return this.options.file.record
   }
 
-  get status(): DivergenceStatus | undefined {
+  status(): PartStatus | undefined {
+    const divergence = this.alarmStatus
+    return divergence && { divergence }
+  }
+
+  private get alarmStatus(): DivergenceStatus | undefined {
     const { alarm, choice, stage } = this.record
     return alarm && { ...alarm, chosen: stage === 'closed' ? '' : (choice?.member ?? '') }
   }
 
   /** Whether applying has to wait. A state that is fetched must not be older than the one that it replaces. */
-  get mustWait(): boolean {
+  mustWait(): boolean {
     return this.source !== undefined || this.isStopping
   }
 
@@ -93,11 +105,12 @@ export class Divergence {
 
   // ---- events
 
-  applied(machine: Machine): void {
-    this.exchange.applied(machine)
+  applied(): void {
+    const { machine } = this.options.memberStatus
+    // A flush or another part may have found damage since the entry was applied.
+    if (machine !== undefined && machine.damage === undefined) this.exchange.applied(machine)
   }
 
-  /** Another machine is in place. `chosenFrom` is set if it was fetched from a chosen member. */
   stateReplaced(machine: Machine, chosenFrom: number | undefined): void {
     const { alarm, stage } = this.record
     const isChosen = chosenFrom !== undefined && chosenFrom === this.source
@@ -114,13 +127,8 @@ export class Divergence {
     this.exchange.repeatFor(peer)
   }
 
-  /** Takes the hash note of an older member. Throws `MalformedFrame`. */
-  note(from: number, payload: Uint8Array): void {
-    this.exchange.noted(from, decodeHashNote(payload))
-  }
-
   /** Throws `MalformedFrame`. */
-  message(from: number, payload: Uint8Array): void {
+  private message(from: number, payload: Uint8Array): void {
     const frame = decodeFrame(payload)
     if (frame.type === 'report') this.reported(from, frame)
     else if (frame.type === 'ask') this.exchange.repeatFor(from)
@@ -141,17 +149,20 @@ export class Divergence {
     ports.logger.warn({ peer: peers.nameOf(from), index, program, method }, 'a member reports that its state differs')
   }
 
-  /** `isQuiet` says that no entry was applied since the last tick, and that none is open. */
-  tick(isQuiet: boolean): void {
+  async idle(): Promise<void> {
+    await this.options.file.written
+  }
+
+  tick(): void {
     const { exchange } = this
     const { halted, machine } = this.options.memberStatus
     if (halted) return
     const nowMs = this.options.ports.clock.monotonicMs()
-    if (isQuiet && machine !== undefined) exchange.paused(machine, nowMs)
+    if (this.options.applier.isQuiet && machine !== undefined) exchange.paused(machine, nowMs)
     this.giveUpInterruptedCall()
     exchange.ask(nowMs, this.record.alarm !== undefined)
     if (!exchange.hasNews && this.doubt === undefined) return
-    if (!this.mustWait) this.judge(nowMs)
+    if (!this.mustWait()) this.judge(nowMs)
     this.enforce()
     exchange.hasNews = false
     exchange.report(this.record, this.source !== undefined)
@@ -160,9 +171,9 @@ export class Divergence {
   // ---- the alarm
 
   private electorate(): Electorate {
-    const { memberStatus, ordering, quorumOf } = this.options
+    const { faultyAmong, memberStatus, ordering, quorumOf } = this.options
     const { voters } = ordering.configuration.confState
-    const faulty = ordering.states?.faultyAmong(voters.length) ?? 0
+    const faulty = faultyAmong(voters.length)
     return { selfId: memberStatus.selfId, voters, quorum: quorumOf(voters.length), faulty }
   }
 
@@ -209,13 +220,13 @@ export class Divergence {
 
   /** Stops only once alarm and state are durable: the next start must neither stop again nor run the call again. */
   private async stop(alarm: Alarm): Promise<void> {
-    const { failed, file, memberStatus, resumed, stored } = this.options
+    const { applier, failed, file, memberStatus, stored } = this.options
     this.isStopping = true
     file.update({ hasStopped: true })
     const isDurable = (await file.written) && (await stored.flusher.flushAll())
     this.isStopping = false
     if (isDurable) failed(alarmError('StateDiverged', memberStatus.selfName, { ...alarm, chosen: '' }))
-    else resumed()
+    else applier.resume()
   }
 
   private logAlarm(): void {
@@ -230,13 +241,13 @@ export class Divergence {
 
   /** Makes the member behave as its record says. */
   private enforce(): void {
-    const { health, interrupt, memberStatus, ports, stored } = this.options
-    const { status, refusal: before } = this
+    const { health, interruptRequests, memberStatus, ports, stored } = this.options
+    const { alarmStatus: status, refusal: before } = this
     const { selfName } = memberStatus
     // While others serve, the error must be one after which clients of every release try again.
     this.refusal =
       status && alarmError(this.servingQuorum().length > 0 ? 'Unavailable' : 'StateDiverged', selfName, status)
-    if (before === undefined && this.refusal !== undefined) interrupt(this.refusal)
+    if (before === undefined && this.refusal !== undefined) interruptRequests(this.refusal)
     health.set('divergence', status && describeAlarm(selfName, status))
     ports.metrics.set('nitrostate_server_state_diverged', status === undefined ? 0 : 1)
     if (status !== undefined && !this.mayShareState) stored.snapshots.stopSending()
@@ -297,7 +308,7 @@ export class Divergence {
 
   /** Begins, redirects or ends the fetching of the chosen state. */
   private fetchChosen(): void {
-    const { memberStatus, ordering, peers, resumed, stored } = this.options
+    const { applier, memberStatus, ordering, peers, stored } = this.options
     const { alarm, choice, stage } = this.record
     const source = alarm !== undefined && stage === 'pending' ? peers.idOf(choice?.member ?? '') : undefined
     if (source === this.source) return
@@ -305,6 +316,6 @@ export class Divergence {
     // The state must contain every call that may differ, so that neither member runs it again after a restart.
     const minIndex = Math.max(ordering.commitIndex, memberStatus.machine?.appliedIndex ?? 0, alarm?.index ?? 0)
     stored.snapshots.fetchChosen(source, minIndex)
-    if (source === undefined) resumed()
+    if (source === undefined) applier.resume()
   }
 }

@@ -7,6 +7,11 @@ import type { MemberSender } from '../members/peers.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { Cosigning } from '../cosigning/cosigning.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
+import { documentsOf } from './machine-documents.ts'
 import { CosignedFolder } from './cosigned-folder.ts'
 import type { CosignedFolderOptions } from './cosigned-folder.ts'
 import { FoldVerifier } from './fold-verifier.ts'
@@ -32,7 +37,29 @@ export interface FoldsOptions {
 
 const measureEveryMs = 1_000
 
-export class Folds {
+/** Undefined if there is no `folding` port. `cosigning` is undefined on Raft. */
+export function foldsOf(
+  { failed, memberStatus, ordering, peers, ports }: MemberContext,
+  cosigning: Cosigning | undefined,
+): Folds | undefined {
+  const { folding } = ports
+  if (folding === undefined) return undefined
+  return new Folds({
+    memberStatus,
+    ports,
+    folding,
+    documents: () => documentsOf(memberStatus.machine),
+    timing: folding.timing,
+    bft: cosigning && { cosigning, peers },
+    voters: () => memberStatus.configuration.confState.voters,
+    send: (to, channel, payload) => peers.send(to, channel, frameKinds.fold, payload),
+    propose: (method, args) => ordering.proposeOwn('nitro documents', method, args),
+    damaged: failed,
+  })
+}
+
+export class Folds implements MemberPart {
+  readonly frames: FrameHandlers = { [frameKinds.fold]: (from, payload) => this.message(from, payload) }
   private readonly options: FoldsOptions
   private readonly leader: FoldLeader
   private readonly verifier: FoldVerifier
@@ -48,7 +75,6 @@ export class Folds {
     this.cosigned = options.bft && new CosignedFolder({ ...options, ...options.bft })
   }
 
-  /** Called periodically. */
   tick(): void {
     if (this.cosigned === undefined) this.leader.tick()
     else this.cosigned.tick()
@@ -72,8 +98,8 @@ export class Folds {
     this.leader.applied(index)
   }
 
-  linkLost(peer: number): void {
-    this.leader.linkLost(peer)
+  linkChanged(peer: number, isUp: boolean): void {
+    if (!isUp) this.leader.linkLost(peer)
   }
 
   /** Handles a peer's verification request or response. Throws `MalformedFrame`. */
@@ -87,7 +113,7 @@ export class Folds {
       .then((answer) => this.options.send(from, 'control', encodeFoldResponse(answer)))
   }
 
-  stop(): void {
+  halt(): void {
     this.options.folding.close()
   }
 }

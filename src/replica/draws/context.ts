@@ -126,10 +126,10 @@ export class DrawsContext {
 
   /** Tells whether a text is signed with the key of the cluster's only operator, with this member's, or with neither. */
   signerOf(text: Uint8Array, signature: Uint8Array): 'operator' | 'self' | undefined {
-    const { home, ordering } = this.options
+    const { dataDirectory, ordering } = this.options
     const { keys = nodeKeys } = this.ports
     if (ordering.loneOperator !== undefined && keys.verify(ordering.loneOperator, text, signature)) return 'operator'
-    return keys.verify(home.dataDirectory.keys.pair.publicKeys, text, signature) ? 'self' : undefined
+    return keys.verify(dataDirectory.keys.pair.publicKeys, text, signature) ? 'self' : undefined
   }
 
   /** Reads the draws state. Returns undefined while this member has no state or has halted. */
@@ -139,7 +139,7 @@ export class DrawsContext {
     try {
       return look(machine.draws)
     } catch (error) {
-      this.options.damaged(error)
+      this.options.failed(error)
       return undefined
     }
   }
@@ -169,7 +169,7 @@ export class DrawsContext {
    * are idempotent.
    */
   submit(method: Statement, fields: ValueMap): Promise<void> {
-    const { pair } = this.options.home.dataDirectory.keys
+    const { pair } = this.options.dataDirectory.keys
     const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
     const { cosigning } = this.options
     if (method === 'settle' && cosigning !== undefined) return cosigning.run(method, args, cosignMs)

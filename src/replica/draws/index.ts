@@ -48,7 +48,7 @@ export class DrawsRuntime {
   constructor(options: DrawsOptions, sharing: Sharing) {
     const context = new DrawsContext(options, sharing)
     this.context = context
-    this.own = new OwnShares(context, new ShareFile(options.ports.files, options.home.options.dataDir))
+    this.own = new OwnShares(context, new ShareFile(options.ports.files, options.dataDirectory.options.dataDir))
     this.signer = new Signer(context, this.own)
     this.collector = new Collector(context, this.signer)
     this.batcher = new Batcher(context, this.collector)

@@ -4,9 +4,10 @@
  */
 import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
 import { decodeResult, drawMethods } from '../../../execution/index.ts'
-import type { DrawsStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks, Query } from '../commands/hooks.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { FrameHandlers, MemberPart, PartStatus } from '../part/member-part.ts'
 import { DrawsRuntime } from './index.ts'
 import type { DrawsOptions } from './options.ts'
 import { checkStatement, notFromMember } from './statements.ts'
@@ -14,7 +15,9 @@ import { checkStatement, notFromMember } from './statements.ts'
 /** How long a missing share keeps a member from being ready. Dealings that keep failing must not stop all service. */
 const shareWaitMs = 30_000
 
-export class MemberDraws implements BuiltinHooks {
+export class MemberDraws implements BuiltinHooks, MemberPart {
+  /** A frame that arrives before the port is open is dropped, and its sender retries. */
+  readonly frames: FrameHandlers = { [frameKinds.draws]: (from, payload) => this.runtime?.message(from, payload) }
   private readonly options: DrawsOptions
   private readonly ownCommands = new WeakSet<Uint8Array>()
   private loading: Promise<DrawsRuntime> | undefined
@@ -87,8 +90,8 @@ export class MemberDraws implements BuiltinHooks {
     this.runtime?.mendShares(mended)
   }
 
-  /** To be called once a tick. */
-  tick(isCaughtUp: boolean): void {
+  tick(): void {
+    const isCaughtUp = this.options.catchUp.isDone
     if (isCaughtUp && !this.isBegun) this.hasSeenNoDraws = true
     if (isCaughtUp && this.lacksShare) this.lackingSinceMs ??= this.options.ports.clock.monotonicMs()
     else this.lackingSinceMs = undefined
@@ -96,17 +99,8 @@ export class MemberDraws implements BuiltinHooks {
     else if (this.loading === undefined && this.isBegun) this.loaded().catch(() => undefined)
   }
 
-  /** To be called after each entry. */
   applied(): void {
     this.runtime?.applied()
-  }
-
-  /**
-   * Handles a peer's message. Throws `MalformedFrame`. A message that arrives before the port is open is dropped, and
-   * its sender retries.
-   */
-  message(from: number, payload: Uint8Array): void {
-    this.runtime?.message(from, payload)
   }
 
   /** On BFT a statement counts if it is in its author's batch, so no client may submit one, not even a copy. */
@@ -119,9 +113,9 @@ export class MemberDraws implements BuiltinHooks {
   /** BFT voters leave the author to the machine, because their own tables of members may lag. */
   checkCommand(method: number, args: Uint8Array): void {
     if (this.options.ordering.isBft) return
-    const { home, peers, memberStatus } = this.options
+    const { peers, memberStatus } = this.options
     const hasSigned = (id: number, text: Uint8Array, signature: Uint8Array): boolean =>
-      home.hasSigned(peers.nameOf(id), text, signature)
+      this.options.hasSigned(peers.nameOf(id), text, signature)
     checkStatement(
       { cluster: memberStatus.configuration.clusterId, leaderId: memberStatus.leaderId, hasSigned },
       method,
@@ -160,13 +154,14 @@ export class MemberDraws implements BuiltinHooks {
   }
 
   /** Undefined until the cluster has used draws. */
-  status(): DrawsStatus | undefined {
-    return this.runtime?.status()
+  status(): PartStatus | undefined {
+    const draws = this.runtime?.status()
+    return draws && { draws }
   }
 
-  /** To be called when the member has halted. Resolves when nothing is written any more. A member that was removed erases its share. */
-  async stop(isRemoved: boolean): Promise<void> {
+  /** A member that was removed erases its share. */
+  async idle(reason: NitroError | undefined): Promise<void> {
     const runtime = await this.loading?.catch(() => undefined)
-    await runtime?.stop(isRemoved)
+    await runtime?.stop(reason?.code === 'Removed')
   }
 }

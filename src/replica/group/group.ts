@@ -3,9 +3,9 @@
  * links.
  *
  * A write passes through this file from `intake` to `applied` (see `docs/ARCHITECTURE.md`). Each step has a file of its
- * own; this file only connects them.
+ * own; this file only connects them. The duties beside this core are listed in `parts.ts`.
  */
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import { NitroError, faultyOf, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { CallObserver, Machine, ProgramSet, SignedFrame } from '../../../execution/index.ts'
 import { nodeSignatures } from '../../storage/index.ts'
@@ -13,18 +13,12 @@ import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
 import { isSignedFor } from '../commands/frames.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
-import { Cosigning } from '../cosigning/cosigning.ts'
-import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
-import { MemberDraws } from '../draws/member-draws.ts'
 import { CatchUp } from '../health/catch-up.ts'
 import { Health } from '../health/health.ts'
 import type { Activity } from '../health/stalls.ts'
 import { MethodCounts } from '../methods/method-counts.ts'
 import { MethodMonitor } from '../methods/method-monitor.ts'
-import { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
-import { modulesOf } from '../modules/member-modules.ts'
-import type { MemberModules } from '../modules/member-modules.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -32,29 +26,26 @@ import type { Flusher } from '../data/flusher.ts'
 import { zeroTotals, setGauges, setRoleGauges } from './gauges.ts'
 import type { MemberData } from '../data/member-data.ts'
 import type { GroupOptions } from './group-options.ts'
-import { Divergence } from '../divergence/divergence.ts'
 import { Intake } from '../commands/intake.ts'
 import type { PeerChannel } from '../members/links.ts'
 import { EventLoopLag } from '../ports/event-loop-lag.ts'
-import { dispatchPeerMessage } from './peer-messages.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
-import type { CallJournal } from '../data/call-journal.ts'
-import { ReplayCheck } from '../replay/replay-check.ts'
 import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import { StreamReads } from '../commands/stream-reads.ts'
-import { Scrubber } from '../scrub/scrubber.ts'
 import type { StateDamage } from '../snapshots/state-damage.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
-import { MemberSpace } from '../space/member-space.ts'
-import { Autopilot } from '../voters/autopilot.ts'
 import { Watches } from '../watch/watches.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import { PartList } from '../part/part-list.ts'
+import type { PartStatus } from '../part/member-part.ts'
+import { type Parts, createParts, optionalFrames } from './parts.ts'
 
 export class Group implements MemberStatus {
   readonly ordering: Ordering
@@ -65,27 +56,16 @@ export class Group implements MemberStatus {
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly applier: Applier
-  readonly divergence: Divergence
-  readonly interruptions: InterruptedCalls
   readonly watches: Watches
-  /** Undefined on Raft. */
-  readonly cosigning: Cosigning | undefined
-  /** Undefined if there is no `folding` port. */
-  readonly folds: Folds | undefined
-  readonly draws: MemberDraws
-  readonly modules: MemberModules
   readonly methodCounts: MethodCounts = new MethodCounts()
-  readonly space: MemberSpace
-  readonly scrubber: Scrubber
-  /** Undefined if this member keeps no call journal. */
-  readonly replay: ReplayCheck | undefined
-  readonly autopilot: Autopilot | undefined
   readonly peers: Peers
   readonly data: MemberData
+  readonly parts: Parts
+  private readonly partList: PartList
   private readonly options: GroupOptions
   private readonly streamReads: StreamReads
   private readonly stored: StoredState
-  private readonly callObservers: CallObserver[] = []
+  private readonly callObservers: readonly CallObserver[]
   private readonly signal = new ChangeSignal()
   private readonly reported = zeroTotals()
   private leader = 0
@@ -98,25 +78,22 @@ export class Group implements MemberStatus {
   constructor(data: MemberData, options: GroupOptions) {
     this.data = data
     this.options = options
-    const { ports, timing, sizes } = options
+    const { addressBook, dataDirectory, ports, settings } = options
+    const { sizes, timing } = settings
     const { machine } = data
     const { clock, scheduler } = ports
-    this.peers = new Peers(options.links, options.directory)
-    this.autopilot = options.discovery && new Autopilot({ member: this, ports, discovery: options.discovery })
+    this.peers = new Peers(options.links, addressBook)
     const monitor = new MethodMonitor(ports, this.methodCounts)
-    this.callObservers.push(monitor)
     this.lateness = new EventLoopLag(clock)
     this.leaderlessSinceMs = clock.monotonicMs()
-    const quorumOf = (voters: number): number =>
-      voters - (this.ordering.states?.faultyAmong(voters) ?? Math.floor((voters - 1) / 2))
     this.health = new Health({
       selfId: data.raftId,
       ports,
       timing,
       peers: this.peers,
       configuration: () => this.configuration,
-      faultyAmong: (voters) => this.ordering.states?.faultyAmong(voters),
-      quorumOf,
+      faultyAmong: this.faultyAmong,
+      quorumOf: this.quorumOf,
       activity: () => this.activity(),
       changed: () => this.changed(),
     })
@@ -126,7 +103,7 @@ export class Group implements MemberStatus {
       health: this.health,
       barrier: (waiter) => this.barrier(waiter),
       changed: () => {
-        if (this.catchUp.isDone) this.replay?.caughtUp()
+        if (this.catchUp.isDone) this.parts.replay?.caughtUp()
         this.changed()
       },
     })
@@ -144,19 +121,18 @@ export class Group implements MemberStatus {
         failed: (error) => this.fail(error),
         interrupted: (call, interruption) => {
           monitor.interrupted(call)
-          this.interruptions.interrupted(call, interruption)
+          this.parts.interruptions.interrupted(call, interruption)
         },
         mustWait: () =>
-          this.divergence.mustWait ||
-          this.interruptions.mustWait ||
+          this.parts.divergence.mustWait() ||
+          this.parts.interruptions.mustWait() ||
           this.stored.mustWait ||
-          this.replay?.mustWait() === true ||
-          this.space.mustWait(),
+          this.parts.replay?.mustWait() === true ||
+          this.parts.space.mustWait(),
       },
       ports.interrupter,
     )
     this.applier.machine = machine
-    machine?.observeCalls(this.callObservers)
     const isSigned = (frame: SignedFrame): boolean =>
       isSignedFor(this.configuration.clusterId, frame, ports.signatures ?? nodeSignatures)
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
@@ -173,20 +149,20 @@ export class Group implements MemberStatus {
       admit: (command, owner, tag) => this.intake.admit(command, owner, tag),
       check: (command) => void this.intake.check(command),
       isSigned,
-      isStateInDoubt: () => this.divergence.isInDoubt,
+      isStateInDoubt: () => this.parts.divergence.isInDoubt,
       newestSnapshot: () => this.flusher.newestSnapshot(),
       viewHere: () => this.stored.viewHere(),
       barrier: (waiter) => this.barrier(waiter),
       signal: this.signal,
       events: {
         turn: () => {
-          this.space.turn()
+          this.parts.space.turn()
           this.intake.turn()
         },
         apply: (run) => this.applier.push(run),
         statusChanged: (status) => this.statusChanged(status),
         readState: (context, index) => {
-          if (isOwnContext(context, options.startId)) this.interruptions.readConfirmed(index)
+          if (isOwnContext(context, options.startId)) this.parts.interruptions.readConfirmed(index)
           this.reads.answered(context, index)
         },
         sendSnapshot: (to) => this.snapshots.start(to),
@@ -202,24 +178,6 @@ export class Group implements MemberStatus {
         failed: (error) => this.fail(error),
       },
     })
-    this.replay = data.journal && this.checkReplay(data.journal)
-    this.interruptions = new InterruptedCalls({
-      memberStatus: this,
-      ports,
-      peers: this.peers,
-      applier: this.applier,
-      health: this.health,
-      file: options.interruptedCalls,
-      timeoutMs: options.callTimeoutMs,
-      isRecorded: (call) => data.journal?.digestOf(call) !== undefined,
-      // On BFT an entry is applied before it is written to the log.
-      replayIndex: this.ordering.isBft && data.isFounded !== true ? Infinity : data.log.lastIndex(),
-      configuration: () => this.configuration,
-      faultyAmong: (voters) => this.ordering.states?.faultyAmong(voters) ?? 0,
-      quorumOf,
-    })
-    this.callObservers.push(this.interruptions)
-    machine?.controlCalls(this.interruptions)
     this.reads = new ReadBarrier(
       {
         readIndex: (context) => this.ordering.readIndex(context),
@@ -234,19 +192,19 @@ export class Group implements MemberStatus {
       data,
       ports,
       sizes,
-      space: options.disk,
-      newMachine: options.newMachine,
+      space: dataDirectory.space,
+      newMachine: (readBlock) => dataDirectory.newMachine(readBlock),
       applier: this.applier,
       peers: this.peers,
       health: this.health,
       memberStatus: this,
-      isMemoryShort: () => this.space.isMemoryShort,
+      isMemoryShort: () => this.parts.space.isMemoryShort,
       members: () => this.configuration.members.map((member) => member.id),
       ordering: this.ordering,
       isShort: () =>
-        options.disk.level !== 'ok' ||
+        dataDirectory.space.level !== 'ok' ||
         this.machine?.space.shortages.all.some(({ member }) => member === this.selfName) === true,
-      mayShare: () => this.divergence.mayShareState,
+      mayShare: () => this.parts.divergence.mayShareState,
       exchanged: (next, repaired, chosenFrom) => this.exchanged(next, repaired, chosenFrom),
       reopened: () => {
         this.resumeWithMachine()
@@ -255,84 +213,15 @@ export class Group implements MemberStatus {
       },
       failed: (error) => this.fail(error),
     })
-    this.scrubber = new Scrubber({
-      ports,
-      memberStatus: this,
-      intervalMs: options.scrubIntervalMs,
-      state: data.state,
-      damage: this.damage,
-      isReadable: () => !this.stopped && this.flusher.isIntact,
-      logs: () => [data.log, this.ordering.voteLog].filter((log) => log !== undefined),
-      mendFiles: (mended) => {
-        this.draws.mendShares(() => mended('shares'))
-        return options.mendFiles(() => this.flusher.durable, mended)
-      },
+    this.parts = createParts(this.context(), options.partInputs)
+    this.partList = new PartList(this.parts.all, {
+      [frameKinds.snapshotChunk]: (from, payload) => this.snapshots.chunk(from, payload),
+      [frameKinds.snapshotControl]: (from, payload) => this.snapshots.control(from, payload),
+      [frameKinds.health]: (from, payload) => this.health.reports.receive(from, payload),
     })
-    this.space = new MemberSpace({
-      memberStatus: this,
-      ports,
-      watchMemory: options.watchMemory,
-      ordering: this.ordering,
-      disk: options.disk,
-      health: this.health,
-      stored: this.stored,
-      peers: this.peers,
-      configuration: () => options.directory.configuration,
-      quorumOf,
-      submitFirst: (command, owner) => {
-        this.proposals.submitFirst(command, owner)
-        this.ordering.wake()
-      },
-      refuseRequests: (error) => {
-        this.proposals.failWaiting(error)
-        this.reads.failAll(error)
-      },
-      resumed: () => this.applier.resume(),
-      failed: (error) => this.fail(error),
-    })
-    this.divergence = new Divergence({
-      memberStatus: this,
-      ports,
-      peers: this.peers,
-      ordering: this.ordering,
-      health: this.health,
-      stored: this.stored,
-      file: options.alarmFile,
-      interruptions: this.interruptions,
-      quorumOf,
-      isOwnSignature: (text, signature) => options.home.hasSigned(this.selfName, text, signature),
-      interrupt: (refusal) => this.interruptRequests(refusal),
-      resumed: () => this.applier.resume(),
-      failed: (error) => this.fail(error),
-    })
-    this.callObservers.push(this.divergence.calls)
-    const { cosigning } = this.ordering
-    this.cosigning =
-      cosigning &&
-      new Cosigning({
-        ...cosigning,
-        memberStatus: this,
-        ports,
-        peers: this.peers,
-        refusal: () => this.divergence.refusal,
-        damaged: (error) => this.fail(error),
-      })
-    this.draws = new MemberDraws({
-      memberStatus: this,
-      ports,
-      peers: this.peers,
-      ordering: this.ordering,
-      cosigning: this.cosigning,
-      home: options.home,
-      submit: (command, owner) => this.intake.submit(command, owner, 0),
-      barrier: (waiter) => this.barrier(waiter),
-      damaged: (error) => this.fail(error),
-    })
-    this.modules = modulesOf(this, ports, {
-      load: options.loadModules,
-      changed: () => this.changed(),
-      failed: (error) => this.fail(error),
-    })
+    this.callObservers = [monitor, ...this.partList.callObservers]
+    machine?.observeCalls(this.callObservers)
+    machine?.controlCalls(this.parts.interruptions)
     this.streamReads = new StreamReads({
       clock,
       scheduler,
@@ -347,13 +236,13 @@ export class Group implements MemberStatus {
       ports,
       hooks: {
         streams: this.streamReads,
-        draws: this.draws,
-        modules: this.modules,
+        draws: this.parts.draws,
+        modules: this.parts.modules,
         cluster: this.ordering.clusterHooks ?? {},
       },
-      deployed: this.modules,
+      deployed: this.parts.modules,
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
-      refusal: () => this.divergence.refusal,
+      refusal: () => this.parts.divergence.refusal,
       isBft: this.ordering.isBft,
       isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
@@ -361,63 +250,62 @@ export class Group implements MemberStatus {
       wake: () => this.ordering.wake(),
       failed: (error) => this.fail(error),
     })
-    const documents = (): ReturnType<typeof documentsOf> => documentsOf(this.machine)
     this.watches = new Watches({
       clock,
       scheduler,
       source: () => this.machine,
-      documents,
+      documents: () => documentsOf(this.machine),
       gate: () => this.machine?.gate,
-      refusal: () => this.divergence.refusal,
+      refusal: () => this.parts.divergence.refusal,
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })
-    const { folding } = ports
-    this.folds =
-      folding &&
-      new Folds({
-        memberStatus: this,
-        ports,
-        folding,
-        documents,
-        timing: folding.timing,
-        bft: this.cosigning && { cosigning: this.cosigning, peers: this.peers },
-        voters: () => this.configuration.confState.voters,
-        send: (to, channel, payload) => this.peers.send(to, channel, frameKinds.fold, payload),
-        propose: (method, args) => this.ordering.proposeOwn('nitro documents', method, args),
-        damaged: (error) => this.fail(error),
-      })
   }
 
-  private checkReplay(journal: CallJournal): ReplayCheck {
-    const { log, isRebuilding = false } = this.data
-    const replay = new ReplayCheck({
-      journal,
-      logger: this.options.ports.logger,
-      // A member with an alarm serves nothing, and must come up for the choice of a state.
-      acceptsChanges: this.options.acceptChangedResults || this.options.alarmFile.record.alarm !== undefined,
-      isSkipped: (call) => this.interruptions.isSkipped(call),
-      isRebuilding,
-      lastIndex: this.ordering.isBft ? Infinity : log.lastIndex(),
-      appliedIndex: () => this.machine?.appliedIndex ?? 0,
-      appliedByPeers: () => this.health.appliedByPeers,
-      // A log that was never compacted is replayed from its beginning if the state is lost.
-      obsoleteIndex: () => (log.firstIndex() === 2 ? 0 : this.flusher.durable.index),
-      resume: () => this.applier.resume(),
+  private context(): MemberContext {
+    const { addressBook, dataDirectory, hasSigned, ports, settings } = this.options
+    return {
+      memberStatus: this,
+      ports,
+      settings,
+      dataDirectory,
+      addressBook,
+      hasSigned,
+      data: this.data,
+      stored: this.stored,
+      peers: this.peers,
+      ordering: this.ordering,
+      proposals: this.proposals,
+      applier: this.applier,
+      health: this.health,
+      catchUp: this.catchUp,
+      methodCounts: this.methodCounts,
+      quorumOf: this.quorumOf,
+      faultyAmong: this.faultyAmong,
+      submit: (command, owner) => this.intake.submit(command, owner, 0),
+      barrier: (waiter) => this.barrier(waiter),
+      refuseRequests: (error) => {
+        this.proposals.failWaiting(error)
+        this.reads.failAll(error)
+      },
+      interruptRequests: (refusal) => this.interruptRequests(refusal),
+      changed: () => this.changed(),
       failed: (error) => this.fail(error),
-    })
-    this.callObservers.push(replay)
-    this.peers.beforeSend = replay.beforeSend
-    return replay
+    }
   }
+
+  private readonly faultyAmong = (voters: number): number => (this.ordering.isBft ? faultyOf(voters) : 0)
+
+  private readonly quorumOf = (voters: number): number =>
+    this.ordering.isBft ? voters - faultyOf(voters) : voters - Math.floor((voters - 1) / 2)
 
   /** Begins to take part. */
   start(): void {
-    this.space.tick()
+    this.parts.space.tick()
     this.ordering.start()
-    this.divergence.start()
+    this.parts.divergence.start()
     if (this.data.isFounded !== true) this.catchUp.start()
-    this.modules.review()
+    this.parts.modules.review()
     if (this.applier.machine === undefined) this.snapshots.fetch(this.data.position.index)
   }
 
@@ -426,7 +314,7 @@ export class Group implements MemberStatus {
   }
 
   get selfName(): string {
-    return this.options.selfName
+    return this.options.settings.name
   }
 
   /** Whether this member has stopped taking part. */
@@ -437,6 +325,15 @@ export class Group implements MemberStatus {
   /** Raft id of the leader, or 0. */
   get leaderId(): number {
     return this.leader
+  }
+
+  get autopilot(): Parts['autopilot'] {
+    return this.parts.autopilot
+  }
+
+  /** The fields that the parts add to the status of the node. */
+  partStatus(): PartStatus {
+    return this.partList.status()
   }
 
   get flusher(): Flusher {
@@ -477,8 +374,8 @@ export class Group implements MemberStatus {
     const { log } = this.data
     // On BFT, commits wait for the vote log, and entries are written afterwards.
     const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
-    const isHeld = this.space.mustWait() || this.stored.isHeldForRepair
-    const shouldKeepUp = machine !== undefined && !isHeld && this.catchUp.wasDone && this.modules.areReady
+    const isHeld = this.parts.space.mustWait() || this.stored.isHeldForRepair
+    const shouldKeepUp = machine !== undefined && !isHeld && this.catchUp.wasDone && this.parts.modules.areReady
     return {
       commitWrite: foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
@@ -518,28 +415,29 @@ export class Group implements MemberStatus {
   }
 
   private ticked(lateMs: number): void {
-    const { ports, timing, links } = this.options
+    const { links, ports, settings } = this.options
+    const { timing } = settings
     const electionMs = timing.electionTicks * timing.tickMs
     if (this.data.log.failure !== undefined) this.fail(this.data.log.failure)
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
-    this.space.tick()
-    this.interruptions.tick()
+    this.parts.space.tick()
+    this.parts.interruptions.tick()
     this.health.tick(lateMs)
     this.catchUp.tick(this.machine?.appliedIndex ?? 0)
     ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
     ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
     this.stored.tick()
-    this.scrubber.tick()
-    this.replay?.tick()
-    this.folds?.tick()
-    this.draws.tick(this.catchUp.isDone)
-    this.autopilot?.tick()
-    this.modules.tick()
+    this.parts.scrubber.tick()
+    this.parts.replay?.tick()
+    this.parts.folds?.tick()
+    this.parts.draws.tick()
+    this.parts.autopilot?.tick()
+    this.parts.modules.tick()
     this.methodCounts.report(ports.metrics)
+    this.parts.divergence.tick()
     const isQuiet = this.applier.tick()
-    this.divergence.tick(isQuiet)
     if (isQuiet) this.data.log.rest()
     if (!this.stopped) this.stored.reclaim(isQuiet)
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
@@ -555,11 +453,14 @@ export class Group implements MemberStatus {
 
   /** A message from a linked peer. Throws `MalformedFrame`. */
   message(name: string, kind: number, payload: Uint8Array): void {
-    this.space.checkDisk()
+    this.parts.space.checkDisk()
     if (!this.peers.exchanges(kind)) return
     const from = this.peers.idOf(name)
-    if (from !== undefined && !this.ordering.message(from, kind, payload))
-      dispatchPeerMessage(this, from, kind, payload)
+    if (from === undefined || this.ordering.message(from, kind, payload)) return
+    const handle = this.partList.handlerOf(kind)
+    if (handle !== undefined) handle(from, payload)
+    else if (!optionalFrames.includes(kind))
+      throw new NitroError('MalformedFrame', `message of kind ${kind} from member ${from}`)
   }
 
   /** Both links of a peer came up, or one of them went down. */
@@ -567,12 +468,11 @@ export class Group implements MemberStatus {
     const id = this.peers.idOf(name)
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
-    if (!up) this.autopilot?.linkLost(id)
-    if (!up) this.cosigning?.linkLost(id)
-    if (!up) this.folds?.linkLost(id)
-    this.divergence.linkChanged(id)
-    if (up) this.interruptions.tick()
-    else this.interruptions.linkLost(id)
+    this.parts.autopilot?.linkChanged(id, up)
+    this.parts.cosigning?.linkChanged(id, up)
+    this.parts.folds?.linkChanged(id, up)
+    this.parts.divergence.linkChanged(id)
+    this.parts.interruptions.linkChanged(id, up)
     if (up) this.stored.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()
@@ -589,15 +489,15 @@ export class Group implements MemberStatus {
   private applied(entry: Entry): void {
     const machine = this.applier.machine as Machine
     this.options.ports.observer?.applied(entry, machine)
-    this.divergence.applied(machine)
+    this.parts.divergence.applied()
     this.ordering.entryApplied(machine)
     this.flusher.noteApplied()
-    this.replay?.applied(entry.index)
+    this.parts.replay?.applied(entry.index)
     this.reads.applied()
     this.watches.wake()
-    this.folds?.applied(entry.index)
-    this.draws.applied()
-    this.modules.review()
+    this.parts.folds?.applied(entry.index)
+    this.parts.draws.applied()
+    this.parts.modules.review()
     const { active } = machine.activation
     // On BFT, logins wait for the authority that members create when they hear of this.
     const hasUsers = this.ordering.isBft && machine.auth.enabled
@@ -615,19 +515,19 @@ export class Group implements MemberStatus {
   private exchanged(machine: Machine, repaired: boolean, chosenFrom: number | undefined): void {
     const { appliedIndex: index, appliedTerm: term } = machine
     machine.observeCalls(this.callObservers)
-    machine.controlCalls(this.interruptions)
+    machine.controlCalls(this.parts.interruptions)
     this.ordering.stateReplaced(machine, repaired)
-    if (!this.stopped) this.replay?.drop()
+    this.parts.replay?.stateReplaced()
     this.options.ports.observer?.loaded(machine)
     this.proposals.snapshotInstalled(index, term)
-    this.divergence.stateReplaced(machine, chosenFrom)
+    this.parts.divergence.stateReplaced(machine, chosenFrom)
     this.resumeWithMachine()
     this.configured(index, term)
   }
 
   /** Wakes everything that waited while there was no machine. */
   private resumeWithMachine(): void {
-    this.modules.review()
+    this.parts.modules.review()
     this.applier.resume()
     this.reads.applied()
     this.watches.wake()
@@ -637,7 +537,7 @@ export class Group implements MemberStatus {
   /** The member table changed. Ids only rise: a table whose next id is above this node's id, but without this node, has removed it. */
   private configured(index: number, term: number): void {
     const { configuration, data } = this
-    this.options.directory.applied(index, configuration)
+    this.options.addressBook.applied(index, configuration)
     this.options.events.configured({ index, term, configuration })
     this.peers.relink()
     this.changed()
@@ -691,9 +591,7 @@ export class Group implements MemberStatus {
     this.streamReads.failAll(closed)
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
-    this.cosigning?.stop()
-    this.folds?.stop()
-    this.modules.stop()
+    this.partList.halt()
     this.changed()
   }
 
@@ -701,11 +599,11 @@ export class Group implements MemberStatus {
   async stop(reason?: NitroError): Promise<void> {
     const healthy = !this.stopped
     this.halt()
-    await this.draws.stop(reason?.code === 'Removed')
-    await this.scrubber.idle()
+    await this.parts.draws.idle(reason)
+    await this.parts.scrubber.idle()
     await this.ordering.idle()
-    await this.options.alarmFile.written
-    await this.interruptions.idle()
+    await this.options.partInputs.alarmFile.written
+    await this.parts.interruptions.idle()
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()
     await this.data.state.close()

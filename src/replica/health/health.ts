@@ -18,8 +18,8 @@ export interface HealthOptions {
   readonly timing: ReplicaTiming
   readonly peers: Peers
   readonly configuration: () => Configuration
-  /** How many of so many voters may be Byzantine; undefined on Raft. */
-  readonly faultyAmong: (voters: number) => number | undefined
+  /** How many of so many voters may be Byzantine; 0 on Raft. */
+  readonly faultyAmong: (voters: number) => number
   readonly quorumOf: (voters: number) => number
   readonly activity: () => Activity
   /** `reason` or `isDraining` changed. */
@@ -80,7 +80,7 @@ export class Health {
   /** The highest index that an honest peer is known to have applied. */
   get appliedByPeers(): number {
     const { configuration, faultyAmong } = this.options
-    return this.reports.appliedBy((faultyAmong(configuration().confState.voters.length) ?? 0) + 1)
+    return this.reports.appliedBy(faultyAmong(configuration().confState.voters.length) + 1)
   }
 
   /** A cause other than a stall has no measure, and counts as the worst. */

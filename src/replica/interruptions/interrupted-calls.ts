@@ -5,35 +5,31 @@
 import { NitroError, messageOf } from '../../../base/index.ts'
 import { programsFlag } from '../../../execution/index.ts'
 import type { CallControl, CallObserver, MethodCall } from '../../../execution/index.ts'
-import type { Applier } from '../commands/applier.ts'
-import type { Health } from '../health/health.ts'
 import { isClaimed } from '../members/configuration.ts'
-import type { Configuration } from '../members/configuration.ts'
-import type { MemberStatus } from '../members/member-status.ts'
-import type { Peers } from '../members/peers.ts'
 import { Interruption } from '../ports/interrupter.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { decide, skipsToAdopt, stateOf } from './agreement.ts'
 import { ReportExchange } from './report-exchange.ts'
 import type { ReportFile } from './report-file.ts'
 import { comparePlaces, emptyReport, hasSkipped, isSamePlace, skippedMax } from './report.ts'
 import type { Blocked, Place, Report } from './report.ts'
 
-export interface InterruptedCallsOptions {
-  readonly memberStatus: MemberStatus
-  readonly ports: ReplicaPorts
-  readonly peers: Peers
-  readonly applier: Applier
-  readonly health: Health
+export interface InterruptedCallsOptions extends Pick<
+  MemberContext,
+  | 'memberStatus'
+  | 'ports'
+  | 'settings'
+  | 'data'
+  | 'peers'
+  | 'ordering'
+  | 'applier'
+  | 'health'
+  | 'quorumOf'
+  | 'faultyAmong'
+> {
   readonly file: ReportFile
-  readonly timeoutMs: number
-  /** The last entry that an earlier process of this member may have applied; infinite if that is not known. */
-  readonly replayIndex: number
-  /** Whether an earlier process of this member has recorded an outcome of the call. */
-  readonly isRecorded: (call: MethodCall) => boolean
-  readonly configuration: () => Configuration
-  readonly faultyAmong: (voters: number) => number
-  readonly quorumOf: (voters: number) => number
 }
 
 /** A call that this process has interrupted, and has not passed yet. */
@@ -51,9 +47,12 @@ const retriesMax = 3
 const pauseFactor = 2
 const writeRetryMs = 1_000
 
-export class InterruptedCalls implements CallControl, CallObserver {
+export class InterruptedCalls implements CallControl, CallObserver, MemberPart {
+  readonly frames: FrameHandlers = { [frameKinds.interruptedCalls]: (from, payload) => this.message(from, payload) }
+  readonly calls: CallObserver = this
   private readonly options: InterruptedCallsOptions
   private readonly exchange: ReportExchange
+  /** The last entry that an earlier process of this member may have applied; infinite if that is not known. */
   private replayIndex: number
   /** The furthest call that this process has answered. */
   private answered: Place = { index: 0, position: 0 }
@@ -65,7 +64,9 @@ export class InterruptedCalls implements CallControl, CallObserver {
   constructor(options: InterruptedCallsOptions) {
     this.options = options
     this.exchange = new ReportExchange(options.peers)
-    this.replayIndex = options.replayIndex
+    const { data, ordering } = options
+    // On BFT an entry is applied before it is written to the log.
+    this.replayIndex = ordering.isBft && data.isFounded !== true ? Infinity : data.log.lastIndex()
   }
 
   // ---- running calls
@@ -75,12 +76,12 @@ export class InterruptedCalls implements CallControl, CallObserver {
   }
 
   limit<T>(run: () => T, call?: MethodCall): T {
-    const { ports, timeoutMs } = this.options
+    const { ports, settings } = this.options
     // A promise binds later processes too, whatever their time limit is.
     if (call !== undefined && (this.blockedAt(call)?.stance ?? 'retrying') !== 'retrying')
       throw new Interruption('time')
     if (ports.interrupter === undefined) return run()
-    return ports.interrupter.limit(run, call === undefined ? timeoutMs : this.limitMsOf(call))
+    return ports.interrupter.limit(run, call === undefined ? settings.callTimeoutMs : this.limitMsOf(call))
   }
 
   ended(call: MethodCall): void {
@@ -102,8 +103,8 @@ export class InterruptedCalls implements CallControl, CallObserver {
 
   private limitMsOf(call: Place): number {
     const { options, pending } = this
-    if (pending === undefined || !isSamePlace(pending.call, call)) return options.timeoutMs
-    return options.timeoutMs * retryFactor ** pending.retries
+    if (pending === undefined || !isSamePlace(pending.call, call)) return options.settings.callTimeoutMs
+    return options.settings.callTimeoutMs * retryFactor ** pending.retries
   }
 
   private blockedAt(call: Place): Blocked | undefined {
@@ -119,7 +120,7 @@ export class InterruptedCalls implements CallControl, CallObserver {
   }
 
   /** Takes a peer's report. Throws `MalformedFrame`. */
-  message(from: number, payload: Uint8Array): void {
+  private message(from: number, payload: Uint8Array): void {
     const isFirst = this.exchange.of(from) === emptyReport
     this.exchange.receive(from, payload)
     this.hasNewReports = true
@@ -127,12 +128,13 @@ export class InterruptedCalls implements CallControl, CallObserver {
     if (isFirst) this.tick()
   }
 
-  linkLost(id: number): void {
-    this.exchange.linkLost(id)
+  linkChanged(peer: number, isUp: boolean): void {
+    if (isUp) this.tick()
+    else this.exchange.linkLost(peer)
   }
 
   /** Whether applying has to wait, because a decision is being written. */
-  get mustWait(): boolean {
+  mustWait(): boolean {
     return this.writing !== undefined
   }
 
@@ -159,8 +161,8 @@ export class InterruptedCalls implements CallControl, CallObserver {
   // ---- deciding
 
   private get others(): number[] {
-    const { configuration, memberStatus } = this.options
-    const ids = configuration().members.flatMap((one) =>
+    const { memberStatus } = this.options
+    const ids = memberStatus.configuration.members.flatMap((one) =>
       one.id !== memberStatus.selfId && isClaimed(one) ? one.id : [],
     )
     // A replica that never got the call's entry cannot have completed the call.
@@ -172,7 +174,7 @@ export class InterruptedCalls implements CallControl, CallObserver {
   }
 
   private get faulty(): number {
-    return this.options.faultyAmong(this.options.configuration().confState.voters.length)
+    return this.options.faultyAmong(this.options.memberStatus.configuration.confState.voters.length)
   }
 
   private resolve(pending: PendingCall): void {
@@ -244,10 +246,10 @@ export class InterruptedCalls implements CallControl, CallObserver {
 
   /** Whether a quorum waits at the same call as this member or at an earlier one, so that the cluster applies nothing. */
   get blocksCluster(): boolean {
-    const { configuration, quorumOf } = this.options
+    const { memberStatus, quorumOf } = this.options
     const call = this.pending?.call
     if (call === undefined) return false
-    const { voters } = configuration().confState
+    const { voters } = memberStatus.configuration.confState
     const isBlocked = (id: number): boolean => {
       const state = stateOf(this.exchange.of(id), call)
       return state === 'unknown' ? this.isWaiting(id) : state !== 'completed'
@@ -289,7 +291,7 @@ export class InterruptedCalls implements CallControl, CallObserver {
     const parts = [
       `the call of ${program}.${method} in entry ${index} was interrupted`,
       names('completed') ? `${names('completed')} completed it` : mayBeAnswered && 'it may have been answered earlier',
-      this.options.isRecorded(call) &&
+      this.options.data.journal?.digestOf(call) !== undefined &&
         'it had an outcome before the restart, so if its code has changed, start the earlier code',
       names('unknown') && `there is no report from ${names('unknown')}`,
       retries === retriesMax && 'if it is only slow, restart with a higher --call-timeout-ms',

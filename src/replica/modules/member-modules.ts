@@ -6,55 +6,38 @@ import { asNitroError } from '../../../base/index.ts'
 import { moduleMethods } from '../../../execution/index.ts'
 import type { Caller, SignedFrame } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { Applier } from '../commands/applier.ts'
 import type { BuiltinHooks, DeployedHooks } from '../commands/hooks.ts'
-import type { Ordering } from '../commands/ordering.ts'
-import type { Proposals } from '../commands/proposals.ts'
-import type { MemberStatus } from '../members/member-status.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { MemberPart } from '../part/member-part.ts'
 import type { ModuleRuntime } from './index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
 
 export type LoadModules = () => Promise<typeof import('./index.ts')>
 
-/** The parts of a member that its modules work with. */
-interface Member extends MemberStatus, Pick<ModulesOptions, 'methodCounts'> {
-  readonly applier: Applier
-  readonly ordering: Ordering
-  readonly proposals: Proposals
-}
-
-interface ModulesParts extends Pick<ModulesOptions, 'failed'> {
-  /** Called when the member may have become ready. */
-  readonly changed: () => void
-  readonly load: LoadModules | undefined
-}
-
 export function modulesOf(
-  member: Member,
-  ports: ReplicaPorts,
-  { changed, failed, load = () => import('./index.ts') }: ModulesParts,
+  { applier, changed, failed, memberStatus, methodCounts, ordering, ports, proposals }: MemberContext,
+  load: LoadModules = () => import('./index.ts'),
 ): MemberModules {
   return new MemberModules(load, {
-    memberStatus: member,
-    methodCounts: member.methodCounts,
+    memberStatus,
+    methodCounts,
     ports,
     failed,
-    members: () => member.ordering.configuration.members.map(({ id }) => id),
-    now: () => member.ordering.now(),
-    commands: () => member.applier.commands,
+    members: () => ordering.configuration.members.map(({ id }) => id),
+    now: () => ordering.now(),
+    commands: () => applier.commands,
     propose: (command, owner, tag) => {
-      member.proposals.submit(command, owner, tag)
-      member.ordering.wake()
+      proposals.submit(command, owner, tag)
+      ordering.wake()
     },
     prepared: () => {
-      member.applier.resume()
+      applier.resume()
       changed()
     },
   })
 }
 
-export class MemberModules implements BuiltinHooks, DeployedHooks {
+export class MemberModules implements BuiltinHooks, DeployedHooks, MemberPart {
   private readonly loadCode: LoadModules
   private readonly options: ModulesOptions
   private loading: Promise<ModuleRuntime> | undefined
@@ -86,7 +69,15 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
     this.loading.then(work).catch(failed)
   }
 
-  /** Call after each entry, and after the state was replaced. */
+  start(): void {
+    this.review()
+  }
+
+  applied(): void {
+    this.review()
+  }
+
+  /** Prepares the modules that the state has now. */
   review(): void {
     if (this.deployed !== undefined) this.deployed.review()
     else if ((this.options.memberStatus.machine?.modules.count ?? 0) > 0) this.use(() => undefined, this.options.failed)
@@ -130,7 +121,7 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
     )
   }
 
-  stop(): void {
+  halt(): void {
     this.deployed?.stop()
   }
 }

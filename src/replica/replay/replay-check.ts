@@ -7,40 +7,38 @@
  * certainly never run, and that a running peer has applied: the members compare its outcome as they do for new calls.
  */
 import { NitroError } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
 import type { CallObserver, CallOutcome, MethodCall } from '../../../execution/index.ts'
 import type { CallJournal } from '../data/call-journal.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { MemberPart } from '../part/member-part.ts'
 
-export interface ReplayCheckOptions {
+export interface ReplayCheckOptions extends Pick<
+  MemberContext,
+  'memberStatus' | 'ports' | 'settings' | 'data' | 'stored' | 'peers' | 'ordering' | 'applier' | 'health' | 'failed'
+> {
   readonly journal: CallJournal
-  readonly logger: Logger
-  readonly acceptsChanges: boolean
-  readonly isSkipped: (call: MethodCall) => boolean
-  /** Whether the state was lost, and is being rebuilt from the first entry of the log. */
-  readonly isRebuilding: boolean
-  /** The last index of the log at the start; `Infinity` on BFT, whose log is written after the answers. */
-  readonly lastIndex: number
-  readonly appliedIndex: () => number
-  readonly appliedByPeers: () => number
-  /** No restart replays the entries up to this index. */
-  readonly obsoleteIndex: () => number
-  /** `mustWait` may have ended. */
-  readonly resume: () => void
-  readonly failed: (error: unknown) => void
+  readonly interruptions: { isSkipped(call: MethodCall): boolean }
+  /** A member that starts with an alarm serves nothing, and must come up for the choice of a state. */
+  readonly hasAlarm: boolean
 }
 
 /** For how many ticks in all a member with edited programs lets its peers apply first. They may all be waiting. */
 const patienceTicks = 60
 
-export class ReplayCheck implements CallObserver {
+export class ReplayCheck implements CallObserver, MemberPart {
+  readonly calls: CallObserver = this
   private readonly options: ReplayCheckOptions
   private readonly journal: CallJournal
+  /** The last index of the log at the start; `Infinity` on BFT, whose log is written after the answers. */
+  private readonly lastIndex: number
   private isWaiting = false
   private waitedTicks = 0
 
   constructor(options: ReplayCheckOptions) {
     this.options = options
     this.journal = options.journal
+    this.lastIndex = options.ordering.isBft ? Infinity : options.data.log.lastIndex()
+    options.peers.beforeSend = this.beforeSend
   }
 
   /** Must be called before anything is sent that may hold the answer to a call. */
@@ -52,29 +50,36 @@ export class ReplayCheck implements CallObserver {
     const recorded = journal.digestOf(call)
     if (recorded === digest) return
     if (recorded !== undefined) this.refuse(call, 'differs')
-    else if (this.isUnverifiable(call) && !this.options.isSkipped(call)) this.refuse(call, 'unverifiable')
+    else if (this.isUnverifiable(call) && !this.options.interruptions.isSkipped(call)) this.refuse(call, 'unverifiable')
     // A caller in this process gets its answer in a later microtask than this one.
     if (!journal.hasUnwritten) void Promise.resolve().then(this.beforeSend)
-    journal.add(call, digest, this.options.obsoleteIndex())
+    journal.add(call, digest, this.obsoleteIndex)
+  }
+
+  /** No restart replays the entries up to this index. A log that was never compacted is replayed whole if the state is lost. */
+  private get obsoleteIndex(): number {
+    const { data, stored } = this.options
+    return data.log.firstIndex() === 2 ? 0 : stored.flusher.durable.index
   }
 
   private isUnverifiable(call: MethodCall): boolean {
-    const { appliedByPeers, journal, lastIndex } = this.options
+    const { health, journal } = this.options
     if (!journal.mayLackCalls || !journal.hasEdits || !journal.isEdited(call)) return false
-    return (journal.mayHaveLostRecords && call.index <= lastIndex) || call.index > appliedByPeers()
+    return (journal.mayHaveLostRecords && call.index <= this.lastIndex) || call.index > health.appliedByPeers
   }
 
   private refuse(call: MethodCall, reason: keyof typeof reasons): void {
-    const { acceptsChanges, isRebuilding, isSkipped, logger } = this.options
+    const { data, hasAlarm, interruptions, ports, settings } = this.options
     const { isAlone } = this.journal
     const details = { ...call, reason }
     // Only an operator skips a call that has an outcome, and no code could bring that outcome back.
-    if (acceptsChanges || isSkipped(call)) {
-      logger.warn(details, 'accepting changed results: answers from this entry on may no longer hold')
+    if (settings.acceptChangedResults === true || hasAlarm || interruptions.isSkipped(call)) {
+      ports.logger.warn(details, 'accepting changed results: answers from this entry on may no longer hold')
       return this.drop()
     }
     const what = `${call.program}.${call.method} (version ${call.version}) in entry ${call.index} ${reasons[reason]}`
-    if (isRebuilding && !isAlone) throw new NitroError('StateDamaged', `the state cannot be rebuilt: ${what}`)
+    if (data.isRebuilding === true && !isAlone)
+      throw new NitroError('StateDamaged', `the state cannot be rebuilt: ${what}`)
     throw new NitroError('ReplayRefused', `${what}. ${waysForward(isAlone)}`, { details })
   }
 
@@ -82,8 +87,9 @@ export class ReplayCheck implements CallObserver {
   mustWait(): boolean {
     if (!this.journal.hasEdits) return false
     if (!this.journal.mayLackCalls) return true
-    const { appliedByPeers, appliedIndex } = this.options
-    this.isWaiting = !this.journal.isAlone && this.waitedTicks < patienceTicks && appliedIndex() >= appliedByPeers()
+    const { health, memberStatus } = this.options
+    const appliedIndex = memberStatus.machine?.appliedIndex ?? 0
+    this.isWaiting = !this.journal.isAlone && this.waitedTicks < patienceTicks && appliedIndex >= health.appliedByPeers
     return this.isWaiting
   }
 
@@ -91,12 +97,12 @@ export class ReplayCheck implements CallObserver {
     if (!this.isWaiting) return
     this.isWaiting = false
     this.waitedTicks++
-    this.options.resume()
+    this.options.applier.resume()
   }
 
   applied(index: number): void {
     this.journal.release(index)
-    if (this.journal.isAlone && index >= this.options.lastIndex) this.caughtUp()
+    if (this.journal.isAlone && index >= this.lastIndex) this.caughtUp()
   }
 
   /** The member has applied every call that was answered before its start. */
@@ -104,14 +110,18 @@ export class ReplayCheck implements CallObserver {
     if (this.journal.mayLackCalls) this.markComplete()
   }
 
+  stateReplaced(): void {
+    if (!this.options.memberStatus.halted) this.drop()
+  }
+
   /** Forgets all calls, because the state that they led to has been given up. */
-  drop(): void {
+  private drop(): void {
     this.journal.clear()
     this.markComplete()
   }
 
   private markComplete(): void {
-    this.journal.markComplete().then(this.options.resume, this.options.failed)
+    this.journal.markComplete().then(() => this.options.applier.resume(), this.options.failed)
   }
 }
 

@@ -7,26 +7,17 @@
  */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import type { ScrubStatus } from '../../api/index.ts'
-import type { DurableLog, StateDirectory } from '../../storage/index.ts'
-import type { MemberStatus } from '../members/member-status.ts'
+import type { StateDirectory } from '../../storage/index.ts'
 import { replacementAdvice } from '../members/membership.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
 import type { StateDamage } from '../snapshots/state-damage.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { MemberPart, PartStatus } from '../part/member-part.ts'
+import { mendSmallFiles } from './small-files.ts'
 
-export interface ScrubberOptions {
-  readonly ports: Pick<ReplicaPorts, 'clock' | 'logger' | 'metrics'>
-  readonly memberStatus: MemberStatus
-  /** 0 for no regular passes. */
-  readonly intervalMs: number
-  readonly state: StateDirectory
-  readonly damage: StateDamage
-  /** Whether the state is in use, and not being replaced or waiting for room. */
-  readonly isReadable: () => boolean
-  readonly logs: () => readonly DurableLog[]
-  /** Checks the small files, and writes damaged ones again from memory. Calls `mended` with the name of each. */
-  readonly mendFiles: (mended: (file: string) => void) => Promise<void>
-}
+export type ScrubberOptions = Pick<
+  MemberContext,
+  'ports' | 'settings' | 'memberStatus' | 'dataDirectory' | 'data' | 'stored' | 'ordering'
+> & { readonly draws: { mendShares(mended: () => void): void } }
 
 interface Pass {
   readonly kv: StateDirectory['kv']
@@ -46,8 +37,12 @@ const spreadShare = 0.9
 /** After a pass that could not be finished. */
 const retryMs = 60_000
 
-export class Scrubber {
+export class Scrubber implements MemberPart {
   private readonly options: ScrubberOptions
+  /** 0 for no regular passes. */
+  private readonly intervalMs: number
+  private readonly state: StateDirectory
+  private readonly damage: StateDamage
   private pass: Pass | undefined
   private stepping: Promise<void> | undefined
   private dueMs: number
@@ -59,17 +54,20 @@ export class Scrubber {
 
   constructor(options: ScrubberOptions) {
     this.options = options
-    const { intervalMs, memberStatus, ports } = options
+    const { data, memberStatus, ports, settings, stored } = options
+    this.intervalMs = settings.scrubIntervalMs
+    this.state = data.state
+    this.damage = stored.damage
     // A start has just verified everything. Members that start together take turns.
-    this.dueMs = ports.clock.monotonicMs() + ((intervalMs || Infinity) / 24) * (1 + (memberStatus.selfId % 4))
+    this.dueMs = ports.clock.monotonicMs() + ((this.intervalMs || Infinity) / 24) * (1 + (memberStatus.selfId % 4))
   }
 
   /** Undefined if scrubbing is off and no damage is known. */
-  get status(): ScrubStatus | undefined {
-    const { damage, intervalMs } = this.options
+  status(): PartStatus | undefined {
+    const { damage, intervalMs } = this
     const found = [damage.description, this.logDamage].filter((one) => one !== undefined).join(' ')
     if (intervalMs === 0 && found === '') return undefined
-    return { intervalMs, progressPercent: this.progressPercent, lastPassMs: this.lastPassMs, damage: found }
+    return { scrub: { intervalMs, progressPercent: this.progressPercent, lastPassMs: this.lastPassMs, damage: found } }
   }
 
   private get progressPercent(): number {
@@ -77,13 +75,14 @@ export class Scrubber {
   }
 
   tick(): void {
-    const { damage, isReadable, ports, state } = this.options
+    const { damage, state } = this
+    const { memberStatus, ports, stored } = this.options
     ports.metrics.set('nitrostate_scrub_damaged', damage.found === undefined && this.logDamage === undefined ? 0 : 1)
-    if (this.stepping !== undefined || !isReadable()) return
+    if (this.stepping !== undefined || memberStatus.halted || !stored.flusher.isIntact) return
     const nowMs = ports.clock.monotonicMs()
     if (this.pass !== undefined && this.pass.kv !== state.kv) this.end(nowMs)
     if (damage.found !== undefined && damage.found !== this.recheckedDamage) this.begin(nowMs, 0)
-    else if (this.pass === undefined && nowMs >= this.dueMs) this.begin(nowMs, spreadShare * this.options.intervalMs)
+    else if (this.pass === undefined && nowMs >= this.dueMs) this.begin(nowMs, spreadShare * this.intervalMs)
     const { pass } = this
     if (pass === undefined || nowMs < pass.startedMs + pass.progress * pass.spreadMs) return
     this.stepping = this.step(pass)
@@ -97,7 +96,7 @@ export class Scrubber {
   }
 
   private begin(startedMs: number, spreadMs: number): void {
-    const { damage, state } = this.options
+    const { damage, state } = this
     this.recheckedDamage = damage.found
     this.pass = { kv: state.kv, steps: this.stepsOf(state.kv), startedMs, spreadMs, progress: 0 }
   }
@@ -113,9 +112,10 @@ export class Scrubber {
   }
 
   private async *scrubOtherFiles(): AsyncGenerator<number, void> {
-    const { logs, mendFiles, state } = this.options
+    const { state } = this
+    const { data, dataDirectory, draws, ordering, stored } = this.options
     try {
-      for (const log of logs()) {
+      for (const log of [data.log, ordering.voteLog].filter((one) => one !== undefined)) {
         yield* log.scrub()
         if (await log.mendWitness()) this.mended('witness')
       }
@@ -125,12 +125,18 @@ export class Scrubber {
       // The whole directory may be gone, so nothing is written into it.
       return this.logIsDamaged(error)
     }
-    await mendFiles((file) => this.mended(file))
+    draws.mendShares(() => this.mended('shares'))
+    await mendSmallFiles(
+      dataDirectory,
+      () => stored.flusher.durable,
+      (file) => this.mended(file),
+    )
     if (await state.mendPointer()) this.mended('state/current')
   }
 
   private async step(pass: Pass): Promise<void> {
-    const { damage, memberStatus, ports, state } = this.options
+    const { damage, state } = this
+    const { memberStatus, ports } = this.options
     let bytes = 0
     for (let cost = 0; cost < stepBytes && !memberStatus.halted;) {
       const next = await pass.steps.next()
@@ -147,7 +153,8 @@ export class Scrubber {
   }
 
   private finished({ startedMs }: Pass): void {
-    const { damage, intervalMs, ports } = this.options
+    const { damage, intervalMs } = this
+    const { ports } = this.options
     this.end(startedMs + intervalMs)
     damage.gone()
     if (this.logDamage !== undefined) return
@@ -158,7 +165,8 @@ export class Scrubber {
   }
 
   private failed({ kv }: Pass, error: unknown): void {
-    const { damage, intervalMs, memberStatus, ports, state } = this.options
+    const { damage, intervalMs, state } = this
+    const { memberStatus, ports } = this.options
     const nowMs = ports.clock.monotonicMs()
     const isDamage = isNitroError(error, 'StateDamaged')
     if (memberStatus.halted || kv !== state.kv) return this.end(nowMs)
@@ -168,7 +176,8 @@ export class Scrubber {
   }
 
   private end(nextMs: number): void {
-    const { intervalMs, ports } = this.options
+    const { intervalMs } = this
+    const { ports } = this.options
     this.pass = undefined
     this.dueMs = intervalMs === 0 ? Infinity : nextMs
     ports.metrics.set('nitrostate_scrub_progress_percent', 0)

@@ -8,7 +8,6 @@
  */
 import { NitroError, equalBytes, isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { KvView, Logger } from '../../../base/index.ts'
-import { faultyOf } from '../../../consensus/simplex/index.ts'
 import type { MemberId } from '../../../consensus/simplex/index.ts'
 import type { StateChecks, StateView } from '../data/state-checks.ts'
 import { digestOf } from './state-digest.ts'
@@ -54,10 +53,6 @@ export class StateSearch implements Omit<StateChecks, 'neededFrom' | 'delaysFor'
 
   constructor(options: StateSearchOptions) {
     this.options = options
-  }
-
-  faultyAmong(members: number): number {
-    return faultyOf(members)
   }
 
   choose(minIndex: number): { readonly to: MemberId; readonly index: number } | undefined {

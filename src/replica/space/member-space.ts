@@ -4,48 +4,47 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
-import type { Ordering } from '../commands/ordering.ts'
-import type { Health } from '../health/health.ts'
-import type { MemoryMode } from '../ports/memory.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
-import type { StoredState } from '../snapshots/stored-state.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { diskLevelOf, levels, sizeOf } from './levels.ts'
 import type { Level, Resource, StateSize } from './levels.ts'
 import { MemoryWatch } from './memory-watch.ts'
 import { PeerStatuses } from './peer-statuses.ts'
-import type { PeerStatusesOptions } from './peer-statuses.ts'
 import { Reporter } from './reporter.ts'
-import type { ReporterOptions } from './reporter.ts'
 import { decodeStatus } from './status-frame.ts'
 import type { SpaceStatus } from './status-frame.ts'
 import { Suspension } from './suspension.ts'
 import type { Situation } from './suspension.ts'
 import { Warnings, suspensionReason, waitingReason } from './warnings.ts'
 
-export interface MemberSpaceOptions
-  extends
-    Pick<PeerStatusesOptions, 'configuration' | 'peers' | 'quorumOf'>,
-    Pick<ReporterOptions, 'memberStatus' | 'submitFirst'> {
-  readonly ports: ReplicaPorts
-  readonly watchMemory: MemoryMode
-  readonly ordering: Pick<Ordering, 'isBft' | 'isStalled'>
-  readonly disk: DiskSpace
-  readonly health: Health
-  readonly stored: StoredState
-  /** Fails the requests that wait at this member. */
-  readonly refuseRequests: (error: NitroError) => void
-  /** Applying may go on. */
-  readonly resumed: () => void
-  readonly failed: (error: unknown) => void
-}
+export type MemberSpaceOptions = Pick<
+  MemberContext,
+  | 'memberStatus'
+  | 'ports'
+  | 'settings'
+  | 'dataDirectory'
+  | 'stored'
+  | 'peers'
+  | 'addressBook'
+  | 'ordering'
+  | 'proposals'
+  | 'applier'
+  | 'health'
+  | 'quorumOf'
+  | 'refuseRequests'
+  | 'failed'
+>
 
 /** How long a member that starts full waits to hear whether it is needed, before it applies more of its log. */
 const startWaitMs = 3_000
 /** A reading of the memory takes system calls, so a member whose state does not change takes one only this often. */
 const idleReadingMs = 500
 
-export class MemberSpace {
+export class MemberSpace implements MemberPart {
+  readonly frames: FrameHandlers = { [frameKinds.space]: (from, payload) => this.message(from, payload) }
   private readonly options: MemberSpaceOptions
+  private readonly disk: DiskSpace
   private readonly memory: MemoryWatch | undefined
   private readonly statuses: PeerStatuses
   private readonly reporter: Reporter
@@ -66,10 +65,11 @@ export class MemberSpace {
 
   constructor(options: MemberSpaceOptions) {
     this.options = options
+    this.disk = options.dataDirectory.space
     const { clock, logger, memory, metrics } = options.ports
     this.startedMs = clock.monotonicMs()
     const indexBytes = (): number => options.memberStatus.machine?.indexBytes ?? 0
-    this.memory = memory && new MemoryWatch({ memory, mode: options.watchMemory, clock, metrics, indexBytes })
+    this.memory = memory && new MemoryWatch({ memory, mode: options.settings.watchMemory, clock, metrics, indexBytes })
     this.statuses = new PeerStatuses({ ...options, clock, selfId: options.memberStatus.selfId })
     this.reporter = new Reporter({ ...options, clock, statuses: this.statuses })
     this.warnings = new Warnings(logger, clock)
@@ -81,8 +81,13 @@ export class MemberSpace {
     return this.isPaused
   }
 
+  start(): void {
+    this.tick()
+  }
+
   tick(): void {
-    const { disk, health, memberStatus } = this.options
+    const { disk } = this
+    const { health, memberStatus } = this.options
     if (memberStatus.halted) return
     if (memberStatus.machine !== undefined) disk.keepForDeletes(memberStatus.machine.deletionBytes)
     health.set('disk', disk.isWaiting ? waitingReason : undefined)
@@ -123,12 +128,12 @@ export class MemberSpace {
   }
 
   /** Takes a peer's status. Throws `MalformedFrame`. */
-  message(from: number, payload: Uint8Array): void {
+  private message(from: number, payload: Uint8Array): void {
     const { memberStatus, peers } = this.options
     const { purpose, status } = decodeStatus(payload)
     this.statuses.add(from, status)
     if (purpose === 'answer' || memberStatus.halted) return
-    const own = this.status()
+    const own = this.ownStatus()
     if (purpose === 'question') this.statuses.send(from, 'answer', own)
     else if (own.isLeader) this.reporter.propose(peers.nameOf(from), status)
   }
@@ -138,7 +143,7 @@ export class MemberSpace {
   }
 
   private get diskLevel(): Level {
-    return diskLevelOf(this.options.disk, this.reviewedDiskLevel)
+    return diskLevelOf(this.disk, this.reviewedDiskLevel)
   }
 
   private get memoryLevel(): Level {
@@ -151,7 +156,7 @@ export class MemberSpace {
     return this.suspension.resource ?? (Math.max(diskLevel, memoryLevel) > levels.ok ? measured : this.droppedFor)
   }
 
-  private status(): SpaceStatus {
+  private ownStatus(): SpaceStatus {
     const { memberStatus, stored } = this.options
     const { isLeader, machine } = memberStatus
     const { resource } = this
@@ -181,7 +186,7 @@ export class MemberSpace {
       this.hasStoredState = true
     }
     if (this.resource !== undefined && !this.isDropping) this.step(nowMs)
-    const own = this.status()
+    const own = this.ownStatus()
     this.statuses.announce(own)
     this.reporter.tick(own)
     this.restrict(own, nowMs)
@@ -189,7 +194,7 @@ export class MemberSpace {
 
   private situation(nowMs: number): Situation {
     const { receivingSinceMs, statuses } = this
-    const { appliedIndex, size } = this.status()
+    const { appliedIndex, size } = this.ownStatus()
     return {
       nowMs,
       disk: this.diskLevel,
@@ -219,7 +224,8 @@ export class MemberSpace {
   }
 
   private async dropState(fromDisk: boolean): Promise<void> {
-    const { disk, ports, stored } = this.options
+    const { disk } = this
+    const { ports, stored } = this.options
     this.isDropping = true
     this.droppedFor = fromDisk ? 'disk' : 'memory'
     ports.logger.warn({ from: this.droppedFor }, "dropping this member's outdated state to make room for a peer's")
@@ -235,14 +241,14 @@ export class MemberSpace {
 
   /** Keeps a suspended member out of consensus, to which it then looks like a member that is cut off. */
   private restrict({ isFull, isSuspended }: SpaceStatus, nowMs: number): void {
-    const { configuration, health, memberStatus, ordering, peers, resumed } = this.options
+    const { addressBook, applier, health, memberStatus, ordering, peers } = this.options
     const isHandingOver = !ordering.isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
-    const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && configuration().members.length > 1
+    const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && addressBook.configuration.members.length > 1
     this.isFullSinceStart &&= isFull
     // The entries that the member has missed would arrive in one burst, before it can be suspended.
     peers.isWithdrawn = (isSuspended && !isHandingOver) || (isUndecided && this.isFullSinceStart)
     const hasWaited = this.isPaused
     this.isPaused = peers.isWithdrawn || isUndecided
-    if (hasWaited && !this.isPaused) resumed()
+    if (hasWaited && !this.isPaused) applier.resume()
   }
 }

@@ -5,8 +5,7 @@
 import { capabilities } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
-import type { Configuration } from '../members/configuration.ts'
-import type { Peers } from '../members/peers.ts'
+import type { MemberContext } from '../part/member-context.ts'
 import type { StateSize } from './levels.ts'
 import { encodeStatus } from './status-frame.ts'
 import type { Purpose, SpaceStatus } from './status-frame.ts'
@@ -17,13 +16,9 @@ const statusTtlMs = 10_000
 /** For so long after the peers have stalled without this member, they do not count as a quorum. */
 const neededMs = 60_000
 
-export interface PeerStatusesOptions {
+export interface PeerStatusesOptions extends Pick<MemberContext, 'addressBook' | 'peers' | 'quorumOf'> {
   readonly selfId: number
   readonly clock: Clock
-  readonly peers: Peers
-  /** The newest member table that is known. */
-  readonly configuration: () => Configuration
-  readonly quorumOf: (voters: number) => number
 }
 
 export class PeerStatuses {
@@ -54,7 +49,7 @@ export class PeerStatuses {
 
   /** Tells all peers of a change in this member's status, and repeats it while the member is short. */
   announce(own: SpaceStatus): void {
-    const { clock, configuration, selfId } = this.options
+    const { addressBook, clock, selfId } = this.options
     const { sent } = this
     if (own.resource === undefined && sent?.resource === undefined) return
     const isSame =
@@ -62,7 +57,7 @@ export class PeerStatuses {
     if (isSame && clock.monotonicMs() - this.sentMs < repeatMs) return
     this.sent = own
     this.sentMs = clock.monotonicMs()
-    for (const { id } of configuration().members) if (id !== selfId) this.send(id, 'question', own)
+    for (const { id } of addressBook.configuration.members) if (id !== selfId) this.send(id, 'question', own)
   }
 
   /** Returns false if the peer has no link, or is of a release without these frames. */
@@ -74,17 +69,17 @@ export class PeerStatuses {
 
   /** Call while this member is suspended. On BFT the linked peers may be no quorum, because one of them does not vote. */
   checkProgress(): void {
-    const { clock, configuration, quorumOf } = this.options
-    const { length } = configuration().confState.voters
+    const { addressBook, clock, quorumOf } = this.options
+    const { length } = addressBook.configuration.confState.voters
     const stalled = [...this.heard.values()].filter(({ status }) => status.isStalled).length
     if (stalled > Math.max(0, length - quorumOf(length))) this.neededUntilMs = clock.monotonicMs() + neededMs
   }
 
   /** Whether the other voters that are linked with this member and pass a test are a quorum. */
   areQuorum(passes: (status: SpaceStatus | undefined, id: number) => boolean): boolean {
-    const { clock, configuration, peers, quorumOf, selfId } = this.options
+    const { addressBook, clock, peers, quorumOf, selfId } = this.options
     if (clock.monotonicMs() < this.neededUntilMs) return false
-    const { voters, votersOutgoing } = configuration().confState
+    const { voters, votersOutgoing } = addressBook.configuration.confState
     const counts = (id: number): boolean => id !== selfId && peers.linked(id) && passes(this.heard.get(id)?.status, id)
     const isQuorum = (ids: readonly number[]): boolean => ids.filter(counts).length >= quorumOf(ids.length)
     // A member that was just admitted may not know the voters yet, and is none of them.

@@ -7,8 +7,7 @@
 import { ByteWriter } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { authFlag, encodeCommand, encodeShortageReport, settingsFlag, shortageTtlMs } from '../../../execution/index.ts'
-import type { CommandOwner } from '../../wire/index.ts'
-import type { MemberStatus } from '../members/member-status.ts'
+import type { MemberContext } from '../part/member-context.ts'
 import type { PeerStatuses } from './peer-statuses.ts'
 import type { SpaceStatus } from './status-frame.ts'
 
@@ -17,12 +16,9 @@ const retryMs = 500
 /** Bounds the reports of one member that wait for a stalled log, and what a Byzantine peer can have proposed. */
 const pendingMax = 4
 
-export interface ReporterOptions {
+export interface ReporterOptions extends Pick<MemberContext, 'memberStatus' | 'ordering' | 'proposals'> {
   readonly clock: Clock
-  readonly memberStatus: MemberStatus
   readonly statuses: PeerStatuses
-  /** Queues a command before all others. */
-  readonly submitFirst: (command: Uint8Array, owner: CommandOwner) => void
 }
 
 type Content = Pick<SpaceStatus, 'resource' | 'blocksGrowth'>
@@ -67,7 +63,7 @@ export class Reporter {
 
   /** Proposes the report of this member or of a peer. Returns false if that is not possible now. */
   propose(member: string, { resource, blocksGrowth }: Content): boolean {
-    const { memberStatus, submitFirst } = this.options
+    const { memberStatus, ordering, proposals } = this.options
     const activation = memberStatus.machine?.activation
     const pending = this.pending.get(member) ?? 0
     if (activation?.flagOn(settingsFlag) !== true || pending >= pendingMax) return false
@@ -77,7 +73,8 @@ export class Reporter {
     encodeCommand(writer, { program: 'nitro cluster', method: 'report', args, caller })
     const ended = (): void => void this.pending.set(member, (this.pending.get(member) ?? 1) - 1)
     this.pending.set(member, pending + 1)
-    submitFirst(writer.take(), { completed: ended, failed: ended })
+    proposals.submitFirst(writer.take(), { completed: ended, failed: ended })
+    ordering.wake()
     return true
   }
 }

@@ -2,11 +2,13 @@
  * A discovered replica's part in keeping the voters: it reports its status, runs the leader's steps while it leads, and
  * follows the leader's word on when it is first ready and when it may stop. See `docs/internals/voters.md`.
  */
+import { memberFrames } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { memberRole } from '../members/configuration.ts'
 import type { AutopilotStatus } from '../members/member-status.ts'
+import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { LeaderSteps } from './leader-steps.ts'
-import type { AutopilotOptions, RunningMember } from './options.ts'
+import type { AutopilotOptions } from './options.ts'
 import { StatusExchange } from './status-exchange.ts'
 import type { LeaderStatus, ReplicaStatus } from './status-frame.ts'
 
@@ -22,11 +24,14 @@ const logWaitingEveryMs = 5_000
 /** The status of a leader that leaves membership to the operator. */
 const manualOperation: LeaderStatus = { configuredIndex: 0, waitingFor: '', released: [] }
 
-export class Autopilot implements AutopilotStatus {
+export class Autopilot implements AutopilotStatus, MemberPart {
+  readonly frames: FrameHandlers = {
+    [memberFrames.replicaStatus]: (from, payload) => this.exchange.receive(from, payload),
+  }
   /** What this replica's first readiness waits for. Once empty, it stays empty. */
   waitingFor = 'not caught up yet'
   private readonly options: AutopilotOptions
-  private readonly member: RunningMember
+  private readonly member: AutopilotOptions['memberStatus']
   private readonly exchange: StatusExchange
   private steps: LeaderSteps | undefined
   /** Undefined unless this member leads. */
@@ -36,8 +41,8 @@ export class Autopilot implements AutopilotStatus {
 
   constructor(options: AutopilotOptions) {
     this.options = options
-    this.member = options.member
-    this.exchange = new StatusExchange(options.member, options.ports.clock)
+    this.member = options.memberStatus
+    this.exchange = new StatusExchange(options)
     this.logWaitingAtMs = options.ports.clock.monotonicMs() + logWaitingEveryMs
   }
 
@@ -57,18 +62,15 @@ export class Autopilot implements AutopilotStatus {
     if (this.waitingFor !== '') this.reviewReadiness()
   }
 
-  /** Throws `MalformedFrame`. */
-  message(from: number, payload: Uint8Array): void {
-    this.exchange.receive(from, payload)
-  }
-
-  linkLost(id: number): void {
+  linkChanged(id: number, isUp: boolean): void {
+    if (isUp) return
     this.exchange.linkLost(id)
     this.steps?.linkLost(id)
   }
 
   private lead(): void {
-    const { isLeader, machine, ordering } = this.member
+    const { ordering } = this.options
+    const { isLeader, machine } = this.member
     // A leader knows the configuration only when it has applied an entry of its own term.
     const isInformed = isLeader && machine?.appliedTerm === ordering.term
     if (!isInformed || !this.isActive) this.steps = undefined
@@ -78,15 +80,16 @@ export class Autopilot implements AutopilotStatus {
   }
 
   private get leaderStatus(): LeaderStatus | undefined {
-    const { isLeader, leaderId, peers } = this.member
+    const { peers } = this.options
+    const { isLeader, leaderId } = this.member
     if (isLeader) return this.leading
     if (peers.linked(leaderId) && !this.exchange.hasDiscovery(leaderId)) return manualOperation
     return this.exchange.statusOf(leaderId)?.leader
   }
 
   private ownStatus(): ReplicaStatus {
-    const { discovery } = this.options
-    const { catchUp, flusher, health, machine, selfId } = this.member
+    const { catchUp, discovery, health, stored } = this.options
+    const { machine, selfId } = this.member
     return {
       zone: this.zoneOf(selfId),
       voters: discovery.options.voters,
@@ -95,7 +98,7 @@ export class Autopilot implements AutopilotStatus {
       isHealthy: health.reason === undefined,
       isCaughtUp: catchUp.isDone && machine !== undefined,
       isLeaving: this.isLeaving,
-      flushedIndex: Math.min(flusher.durable.index, this.leaderStatus?.configuredIndex ?? 0),
+      flushedIndex: Math.min(stored.flusher.durable.index, this.leaderStatus?.configuredIndex ?? 0),
       absences: this.exchange.absences(),
       leader: this.leading,
     }
@@ -104,7 +107,8 @@ export class Autopilot implements AutopilotStatus {
   // ---- absent members
 
   mayActivateWithout(id: number): boolean {
-    const { configuration, machine, peers } = this.member
+    const { peers } = this.options
+    const { configuration, machine } = this.member
     if (this.steps?.isGone(id) !== true || peers.linked(id)) return false
     // No successor can join before the first flags are active.
     return memberRole(configuration, id) === 'learner' || machine?.activation.active.flags.length === 0
@@ -128,7 +132,8 @@ export class Autopilot implements AutopilotStatus {
   }
 
   private obstacle(): string {
-    const { catchUp, draws, leaderId, machine, peers } = this.member
+    const { catchUp, draws, peers } = this.options
+    const { leaderId, machine } = this.member
     const { leaderStatus } = this
     if (leaderId === 0) return 'no leader is known'
     if (leaderStatus === undefined || !catchUp.isDone || (machine?.appliedIndex ?? 0) < leaderStatus.configuredIndex)
@@ -144,7 +149,7 @@ export class Autopilot implements AutopilotStatus {
    */
   async leave(): Promise<boolean> {
     const { clock, logger, scheduler } = this.options.ports
-    const isHolder = this.member.draws.mayHoldShare(this.member.selfId)
+    const isHolder = this.options.draws.mayHoldShare(this.member.selfId)
     const startedMs = clock.monotonicMs()
     let limitMs = isHolder ? holderLeaveMsMax : leaveMsMax
     this.isLeaving = true
@@ -169,7 +174,8 @@ export class Autopilot implements AutopilotStatus {
   }
 
   private get isKeyAtStake(): boolean {
-    const { draws, selfId } = this.member
+    const { draws } = this.options
+    const { selfId } = this.member
     return draws.isAtStake((id) => id === selfId || this.exchange.statusOf(id)?.isLeaving === true)
   }
 
@@ -178,7 +184,7 @@ export class Autopilot implements AutopilotStatus {
     const { exchange, member } = this
     const { voters, votersOutgoing } = member.configuration.confState
     const hasMajority = (ids: readonly number[]): boolean =>
-      2 * ids.filter((id) => id === member.selfId || member.peers.connected(id)).length > ids.length
+      2 * ids.filter((id) => id === member.selfId || this.options.peers.connected(id)).length > ids.length
     const hasQuorum = hasMajority(voters) && (votersOutgoing.length === 0 || hasMajority(votersOutgoing))
     return hasQuorum && exchange.linked.some((id) => exchange.statusOf(id)?.isLeaving !== true)
   }

@@ -20,7 +20,7 @@ export class LeaderSteps {
   private transferAtMs = 0
 
   constructor(options: AutopilotOptions, exchange: StatusExchange, own: () => ReplicaStatus) {
-    this.term = options.member.ordering.term
+    this.term = options.ordering.term
     this.options = options
     this.own = own
     this.view = new LeaderView(options, exchange)
@@ -29,13 +29,15 @@ export class LeaderSteps {
 
   /** Starts the next step if one is due, and returns what the other members must know. */
   advance(): LeaderStatus {
-    const { member } = this.options
+    const { memberStatus } = this.options
     this.facts = this.view.observe(this.own())
     if (!this.isBusy && nextStep(this.facts) !== undefined) void this.run()
-    const isJoint = member.configuration.confState.votersOutgoing.length > 0
+    const isJoint = memberStatus.configuration.confState.votersOutgoing.length > 0
     return {
       configuredIndex: this.view.configuredIndex,
-      waitingFor: isJoint ? `waiting for ${member.selfName} to complete a change of voters` : awaitedChange(this.facts),
+      waitingFor: isJoint
+        ? `waiting for ${memberStatus.selfName} to complete a change of voters`
+        : awaitedChange(this.facts),
       released: [...this.view.released],
     }
   }
@@ -50,17 +52,17 @@ export class LeaderSteps {
 
   /** Plans again after the read barrier of a change, which proves that this member leads and that no change is pending. */
   private async run(): Promise<void> {
-    const { member, ports } = this.options
+    const { memberStatus, ordering, ports } = this.options
     const planned: { step?: Step | undefined; facts: ClusterFacts } = { facts: this.facts }
     this.isBusy = true
     try {
-      await member.ordering.change((view) => {
-        if (member.ordering.term !== this.term || member.autopilot?.isActive !== true) return undefined
+      await ordering.change((view) => {
+        if (ordering.term !== this.term || memberStatus.autopilot?.isActive !== true) return undefined
         planned.facts = this.view.observe(this.own())
         planned.step = nextStep(planned.facts)
         return planned.step && this.changeFor(planned.step, view)
       })
-      if (planned.step !== undefined && !member.halted) await this.complete(planned.step, planned.facts)
+      if (planned.step !== undefined && !memberStatus.halted) await this.complete(planned.step, planned.facts)
     } catch (error) {
       ports.logger.debug({ step: planned.step?.kind, reason: messageOf(error) }, 'membership change postponed')
     } finally {
@@ -69,7 +71,7 @@ export class LeaderSteps {
   }
 
   private changeFor(step: Step, view: MembershipView): ConfChangeV2 | undefined {
-    const { peers } = this.options.member
+    const { peers } = this.options
     if (step.kind === 'votes') return planVotes(view, step.promote, step.demote)
     if (step.kind === 'address') return planAddress(view, peers.nameOf(step.id), step.address)
     return step.kind === 'remove' ? planRemove(view, peers.nameOf(step.id), step.id) : undefined
@@ -100,10 +102,10 @@ export class LeaderSteps {
 
   /** A leader takes no commands during an attempt, so it pauses between attempts. */
   private async transfer(to: string): Promise<void> {
-    const { member, ports } = this.options
+    const { health, ordering, ports } = this.options
     if (ports.clock.monotonicMs() < this.transferAtMs) return
-    this.transferAtMs = ports.clock.monotonicMs() + 2 * member.health.stallMs
-    await member.ordering.transfer(to)
+    this.transferAtMs = ports.clock.monotonicMs() + 2 * health.stallMs
+    await ordering.transfer(to)
     ports.logger.info({ to }, 'handed leadership over')
   }
 }

@@ -30,32 +30,32 @@ export class LeaderView {
   }
 
   observe(own: ReplicaStatus): ClusterFacts {
-    const { discovery, member } = this.options
-    const view = member.ordering.view()
+    const { discovery, draws, memberStatus, ordering } = this.options
+    const view = ordering.view()
     this.earlierSinceMs = this.sinceMs
     this.sinceMs = new Map()
     this.noteVoters(view.configuration.confState)
     const members = view.configuration.members.map((one) => this.factsOf(one, view, own))
     const isSteady = members.every((one) => !one.isVoter || isHealthy(one))
     return {
-      leaderId: member.selfId,
+      leaderId: memberStatus.selfId,
       members,
       steadyMs: this.durationMs(`steady ${this.voters}`, isSteady) ?? 0,
-      isDealing: (this.durationMs(`dealing ${this.voters}`, member.draws.isDealing) ?? Infinity) < dealingMsMax,
+      isDealing: (this.durationMs(`dealing ${this.voters}`, draws.isDealing) ?? Infinity) < dealingMsMax,
       removeAfterMs: discovery.options.removeAfterMs,
     }
   }
 
   private noteVoters({ voters, votersOutgoing }: ConfState): void {
     const present = `${voters.join()} ${votersOutgoing.join()}`
-    if (present !== this.voters) this.configuredIndex = this.options.member.machine?.appliedIndex ?? 0
+    if (present !== this.voters) this.configuredIndex = this.options.memberStatus.machine?.appliedIndex ?? 0
     this.voters = present
   }
 
   private factsOf(one: Member, view: MembershipView, own: ReplicaStatus): MemberFacts {
-    const { draws, flusher, health, peers, selfId } = this.options.member
+    const { draws, health, memberStatus, peers, stored } = this.options
     const { id, name, address } = one
-    const isSelf = id === selfId
+    const isSelf = id === memberStatus.selfId
     const status = isSelf ? own : this.exchange.statusOf(id)
     const follows = isSelf || (view.connected(id) && view.progress(id)?.replicating === true)
     const silentMs = this.durationMs(`silent ${id}`, !follows)
@@ -71,7 +71,7 @@ export class LeaderView {
       silentMs: isAnswerDue ? undefined : silentMs,
       hasLeft: this.released.has(id) || this.exchange.hasLeft(id),
       isPromotable: promotionBlocker(view, one) === undefined,
-      hasFlushed: (isSelf ? flusher.durable.index : (status?.flushedIndex ?? 0)) >= this.configuredIndex,
+      hasFlushed: (isSelf ? stored.flusher.durable.index : (status?.flushedIndex ?? 0)) >= this.configuredIndex,
       holdsShare: draws.mayHoldShare(id),
     }
   }

@@ -1,26 +1,7 @@
 /** The dependencies of the code that assigns votes among discovered replicas. */
-import type { Ordering } from '../commands/ordering.ts'
-import type { Flusher } from '../data/flusher.ts'
-import type { MemberData } from '../data/member-data.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
-import type { CatchUp } from '../health/catch-up.ts'
-import type { Health } from '../health/health.ts'
-import type { Configuration } from '../members/configuration.ts'
-import type { MemberStatus } from '../members/member-status.ts'
-import type { Peers } from '../members/peers.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
-
-export interface RunningMember extends MemberStatus {
-  readonly configuration: Configuration
-  readonly ordering: Ordering
-  readonly peers: Peers
-  readonly health: Health
-  readonly catchUp: CatchUp
-  readonly flusher: Flusher
-  readonly draws: MemberDraws
-  readonly data: MemberData
-}
+import type { MemberContext } from '../part/member-context.ts'
 
 /** What discovery knows about this replica. */
 export interface DiscoveryStatus {
@@ -31,8 +12,10 @@ export interface DiscoveryStatus {
   address(): string
 }
 
-export interface AutopilotOptions {
-  readonly member: RunningMember
-  readonly ports: ReplicaPorts
+export interface AutopilotOptions extends Pick<
+  MemberContext,
+  'memberStatus' | 'ports' | 'data' | 'stored' | 'peers' | 'ordering' | 'health' | 'catchUp'
+> {
   readonly discovery: DiscoveryStatus
+  readonly draws: MemberDraws
 }

@@ -1,7 +1,6 @@
 /** Exchanges statuses with the peers that have `discover`, and remembers which members are absent. */
 import { capabilities, equalBytes, memberFrames } from '../../../base/index.ts'
-import type { Clock } from '../../../base/index.ts'
-import type { RunningMember } from './options.ts'
+import type { AutopilotOptions } from './options.ts'
 import { decodeReplicaStatus, encodeReplicaStatus } from './status-frame.ts'
 import type { Absence, ReplicaStatus } from './status-frame.ts'
 
@@ -19,27 +18,25 @@ interface Peer {
 }
 
 export class StatusExchange {
-  private readonly member: RunningMember
-  private readonly clock: Clock
+  private readonly options: AutopilotOptions
   private readonly known = new Map<number, Peer>()
   private repeatAtMs = 0
 
-  constructor(member: RunningMember, clock: Clock) {
-    this.member = member
-    this.clock = clock
+  constructor(options: AutopilotOptions) {
+    this.options = options
   }
 
   get others(): readonly number[] {
-    const { configuration, selfId } = this.member
+    const { configuration, selfId } = this.options.memberStatus
     return configuration.members.map(({ id }) => id).filter((id) => id !== selfId)
   }
 
   get linked(): readonly number[] {
-    return this.others.filter((id) => this.member.peers.linked(id))
+    return this.others.filter((id) => this.options.peers.linked(id))
   }
 
   hasDiscovery(id: number): boolean {
-    return this.member.peers.helloOf(id)?.capabilities?.includes(capabilities.discovery) === true
+    return this.options.peers.helloOf(id)?.capabilities?.includes(capabilities.discovery) === true
   }
 
   statusOf(id: number): ReplicaStatus | undefined {
@@ -48,11 +45,11 @@ export class StatusExchange {
 
   /** Whether a peer has announced that it stops, and has not come back. */
   hasLeft(id: number): boolean {
-    return this.known.get(id)?.wasLeaving === true && !this.member.peers.linked(id)
+    return this.known.get(id)?.wasLeaving === true && !this.options.peers.linked(id)
   }
 
   absences(): readonly Absence[] {
-    const { ordering, data, peers } = this.member
+    const { data, ordering, peers } = this.options
     return this.others
       .filter((id) => !peers.hasSession(id))
       .map((id) => {
@@ -76,9 +73,9 @@ export class StatusExchange {
 
   /** Sends this member's status to the peers that do not have it. */
   send(status: ReplicaStatus): void {
-    const { peers } = this.member
+    const { peers } = this.options
     const payload = encodeReplicaStatus(status)
-    const nowMs = this.clock.monotonicMs()
+    const nowMs = this.options.ports.clock.monotonicMs()
     const isDue = nowMs >= this.repeatAtMs
     if (isDue) {
       this.repeatAtMs = nowMs + repeatMs

@@ -1,0 +1,65 @@
+/** Makes the parts of a member: the duties that run beside its core. A part that needs another takes it as an argument. */
+import { memberFrames } from '../../../base/index.ts'
+import { type Cosigning, cosigningOf } from '../cosigning/cosigning.ts'
+import type { AlarmFile } from '../divergence/alarm-file.ts'
+import { Divergence } from '../divergence/divergence.ts'
+import { foldsOf } from '../documents/folds.ts'
+import { MemberDraws } from '../draws/member-draws.ts'
+import { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
+import type { ReportFile } from '../interruptions/report-file.ts'
+import { type LoadModules, type MemberModules, modulesOf } from '../modules/member-modules.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { MemberPart } from '../part/member-part.ts'
+import { ReplayCheck } from '../replay/replay-check.ts'
+import { Scrubber } from '../scrub/scrubber.ts'
+import { MemberSpace } from '../space/member-space.ts'
+import { Autopilot } from '../voters/autopilot.ts'
+import type { DiscoveryStatus } from '../voters/options.ts'
+
+/** What single parts need from before the member runs. */
+export interface PartInputs {
+  readonly alarmFile: AlarmFile
+  readonly reportFile: ReportFile
+  /** Set if the replica has the option `discover`. */
+  readonly discovery: DiscoveryStatus | undefined
+  /** Default: an `import()`. */
+  readonly loadModules: LoadModules | undefined
+}
+
+/** All parts, and by name those that the core or the node asks directly. */
+export interface Parts {
+  readonly all: readonly (MemberPart | undefined)[]
+  readonly space: MemberSpace
+  /** Undefined if this member keeps no call journal. */
+  readonly replay: ReplayCheck | undefined
+  readonly interruptions: InterruptedCalls
+  readonly scrubber: Scrubber
+  readonly cosigning: Cosigning | undefined
+  readonly folds: ReturnType<typeof foldsOf>
+  readonly draws: MemberDraws
+  /** Undefined without the option `discover`. */
+  readonly autopilot: Autopilot | undefined
+  readonly modules: MemberModules
+  readonly divergence: Divergence
+}
+
+/** A member that lacks the part for one of these frames drops it without a warning. */
+export const optionalFrames: readonly number[] = [memberFrames.cosign, memberFrames.fold, memberFrames.replicaStatus]
+
+export function createParts(context: MemberContext, inputs: PartInputs): Parts {
+  const { alarmFile, discovery, loadModules, reportFile } = inputs
+  const { journal } = context.data
+  const space = new MemberSpace(context)
+  const interruptions = new InterruptedCalls({ ...context, file: reportFile })
+  const hasAlarm = alarmFile.record.alarm !== undefined
+  const replay = journal && new ReplayCheck({ ...context, journal, interruptions, hasAlarm })
+  const divergence = new Divergence({ ...context, file: alarmFile, interruptions })
+  const cosigning = cosigningOf(context, divergence)
+  const folds = foldsOf(context, cosigning)
+  const draws = new MemberDraws({ ...context, cosigning })
+  const scrubber = new Scrubber({ ...context, draws })
+  const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
+  const modules = modulesOf(context, loadModules)
+  const all = [space, replay, interruptions, scrubber, cosigning, folds, draws, autopilot, modules, divergence]
+  return { all, space, replay, interruptions, scrubber, cosigning, folds, draws, autopilot, modules, divergence }
+}
