@@ -7,6 +7,7 @@
 import { ByteReader, ByteWriter, capabilities } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Peers } from '../members/peers.ts'
+import { PeerTable } from '../members/peer-table.ts'
 import { slownessAtLimit } from './stalls.ts'
 
 export interface HealthReport {
@@ -18,7 +19,7 @@ const reportEveryMs = 1_000
 
 export class PeerReports {
   private readonly peers: Peers
-  private readonly received = new Map<number, HealthReport>()
+  private readonly table: PeerTable<HealthReport>
   /** The reported indexes, highest first, until a report changes. */
   private indexes: number[] | undefined
   private sentSlowness = 0
@@ -26,6 +27,7 @@ export class PeerReports {
 
   constructor(peers: Peers) {
     this.peers = peers
+    this.table = new PeerTable(peers, frameKinds.health, capabilities.healthReports)
   }
 
   /** Sends this member's report, if one is due. */
@@ -37,7 +39,7 @@ export class PeerReports {
     writer.u8(slowness)
     writer.u64(appliedIndex)
     const payload = writer.take()
-    for (const { id } of members) if (this.sendsReports(id)) this.peers.send(id, 'control', frameKinds.health, payload)
+    for (const { id } of members) this.table.send(id, payload)
   }
 
   /** Takes a peer's report. Throws `MalformedFrame`. */
@@ -45,12 +47,12 @@ export class PeerReports {
     const reader = new ByteReader(payload)
     const report = { slowness: reader.u8(), appliedIndex: reader.u64() }
     reader.finish()
-    this.received.set(from, report)
+    this.table.receive(from, report)
     this.indexes = undefined
   }
 
   linkLost(id: number): void {
-    this.received.delete(id)
+    this.table.forget(id)
     this.indexes = undefined
   }
 
@@ -60,21 +62,17 @@ export class PeerReports {
    */
   slownessOf(id: number): number {
     if (!this.peers.connected(id)) return Infinity
-    return this.received.get(id)?.slowness ?? (this.sendsReports(id) ? 0 : slownessAtLimit)
+    return this.table.received.get(id)?.slowness ?? (this.table.reaches(id) ? 0 : slownessAtLimit)
   }
 
   /** The index that a peer has reported as applied; 0 without a report. */
   appliedIndexOf(id: number): number {
-    return this.received.get(id)?.appliedIndex ?? 0
+    return this.table.received.get(id)?.appliedIndex ?? 0
   }
 
   /** The highest index that at least `count` peers have reported as applied; 0 if fewer have reported. */
   appliedBy(count: number): number {
-    this.indexes ??= Array.from(this.received.values(), ({ appliedIndex }) => appliedIndex).sort((a, b) => b - a)
+    this.indexes ??= Array.from(this.table.received.values(), ({ appliedIndex }) => appliedIndex).sort((a, b) => b - a)
     return this.indexes[count - 1] ?? 0
-  }
-
-  private sendsReports(id: number): boolean {
-    return this.peers.helloOf(id)?.capabilities?.includes(capabilities.healthReports) === true
   }
 }

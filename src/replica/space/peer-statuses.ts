@@ -6,6 +6,7 @@ import { capabilities } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
+import { PeerTable } from '../members/peer-table.ts'
 import type { StateSize } from './levels.ts'
 import { encodeStatus } from './status-frame.ts'
 import type { Purpose, SpaceStatus } from './status-frame.ts'
@@ -23,26 +24,27 @@ export interface PeerStatusesOptions extends Pick<MemberContext, 'addressBook' |
 
 export class PeerStatuses {
   private readonly options: PeerStatusesOptions
-  private readonly heard = new Map<number, { readonly status: SpaceStatus; readonly atMs: number }>()
+  private readonly table: PeerTable<{ readonly status: SpaceStatus; readonly atMs: number }>
   private sent: SpaceStatus | undefined
   private sentMs = -Infinity
   private neededUntilMs = -Infinity
 
   constructor(options: PeerStatusesOptions) {
     this.options = options
+    this.table = new PeerTable(options.peers, frameKinds.space, capabilities.space)
   }
 
   add(from: number, status: SpaceStatus): void {
-    this.heard.set(from, { status, atMs: this.options.clock.monotonicMs() })
+    this.table.receive(from, { status, atMs: this.options.clock.monotonicMs() })
     this.options.peers.setSuspended(from, status.isSuspended)
   }
 
   /** Forgets the statuses that are old, or whose peers are gone. */
   expire(): void {
     const { clock, peers } = this.options
-    for (const [id, { atMs }] of this.heard) {
+    for (const [id, { atMs }] of this.table.received) {
       if (peers.linked(id) && clock.monotonicMs() - atMs < statusTtlMs) continue
-      this.heard.delete(id)
+      this.table.forget(id)
       peers.setSuspended(id, false)
     }
   }
@@ -62,16 +64,14 @@ export class PeerStatuses {
 
   /** Returns false if the peer has no link, or is of a release without these frames. */
   send(to: number, purpose: Purpose, own: SpaceStatus): boolean {
-    const { peers } = this.options
-    if (peers.helloOf(to)?.capabilities?.includes(capabilities.space) !== true) return false
-    return peers.send(to, 'control', frameKinds.space, encodeStatus(purpose, own))
+    return this.table.send(to, encodeStatus(purpose, own))
   }
 
   /** Call while this member is suspended. On BFT the linked peers may be no quorum, because one of them does not vote. */
   checkProgress(): void {
     const { addressBook, clock, quorumOf } = this.options
     const { length } = addressBook.configuration.confState.voters
-    const stalled = [...this.heard.values()].filter(({ status }) => status.isStalled).length
+    const stalled = [...this.table.received.values()].filter(({ status }) => status.isStalled).length
     if (stalled > Math.max(0, length - quorumOf(length))) this.neededUntilMs = clock.monotonicMs() + neededMs
   }
 
@@ -80,7 +80,8 @@ export class PeerStatuses {
     const { addressBook, clock, peers, quorumOf, selfId } = this.options
     if (clock.monotonicMs() < this.neededUntilMs) return false
     const { voters, votersOutgoing } = addressBook.configuration.confState
-    const counts = (id: number): boolean => id !== selfId && peers.linked(id) && passes(this.heard.get(id)?.status, id)
+    const counts = (id: number): boolean =>
+      id !== selfId && peers.linked(id) && passes(this.table.received.get(id)?.status, id)
     const isQuorum = (ids: readonly number[]): boolean => ids.filter(counts).length >= quorumOf(ids.length)
     // A member that was just admitted may not know the voters yet, and is none of them.
     return [voters, votersOutgoing].every((ids) => ids.length === 0 || isQuorum(ids))
@@ -88,12 +89,14 @@ export class PeerStatuses {
 
   /** The peers that can propose commands. */
   get leaders(): readonly number[] {
-    return [...this.heard].filter(([, { status }]) => status.isLeader).map(([id]) => id)
+    return [...this.table.received].filter(([, { status }]) => status.isLeader).map(([id]) => id)
   }
 
   /** The size of the state at the peers that follow the log. It is the median, so that no single peer decides it. */
   get size(): StateSize | undefined {
-    const sizes = [...this.heard.values()].flatMap(({ status }) => (status.isSuspended ? [] : (status.size ?? [])))
+    const sizes = [...this.table.received.values()].flatMap(({ status }) =>
+      status.isSuspended ? [] : (status.size ?? []),
+    )
     return sizes.toSorted((a, b) => a.bytes - b.bytes)[sizes.length >> 1]
   }
 }

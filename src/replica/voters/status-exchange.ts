@@ -1,5 +1,6 @@
 /** Exchanges statuses with the peers that have `discover`, and remembers which members are absent. */
 import { capabilities, equalBytes, memberFrames } from '../../../base/index.ts'
+import { PeerTable } from '../members/peer-table.ts'
 import type { AutopilotOptions } from './options.ts'
 import { decodeReplicaStatus, encodeReplicaStatus } from './status-frame.ts'
 import type { Absence, ReplicaStatus } from './status-frame.ts'
@@ -8,9 +9,6 @@ import type { Absence, ReplicaStatus } from './status-frame.ts'
 const repeatMs = 1_000
 
 interface Peer {
-  /** The latest status on the present link. */
-  status?: ReplicaStatus | undefined
-  sent?: Uint8Array | undefined
   /** Whether its latest status, on any link, said that it is leaving. */
   wasLeaving?: boolean
   /** The end of this member's log when the last session with the peer had ended. */
@@ -19,11 +17,13 @@ interface Peer {
 
 export class StatusExchange {
   private readonly options: AutopilotOptions
+  private readonly table: PeerTable<ReplicaStatus, Uint8Array>
   private readonly known = new Map<number, Peer>()
   private repeatAtMs = 0
 
   constructor(options: AutopilotOptions) {
     this.options = options
+    this.table = new PeerTable(options.peers, memberFrames.replicaStatus, capabilities.discovery)
   }
 
   get others(): readonly number[] {
@@ -36,11 +36,11 @@ export class StatusExchange {
   }
 
   hasDiscovery(id: number): boolean {
-    return this.options.peers.helloOf(id)?.capabilities?.includes(capabilities.discovery) === true
+    return this.table.reaches(id)
   }
 
   statusOf(id: number): ReplicaStatus | undefined {
-    return this.known.get(id)?.status
+    return this.table.received.get(id)
   }
 
   /** Whether a peer has announced that it stops, and has not come back. */
@@ -61,13 +61,13 @@ export class StatusExchange {
 
   /** Throws `MalformedFrame`. */
   receive(from: number, payload: Uint8Array): void {
-    const peer = this.peer(from)
-    if (peer.status === undefined) peer.sent = undefined
-    peer.status = decodeReplicaStatus(payload)
-    peer.wasLeaving = peer.status.isLeaving
+    const status = decodeReplicaStatus(payload)
+    this.table.receive(from, status)
+    this.peer(from).wasLeaving = status.isLeaving
   }
 
   linkLost(id: number): void {
+    this.table.forget(id)
     this.known.set(id, { wasLeaving: this.peer(id).wasLeaving === true })
   }
 
@@ -79,12 +79,15 @@ export class StatusExchange {
     const isDue = nowMs >= this.repeatAtMs
     if (isDue) {
       this.repeatAtMs = nowMs + repeatMs
-      for (const id of this.known.keys()) if (peers.nameOf(id) === '') this.known.delete(id)
+      for (const id of this.known.keys()) {
+        if (peers.nameOf(id) !== '') continue
+        this.known.delete(id)
+        this.table.forget(id)
+      }
     }
-    for (const id of this.others.filter((one) => this.hasDiscovery(one))) {
-      const peer = this.peer(id)
-      if (!isDue && peer.sent !== undefined && equalBytes(peer.sent, payload)) continue
-      if (peers.send(id, 'control', memberFrames.replicaStatus, payload)) peer.sent = payload
+    for (const id of this.others) {
+      const sent = this.table.sentTo(id)
+      if (isDue || sent === undefined || !equalBytes(sent, payload)) this.table.send(id, payload, payload)
     }
   }
 
