@@ -123,12 +123,7 @@ export class Group implements MemberStatus {
           monitor.interrupted(call)
           this.parts.interruptions.interrupted(call, interruption)
         },
-        mustWait: () =>
-          this.parts.divergence.mustWait() ||
-          this.parts.interruptions.mustWait() ||
-          this.stored.mustWait ||
-          this.parts.replay?.mustWait() === true ||
-          this.parts.space.mustWait(),
+        mustWait: () => this.stored.mustWait || this.partList.mustWait(),
       },
       ports.interrupter,
     )
@@ -301,11 +296,9 @@ export class Group implements MemberStatus {
 
   /** Begins to take part. */
   start(): void {
-    this.parts.space.tick()
+    this.partList.start()
     this.ordering.start()
-    this.parts.divergence.start()
     if (this.data.isFounded !== true) this.catchUp.start()
-    this.parts.modules.review()
     if (this.applier.machine === undefined) this.snapshots.fetch(this.data.position.index)
   }
 
@@ -421,22 +414,15 @@ export class Group implements MemberStatus {
     if (this.data.log.failure !== undefined) this.fail(this.data.log.failure)
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
-    this.parts.space.tick()
-    this.parts.interruptions.tick()
+    // Parts come first, because they set the reasons by which `health` decides to drain.
+    this.partList.tick()
     this.health.tick(lateMs)
     this.catchUp.tick(this.machine?.appliedIndex ?? 0)
     ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
     ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
     this.stored.tick()
-    this.parts.scrubber.tick()
-    this.parts.replay?.tick()
-    this.parts.folds?.tick()
-    this.parts.draws.tick()
-    this.parts.autopilot?.tick()
-    this.parts.modules.tick()
     this.methodCounts.report(ports.metrics)
-    this.parts.divergence.tick()
     const isQuiet = this.applier.tick()
     if (isQuiet) this.data.log.rest()
     if (!this.stopped) this.stored.reclaim(isQuiet)
@@ -468,11 +454,7 @@ export class Group implements MemberStatus {
     const id = this.peers.idOf(name)
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
-    this.parts.autopilot?.linkChanged(id, up)
-    this.parts.cosigning?.linkChanged(id, up)
-    this.parts.folds?.linkChanged(id, up)
-    this.parts.divergence.linkChanged(id)
-    this.parts.interruptions.linkChanged(id, up)
+    this.partList.linkChanged(id, up)
     if (up) this.stored.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()
@@ -489,15 +471,11 @@ export class Group implements MemberStatus {
   private applied(entry: Entry): void {
     const machine = this.applier.machine as Machine
     this.options.ports.observer?.applied(entry, machine)
-    this.parts.divergence.applied()
     this.ordering.entryApplied(machine)
     this.flusher.noteApplied()
-    this.parts.replay?.applied(entry.index)
+    this.partList.applied(entry.index)
     this.reads.applied()
     this.watches.wake()
-    this.parts.folds?.applied(entry.index)
-    this.parts.draws.applied()
-    this.parts.modules.review()
     const { active } = machine.activation
     // On BFT, logins wait for the authority that members create when they hear of this.
     const hasUsers = this.ordering.isBft && machine.auth.enabled
@@ -517,10 +495,9 @@ export class Group implements MemberStatus {
     machine.observeCalls(this.callObservers)
     machine.controlCalls(this.parts.interruptions)
     this.ordering.stateReplaced(machine, repaired)
-    this.parts.replay?.stateReplaced()
     this.options.ports.observer?.loaded(machine)
     this.proposals.snapshotInstalled(index, term)
-    this.parts.divergence.stateReplaced(machine, chosenFrom)
+    this.partList.stateReplaced(machine, chosenFrom)
     this.resumeWithMachine()
     this.configured(index, term)
   }
@@ -599,11 +576,8 @@ export class Group implements MemberStatus {
   async stop(reason?: NitroError): Promise<void> {
     const healthy = !this.stopped
     this.halt()
-    await this.parts.draws.idle(reason)
-    await this.parts.scrubber.idle()
+    await this.partList.idle(reason)
     await this.ordering.idle()
-    await this.options.partInputs.alarmFile.written
-    await this.parts.interruptions.idle()
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()
     await this.data.state.close()

@@ -1,6 +1,6 @@
 /** Makes the parts of a member: the duties that run beside its core. A part that needs another takes it as an argument. */
 import { memberFrames } from '../../../base/index.ts'
-import { type Cosigning, cosigningOf } from '../cosigning/cosigning.ts'
+import { cosigningOf } from '../cosigning/cosigning.ts'
 import type { AlarmFile } from '../divergence/alarm-file.ts'
 import { Divergence } from '../divergence/divergence.ts'
 import { foldsOf } from '../documents/folds.ts'
@@ -33,9 +33,6 @@ export interface Parts {
   /** Undefined if this member keeps no call journal. */
   readonly replay: ReplayCheck | undefined
   readonly interruptions: InterruptedCalls
-  readonly scrubber: Scrubber
-  readonly cosigning: Cosigning | undefined
-  readonly folds: ReturnType<typeof foldsOf>
   readonly draws: MemberDraws
   /** Undefined without the option `discover`. */
   readonly autopilot: Autopilot | undefined
@@ -60,6 +57,11 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const scrubber = new Scrubber({ ...context, draws })
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
+  // Every event takes this order. It matters in these places:
+  // - space is first, so that no part starts work on a disk that has just become full;
+  // - replay refuses a changed call before interruptions and divergence record it;
+  // - divergence asks interruptions for the call that the member waits at;
+  // - autopilot reports whether draws still waits for a share.
   const all = [space, replay, interruptions, scrubber, cosigning, folds, draws, autopilot, modules, divergence]
-  return { all, space, replay, interruptions, scrubber, cosigning, folds, draws, autopilot, modules, divergence }
+  return { all, space, replay, interruptions, draws, autopilot, modules, divergence }
 }
