@@ -14,6 +14,8 @@ export {
 export type { Configuration, Founder, Member } from './members/configuration.ts'
 export type { Group } from './group/group.ts'
 export type { MemberData } from './data/member-data.ts'
+export { memberFileNames, memberFiles } from './data/member-files.ts'
+export { smallFilesIn } from './data/small-files.ts'
 export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'

@@ -132,10 +132,11 @@ export class Replica {
     this.own = new OwnOffer(options)
     this.startedMs = ports.clock.monotonicMs()
     this.stopped = new Promise((resolve) => (this.settle = resolve))
-    this.alarmFile = new AlarmFile(ports, options.dataDir)
-    this.moveFile = new MoveFile(ports, options.dataDir)
+    const { smallFiles } = dataDirectory
+    this.alarmFile = new AlarmFile(smallFiles.divergence, ports.logger)
+    this.moveFile = new MoveFile(smallFiles.moves, ports.logger)
     this.refusals = new Refusals(ports.logger)
-    this.reportFile = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
+    this.reportFile = new ReportFile(smallFiles['interrupted-calls'], dataDirectory.identity.incarnation)
     const signing: Pick<LinkProofs, 'sign' | 'verify'> = {
       sign: (message) => dataDirectory.keys.pair.sign(message),
       verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
@@ -327,6 +328,7 @@ export class Replica {
     return new SimplexOrdering({
       ...given,
       ...voteLogLocation(this.options, identity),
+      smallFiles: this.dataDirectory.smallFiles,
       founders: identity.bootstrap,
       sign: (text) => this.dataDirectory.keys.pair.sign(text),
       verify: (publicKeys, text, signature) => keys.verify(publicKeys, text, signature),
@@ -508,7 +510,6 @@ export class Replica {
       await this.group?.health.during(this.group.stop(reason))
     } finally {
       if (discoveryStopped !== undefined) await discoveryStopped
-      await this.moveFile.written
       await this.dataDirectory.close(this.group === undefined)
     }
     this.changed()

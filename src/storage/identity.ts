@@ -2,7 +2,7 @@
  * Reads and writes the `identity` file of a node's data directory: its name, incarnation, cluster id and founders. The
  * file's existence marks the directory as initialised, so a missing log is then damage and never a first start.
  *
- *   u32 magic, u16 format, body (see `encode`), u32 checksum of all before it (base checksum32)
+ *   u32 magic, u16 format, body (see `encodeIdentity`), u32 checksum of all before it (base checksum32)
  */
 import type { Files } from '../../base/index.ts'
 import {
@@ -17,6 +17,7 @@ import {
   replaceFile,
   utf8,
 } from '../../base/index.ts'
+import { SmallFile } from './small-file.ts'
 
 /**
  * The node's progress towards membership. `new`: nothing yet. `intent`: a founding list is on disk. `member`: in the
@@ -53,7 +54,7 @@ const formats = { plain: 1, keyed: 2 } as const
 const keysBytes = 64
 const stages: readonly IdentityStage[] = ['new', 'intent', 'member', 'joining']
 
-function encode(identity: Identity): Uint8Array {
+export function encodeIdentity(identity: Identity): Uint8Array {
   assert(identity.incarnation.length === 16, 'an incarnation has 16 bytes')
   const body = new ByteWriter()
   body.u32(magic)
@@ -113,9 +114,16 @@ function decode(bytes: Uint8Array): Identity {
  * The identity in a data directory, or undefined when it has none. Throws `IdentityLost` when the file is damaged,
  * `UnsupportedFormat` when it is of a later version.
  */
-export async function readIdentity(files: Files, directory: string): Promise<Identity | undefined> {
-  const bytes = await files.readFile(`${directory}/${fileName}`)
-  if (bytes === undefined) return undefined
+export function readIdentity(files: Files, directory: string): Promise<Identity | undefined> {
+  return loadIdentity(new SmallFile(files, directory, fileName))
+}
+
+/** As {@link readIdentity}, for the member that owns the file. */
+export function loadIdentity(file: SmallFile): Promise<Identity | undefined> {
+  return file.read((bytes) => decodeIn(file.directory, bytes))
+}
+
+function decodeIn(directory: string, bytes: Uint8Array): Identity {
   try {
     return decode(bytes)
   } catch (error) {
@@ -128,5 +136,5 @@ export async function readIdentity(files: Files, directory: string): Promise<Ide
 /** Writes the identity durably and atomically; the directory is made if it does not exist. */
 export async function writeIdentity(files: Files, directory: string, identity: Identity): Promise<void> {
   await files.makeDirectory(directory)
-  await replaceFile(files, directory, fileName, encode(identity))
+  await replaceFile(files, directory, fileName, encodeIdentity(identity))
 }

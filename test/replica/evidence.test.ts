@@ -3,6 +3,7 @@ import { silentLogger, silentMetrics } from '../../base/index.ts'
 import type { Vote, VoteKind } from '../../consensus/simplex/index.ts'
 import { Evidence } from '../../src/replica/simplex/evidence.ts'
 import { MemoryFiles } from '../../src/storage/index.ts'
+import { smallFilesIn } from '../../src/replica/index.ts'
 
 const voteOf = (signer: number, kind: VoteKind, letter = 'a', view = 5, epoch = 0): Vote => {
   const hash = kind === 'nullify' ? '' : letter.repeat(32)
@@ -26,8 +27,8 @@ async function open(files = new MemoryFiles()) {
   }
   const accused: number[] = []
   const evidence = new Evidence({
-    ports: { files, logger: silentLogger, metrics: { ...silentMetrics, set: (_, count) => void accused.push(count) } },
-    dataDir: 'data',
+    ports: { logger: silentLogger, metrics: { ...silentMetrics, set: (_, count) => void accused.push(count) } },
+    file: smallFilesIn(files, 'data').evidence,
     epochs: () => epochs,
     send: (to, proof) => !away.has(to) && sent.push({ to, proof }) > 0,
     forged: (member) => forged.push(member),

@@ -5,6 +5,7 @@ import { ReportFile } from '../../src/replica/interruptions/report-file.ts'
 import { decodeReport, emptyReport, encodeReport } from '../../src/replica/interruptions/report.ts'
 import type { Stance } from '../../src/replica/interruptions/report.ts'
 import { MemoryFiles } from '../../src/storage/index.ts'
+import { smallFilesIn } from '../../src/replica/index.ts'
 
 const place = { index: 7, position: 2 }
 const at = (stance: Stance, isApproved = false) => ({ ...emptyReport, blocked: { ...place, stance, isApproved } })
@@ -37,8 +38,10 @@ test('a report cannot count twice by naming a call twice', () => {
 test('the file of another member is refused', async () => {
   const files = new MemoryFiles({ mayCrash: false })
   await files.makeDirectory('data')
-  await new ReportFile(files, 'data', Uint8Array.of(1)).write(skipped)
-  await expect(new ReportFile(files, 'data', Uint8Array.of(2)).read()).rejects.toMatchObject({
+  await new ReportFile(smallFilesIn(files, 'data')['interrupted-calls'], Uint8Array.of(1)).write(skipped)
+  await expect(
+    new ReportFile(smallFilesIn(files, 'data')['interrupted-calls'], Uint8Array.of(2)).read(),
+  ).rejects.toMatchObject({
     code: 'DataCorrupt',
     details: { removable: 'data/interrupted-calls' },
   })

@@ -13,6 +13,7 @@ import { VoterSet } from '../../src/replica/simplex/voter-set.ts'
 import type { VoterSetOptions } from '../../src/replica/simplex/voter-set.ts'
 import { openEpochs } from '../../src/replica/simplex/epochs-file.ts'
 import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
+import { smallFilesIn } from '../../src/replica/index.ts'
 
 const pairOf = (seed: number): ReturnType<typeof nodeKeys.pair> => nodeKeys.pair(new Uint8Array(32).fill(seed))
 const operator = pairOf(99)
@@ -50,7 +51,7 @@ test('a member that finds the end of an epoch while a peer proves it writes both
   const failed = vi.fn<(error: unknown) => void>()
   const electorate = new VoterSet(foundingConfiguration(clusterId, founders), {
     selfId: 1,
-    dataDir: 'data',
+    file: smallFilesIn(files, 'data').epochs,
     founders,
     verify,
     ports,
@@ -59,12 +60,12 @@ test('a member that finds the end of an epoch while a peer proves it writes both
   } as unknown as VoterSetOptions)
   await electorate.open()
   const end = endOfFirst()
-  const known = await openEpochs(files, 'data', founders, { crypto: nodeCrypto, verify })
+  const known = await openEpochs(smallFilesIn(files, 'data').epochs, founders, { crypto: nodeCrypto, verify })
   known.learn(end)
   electorate.reader(2).proof(known.proof)
   await electorate.prove(end)
   expect(failed).not.toHaveBeenCalled()
   expect(electorate.isProven(end)).toBe(true)
-  const again = await openEpochs(files, 'data', undefined, { crypto: nodeCrypto, verify })
+  const again = await openEpochs(smallFilesIn(files, 'data').epochs, undefined, { crypto: nodeCrypto, verify })
   expect(hex(again.proof)).toBe(hex(known.proof))
 })

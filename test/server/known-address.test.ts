@@ -7,10 +7,11 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { encodeInvite } from '../../src/identity/index.ts'
 import { emptyConfiguration } from '../../src/replica/members/configuration.ts'
-import { writeMembership } from '../../src/replica/members/membership-file.ts'
+import { encodeMembership } from '../../src/replica/members/membership-file.ts'
 import { runServer, inferOptions } from '../../src/server/daemon.ts'
 import { resolveServerOptions } from '../../src/server/index.ts'
 import { nodeFiles, writeIdentity } from '../../src/storage/index.ts'
+import { smallFilesIn } from '../../src/replica/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 
 const usual = '127.0.0.1:7401'
@@ -50,7 +51,7 @@ async function memberOf(...addresses: string[]): Promise<void> {
     target: 'voter' as const,
   }))
   const configuration = { ...emptyConfiguration(new Uint8Array(32)), members, nextId: members.length + 1 }
-  await writeMembership(nodeFiles, dataDir, { index: 1, term: 1, configuration })
+  await smallFilesIn(nodeFiles, dataDir).membership.write(encodeMembership({ index: 1, term: 1, configuration }))
   const unset = { clusterId: undefined, raftId: undefined, bootstrap: undefined }
   await writeIdentity(nodeFiles, dataDir, { name: 'n1', incarnation: incarnationOf(0), stage: 'new', ...unset })
 }

@@ -17,6 +17,7 @@ import {
   defaultCallTimeoutMs,
   defaultSizes,
   isAhead,
+  memberFileNames,
   openSurvivor,
   recoveryName,
 } from '../../replica/index.ts'
@@ -39,8 +40,7 @@ import type { RecoverOptions, RecoverResult, Survivor, UnusableDirectory } from 
 import { removeCopies, savedCallsFolder } from './scratch.ts'
 import { Target } from './target.ts'
 
-/** The files and folders of a data directory that recovery copies. The member's private keys are not among them. */
-const neededNames = ['identity', 'log', 'state', 'votes', 'epochs', 'calls', 'interrupted-calls', 'divergence']
+const neededNames = memberFileNames(({ recovery }) => recovery)
 
 /**
  * Reads the data directories that are left of a cluster, with their logs to the end, and makes the first member of a new

@@ -4,18 +4,14 @@
  */
 import { basename, dirname } from 'node:path'
 import type { Kv } from '../../../base/index.ts'
-import { minRevisionName, recoveryName, seedName } from '../../replica/index.ts'
+import { memberFileNames, recoveryName } from '../../replica/index.ts'
 import { levelFactory, lockDirectory, lockName, nodeFiles } from '../../storage/index.ts'
 import { checkRestoreTarget } from '../restore.ts'
-import { restoredSecretName } from '../trust/reconciler.ts'
 import type { RecoverOptions } from './options.ts'
 import { removeCopies } from './scratch.ts'
 
-/** The files of a restore. The identity makes them valid, so it is removed first. */
-const restoredNames = ['identity', seedName, minRevisionName, restoredSecretName, 'keys'].flatMap((name) => [
-  name,
-  `${name}.tmp`,
-])
+/** The files of a restore. The identity makes them valid, so it is the first row, and is removed first. */
+const restoredNames = memberFileNames(({ madeBy }) => madeBy === 'restore').flatMap((name) => [name, `${name}.tmp`])
 
 export class Target {
   /** Holds the copies. */

@@ -5,7 +5,7 @@
 import { NitroError, latin1, replaceFile, systemRandom } from '../../../base/index.ts'
 import type { Files, Random } from '../../../base/index.ts'
 import { isTrustKey, readTrustRecord } from '../../../execution/index.ts'
-import { MemberKeys } from '../../replica/index.ts'
+import { MemberKeys, smallFilesIn } from '../../replica/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
 import { restoredSecretName } from './reconciler.ts'
 
@@ -50,7 +50,7 @@ export async function saveSecret(
   dataDir: string,
   { files, random = systemRandom }: { readonly files: Files; readonly random?: Random | undefined },
 ): Promise<void> {
-  const own = await MemberKeys.open({ files, random, keys: nodeKeys }, dataDir)
+  const own = await MemberKeys.open({ random }, smallFilesIn(files, dataDir).keys)
   const copy = nodeKeys.seal(own.pair.publicKeys, secret, random.bytes(secret.length))
   await replaceFile(files, dataDir, restoredSecretName, copy)
 }

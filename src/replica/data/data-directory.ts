@@ -17,16 +17,16 @@ import { manifestOf } from '../../../execution/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import {
   DiskSpace,
+  encodeIdentity,
+  loadIdentity,
   lockDirectory,
   meteredFiles,
   meteredKv,
   openTemporaryState,
   openLog,
   openState,
-  readIdentity,
-  writeIdentity,
 } from '../../storage/index.ts'
-import type { DurableLog, Identity, StateDirectory, StateOptions } from '../../storage/index.ts'
+import type { DurableLog, Identity, SmallFile, StateDirectory, StateOptions } from '../../storage/index.ts'
 import {
   decodeConfiguration,
   emptyConfiguration,
@@ -40,10 +40,11 @@ import type { Configuration, Founder } from '../members/configuration.ts'
 import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
 import type { MemberData } from './member-data.ts'
+import { memberFileNames } from './member-files.ts'
 import { MemberKeys } from './member-keys.ts'
 import { newMachine, replayFounding, startRevisions } from './new-machine.ts'
 import { OldFiles } from './old-files.ts'
-import { MembershipFile, writeMembership } from '../members/membership-file.ts'
+import { MembershipFile, encodeMembership } from '../members/membership-file.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -51,11 +52,12 @@ import { CallJournal, journalName } from './call-journal.ts'
 import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { revisionGapOf } from './seed-revision.ts'
+import { type SmallFiles, smallFilesIn } from './small-files.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
-import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
+import { createVoteLog, voteLogLocation } from './vote-log-files.ts'
 
 const incarnationBytes = 16
-const dataNames = ['log', 'state', 'membership', votesFolder]
+const dataNames = memberFileNames(({ madeBy }) => madeBy === 'entry')
 
 /** One open data directory. */
 export class DataDirectory {
@@ -65,6 +67,7 @@ export class DataDirectory {
   /** All writes to the directory must use these ports, which keep `space` up to date. */
   readonly ports: ReplicaPorts
   readonly space: DiskSpace
+  readonly smallFiles: SmallFiles
   readonly membership: MembershipFile
   readonly keys: MemberKeys
   readonly oldFiles: OldFiles
@@ -90,21 +93,23 @@ export class DataDirectory {
     try {
       const oldFiles = new OldFiles(ports, dataDir)
       if (options.discovery !== undefined) await oldFiles.open()
-      const identity = await DataDirectory.identify(options, ports)
+      const smallFiles = smallFilesIn(files, dataDir)
+      const identity = await DataDirectory.identify(options, ports, smallFiles.identity)
       if (identity.stage === 'member') await checkProtocol(options, ports.files, identity.bootstrap)
-      const keys = await MemberKeys.open(ports, dataDir)
+      const keys = await MemberKeys.open(ports, smallFiles.keys)
       checkKeys(keys, identity, identity.bootstrap ?? [])
-      return new DataDirectory({ ...options, name: identity.name }, ports, { space, identity, keys, oldFiles, lock })
+      const opened = { space, identity, keys, oldFiles, smallFiles, lock }
+      return new DataDirectory({ ...options, name: identity.name }, ports, opened)
     } catch (error) {
       await lock.close()
       throw error
     }
   }
 
-  private static async identify(options: ReplicaOptions, ports: ReplicaPorts): Promise<Identity> {
+  private static async identify(options: ReplicaOptions, ports: ReplicaPorts, file: SmallFile): Promise<Identity> {
     const { files, random } = ports
     const { dataDir, discovery, name } = options
-    const found = await readIdentity(files, dataDir)
+    const found = await loadIdentity(file)
     if (found !== undefined) {
       if (found.name !== name && discovery === undefined) {
         throw new NitroError('InvalidArgument', wrongName(dataDir, found.name, name), {
@@ -135,23 +140,24 @@ export class DataDirectory {
       bootstrap: undefined,
       stage: 'new',
     }
-    await writeIdentity(files, dataDir, identity)
+    await file.write(encodeIdentity(identity))
     return identity
   }
 
   private constructor(
     options: ReplicaOptions,
     ports: ReplicaPorts,
-    opened: Pick<DataDirectory, 'space' | 'identity' | 'keys' | 'oldFiles'> & { readonly lock: Kv },
+    opened: Pick<DataDirectory, 'space' | 'identity' | 'keys' | 'oldFiles' | 'smallFiles'> & { readonly lock: Kv },
   ) {
-    const { space, identity, keys, oldFiles, lock } = opened
+    const { space, identity, keys, oldFiles, smallFiles, lock } = opened
     this.options = options
     this.ports = ports
     this.space = space
     this.identity = identity
     this.keys = keys
     this.oldFiles = oldFiles
-    this.membership = new MembershipFile(ports.files, options.dataDir, ports.logger)
+    this.smallFiles = smallFiles
+    this.membership = new MembershipFile(smallFiles.membership, ports.logger)
     this.lock = lock
   }
 
@@ -168,7 +174,7 @@ export class DataDirectory {
   }
 
   private async save(identity: Identity): Promise<void> {
-    await writeIdentity(this.ports.files, this.options.dataDir, identity)
+    await this.smallFiles.identity.write(encodeIdentity(identity))
     this.identity = identity
   }
 
@@ -210,7 +216,7 @@ export class DataDirectory {
       return { index, term, revision: machine.revision, configuration }
     })
     const { index, term } = data.position
-    await writeMembership(this.ports.files, this.options.dataDir, { index, term, configuration })
+    await this.smallFiles.membership.write(encodeMembership({ index, term, configuration }))
     if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
     await removeSeed(this.ports.files, this.options.dataDir)
@@ -222,7 +228,7 @@ export class DataDirectory {
     const data = await this.create(raftId, () =>
       Promise.resolve({ index: 0, term: 0, revision: 0, configuration: { ...configuration, confState: noVoters } }),
     )
-    await writeMembership(this.ports.files, this.options.dataDir, { index: 0, term: 0, configuration })
+    await this.smallFiles.membership.write(encodeMembership({ index: 0, term: 0, configuration }))
     if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId: configuration.clusterId, raftId })
     return data
@@ -442,7 +448,7 @@ export class DataDirectory {
    * has taken them over.
    */
   async close(alone: boolean): Promise<void> {
-    await this.membership.written()
+    await Promise.all(Object.values(this.smallFiles).map((file) => file.idle()))
     try {
       if (alone) {
         await this.state?.close()

@@ -5,13 +5,12 @@
  *
  * Peers identify a member by its public keys, so a member that loses its secret can no longer prove its identity.
  */
-import { ByteReader, ByteWriter, NitroError, checksum32, equalBytes, replaceFile } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, checksum32, equalBytes } from '../../../base/index.ts'
 import type { Files, KeyPair, Keys } from '../../../base/index.ts'
-import { nodeKeys } from '../../storage/index.ts'
+import { SmallFile, nodeKeys } from '../../storage/index.ts'
 import { replacementAdvice } from '../members/membership.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
-const fileName = 'keys'
 const magic = 0x314b534e
 const format = 1
 const secretBytes = 32
@@ -24,33 +23,25 @@ export class MemberKeys {
   private derived: KeyPair | undefined
 
   /** Reads the secret of a directory, or makes one if there is none or a damaged one. Throws `UnsupportedFormat`. */
-  static async open(ports: Pick<ReplicaPorts, 'files' | 'keys' | 'random'>, directory: string): Promise<MemberKeys> {
-    const { files, keys, random } = ports
-    const known = await MemberKeys.read(files, directory, keys)
-    if (known !== undefined) return known
-    const secret = random.bytes(secretBytes)
-    await replaceFile(files, directory, fileName, encode(secret))
-    return new MemberKeys(secret, keys ?? nodeKeys)
+  static async open(
+    { keys = nodeKeys, random }: Pick<ReplicaPorts, 'keys' | 'random'>,
+    file: SmallFile,
+  ): Promise<MemberKeys> {
+    const known = await file.read(decode)
+    const secret = known ?? random.bytes(secretBytes)
+    if (known === undefined) await file.write(encode(secret))
+    return new MemberKeys(secret, keys)
   }
 
   /** The keys of a directory; undefined if it has none, or damaged ones. Throws `UnsupportedFormat`. */
   static async read(files: Files, directory: string, keys: Keys = nodeKeys): Promise<MemberKeys | undefined> {
-    const bytes = await files.readFile(`${directory}/${fileName}`)
-    const secret = bytes === undefined ? undefined : decode(bytes)
+    const secret = await new SmallFile(files, directory, 'keys').read(decode)
     return secret === undefined ? undefined : new MemberKeys(secret, keys)
   }
 
   private constructor(secret: Uint8Array, keys: Keys) {
     this.secret = secret
     this.keys = keys
-  }
-
-  equals(other: MemberKeys | undefined): boolean {
-    return other !== undefined && equalBytes(this.secret, other.secret)
-  }
-
-  save(files: Files, directory: string): Promise<void> {
-    return replaceFile(files, directory, fileName, encode(this.secret))
   }
 
   get pair(): KeyPair {

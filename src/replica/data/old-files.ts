@@ -8,14 +8,12 @@ import { equalBytes, isNitroError, replaceFile } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
 import { readIdentity } from '../../storage/index.ts'
 import { readMembership } from '../members/membership-file.ts'
+import { memberFileNames } from './member-files.ts'
 
 /** All that belongs to one member. Whatever else is in the data directory stays where it is. */
-const memberFiles: ReadonlySet<string> = new Set([
-  ...['identity', 'keys', 'shares', 'log', 'state', 'membership', 'calls'],
-  ...['divergence', 'interrupted-calls', 'seed', 'seed-deactivated', 'seed-revision', 'secret'],
-])
-/** A power loss may cut a rename between two directories in half, so these small files are copied before they are removed. */
-const copiedFiles: ReadonlySet<string> = new Set(['identity', 'keys', 'shares', 'membership', 'secret'])
+const ownNames = memberFileNames(({ setAside }) => setAside !== 'stay')
+const copiedNames = memberFileNames(({ setAside }) => setAside === 'copy')
+const dataNames = [...memberFileNames(({ madeBy }) => madeBy === 'entry'), 'seed']
 const healable: ReadonlySet<string> = new Set(['Removed', 'LogDamaged', 'IdentityLost', 'QuorumLost'])
 
 export class OldFiles {
@@ -40,7 +38,7 @@ export class OldFiles {
     const names = await files.list(dataDir)
     // A `log` or `state` without either file may be the application's own.
     if (!names.includes('identity') && !names.includes('membership')) return false
-    const hasData = ['log', 'state', 'membership', 'seed'].some((name) => names.includes(name))
+    const hasData = dataNames.some((name) => names.includes(name))
     await files.makeDirectory(`${folder}/${error.code === 'QuorumLost' || !hasData ? 'discarding' : 'moving'}`)
     await files.syncDirectory(folder)
     await files.syncDirectory(dataDir)
@@ -73,10 +71,10 @@ export class OldFiles {
     await files.syncDirectory(folder)
     await files.syncDirectory(dataDir)
     for (const name of await files.list(dataDir)) {
-      if (!memberFiles.has(name)) continue
+      if (!ownNames.includes(name)) continue
       const from = `${dataDir}/${name}`
       // A file that is too damaged to be read can still be renamed.
-      const bytes = copiedFiles.has(name) ? await files.readFile(from).catch(() => undefined) : undefined
+      const bytes = copiedNames.includes(name) ? await files.readFile(from).catch(() => undefined) : undefined
       if (bytes === undefined) {
         await files.remove(`${path}/${name}`)
         await files.rename(from, `${path}/${name}`)

@@ -1,6 +1,7 @@
 /** Keeps a member's alarm and the operator's latest choice across restarts, in the file `divergence`. */
-import { ByteReader, ByteWriter, checksum32, messageOf, replaceFile } from '../../../base/index.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
+import { ByteReader, ByteWriter, checksum32, messageOf } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 import { readAlarm, readChoice, writeAlarm, writeChoice } from './frames.ts'
 import type { Alarm, Choice } from './frames.ts'
 
@@ -18,9 +19,6 @@ export interface AlarmRecord {
   readonly hasStopped: boolean
 }
 
-type FilePorts = Pick<ReplicaPorts, 'files' | 'logger'>
-
-const name = 'divergence'
 const magic = 0x4e534456
 
 export class AlarmFile {
@@ -28,46 +26,44 @@ export class AlarmFile {
   record: AlarmRecord = { alarm: undefined, choice: undefined, stage: 'closed', hasStopped: false }
   /** Resolves when the newest record has been written, with whether that succeeded. */
   written: Promise<boolean> = Promise.resolve(true)
-  private readonly ports: FilePorts
-  private readonly directory: string
+  private readonly file: SmallFile
+  private readonly logger: Logger
 
-  constructor(ports: FilePorts, directory: string) {
-    this.ports = ports
-    this.directory = directory
+  constructor(file: SmallFile, logger: Logger) {
+    this.file = file
+    this.logger = logger
   }
 
   /** A file that cannot be read is ignored, because the next comparison finds the difference again. */
   async load(): Promise<void> {
-    const { files, logger } = this.ports
     try {
-      const bytes = await files.readFile(`${this.directory}/${name}`)
-      if (bytes === undefined) return
-      const reader = new ByteReader(bytes)
-      if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('it has a wrong checksum')
-      this.record = {
-        alarm: readAlarm(reader),
-        choice: readChoice(reader),
-        stage: stages[reader.u8()] ?? 'closed',
-        hasStopped: reader.u8() === 1,
-      }
+      this.record = (await this.file.read(decodeRecord)) ?? this.record
     } catch (error) {
-      logger.warn({ file: name, reason: messageOf(error) }, 'the record of an alarm cannot be read')
+      this.warn(error, 'the record of an alarm cannot be read')
     }
   }
 
   /** Changes the record at once, and writes it in the background. */
   update(changes: Partial<AlarmRecord>): void {
-    const { files, logger } = this.ports
     this.record = { ...this.record, ...changes }
-    this.written = this.written
-      .then(() => replaceFile(files, this.directory, name, encodeRecord(this.record)))
-      .then(
-        () => true,
-        (error: unknown) => {
-          logger.warn({ file: name, reason: messageOf(error) }, 'the record of an alarm was not written')
-          return false
-        },
-      )
+    this.written = this.file.tryWrite(encodeRecord(this.record), (error) =>
+      this.warn(error, 'the record of an alarm was not written'),
+    )
+  }
+
+  private warn(error: unknown, message: string): void {
+    this.logger.warn({ file: this.file.name, reason: messageOf(error) }, message)
+  }
+}
+
+function decodeRecord(bytes: Uint8Array): AlarmRecord {
+  const reader = new ByteReader(bytes)
+  if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('it has a wrong checksum')
+  return {
+    alarm: readAlarm(reader),
+    choice: readChoice(reader),
+    stage: stages[reader.u8()] ?? 'closed',
+    hasStopped: reader.u8() === 1,
   }
 }
 

@@ -80,7 +80,6 @@ export class DkgParticipant {
   private async step(): Promise<void> {
     const { own, context } = this
     await own.open()
-    if (own.mended !== undefined) await own.mend()
     const { ceremony } = context
     if (ceremony === undefined || own.isAheadOf(ceremony)) return
     await own.eraseObsolete(ceremony)

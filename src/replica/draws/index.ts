@@ -20,7 +20,6 @@ import type { DrawsOptions } from './options.ts'
 import { OwnShares } from './own-shares.ts'
 import { DrawsContext } from './context.ts'
 import { checkSettlement } from './settlement.ts'
-import { ShareFile } from './share-file.ts'
 import { Signer } from './signer.ts'
 
 const measureEveryMs = 1_000
@@ -48,7 +47,7 @@ export class DrawsRuntime {
   constructor(options: DrawsOptions, sharing: Sharing) {
     const context = new DrawsContext(options, sharing)
     this.context = context
-    this.own = new OwnShares(context, new ShareFile(options.ports.files, options.dataDirectory.options.dataDir))
+    this.own = new OwnShares(context, options.dataDirectory.smallFiles.shares)
     this.signer = new Signer(context, this.own)
     this.collector = new Collector(context, this.signer)
     this.batcher = new Batcher(context, this.collector)
@@ -174,10 +173,6 @@ export class DrawsRuntime {
     const shared = context.ceremony?.shared ?? null
     if (shared === null || !this.isDealing || !context.reachesThreshold(shared)) return false
     return !context.reachesThreshold({ ...shared, holders: shared.holders.filter((id) => !isLeaving(id)) })
-  }
-
-  mendShares(mended: () => void): void {
-    this.own.mended = mended
   }
 
   holdsShare(member: number): boolean {

@@ -85,11 +85,6 @@ export class MemberDraws implements BuiltinHooks, MemberPart {
     return this.runtime?.holdsShare(member) ?? this.isBegun
   }
 
-  /** Has the file `shares` checked soon. Calls `mended` if it was damaged and is written again. */
-  mendShares(mended: () => void): void {
-    this.runtime?.mendShares(mended)
-  }
-
   tick(): void {
     const isCaughtUp = this.options.catchUp.isDone
     if (isCaughtUp && !this.isBegun) this.hasSeenNoDraws = true

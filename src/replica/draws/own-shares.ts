@@ -4,20 +4,20 @@
  */
 import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 import type { DrawsContext } from './context.ts'
-import type { Secret, Secrets, ShareFile } from './share-file.ts'
+import { encodeSecrets, readSecrets } from './share-file.ts'
+import type { Secret, Secrets } from './share-file.ts'
 
 const seedBytes = 32
 
 export class OwnShares {
   private readonly context: DrawsContext
-  private readonly file: ShareFile
+  private readonly file: SmallFile
   private secrets: Secrets
   private isRead = false
-  /** Set when the file should be checked; to be called if it had to be written again. */
-  mended: (() => void) | undefined
 
-  constructor(context: DrawsContext, file: ShareFile) {
+  constructor(context: DrawsContext, file: SmallFile) {
     this.context = context
     this.file = file
     this.secrets = { owner: `${hex(context.cluster)} ${context.self}`, shares: [], seeds: [] }
@@ -29,7 +29,7 @@ export class OwnShares {
    */
   async open(): Promise<void> {
     if (this.isRead) return
-    const found = await this.trackFailure(this.file.read())
+    const found = await this.trackFailure(readSecrets(this.file))
     if (found !== undefined && found !== 'damaged' && found.owner === this.secrets.owner) this.secrets = found
     else if (found !== undefined) {
       const message = "the file shares is damaged or another member's: this member has no share until the next dealing"
@@ -37,16 +37,6 @@ export class OwnShares {
       await this.save({})
     }
     this.isRead = true
-  }
-
-  /** If a check is due, writes the secrets again unless the file has them. Call it after {@link open}. */
-  async mend(): Promise<void> {
-    const { mended, secrets } = this
-    this.mended = undefined
-    if (mended === undefined || secrets.shares.length + secrets.seeds.length === 0) return
-    if (typeof (await this.file.read(true).catch(() => undefined)) === 'object') return
-    await this.save({})
-    mended()
   }
 
   /** Returns this member's share from a round, if it has one. */
@@ -98,7 +88,7 @@ export class OwnShares {
 
   private async save(change: Partial<Secrets>): Promise<void> {
     const next = { ...this.secrets, ...change }
-    await this.trackFailure(this.file.write(next))
+    await this.trackFailure(this.file.write(encodeSecrets(next)))
     this.secrets = next
   }
 

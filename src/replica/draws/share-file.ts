@@ -12,21 +12,17 @@ import {
   ByteReader,
   ByteWriter,
   Fields,
+  NitroError,
   checksum32,
   decodeValue,
   encodeValue,
   isNitroError,
-  readFromDisk,
-  replaceFile,
 } from '../../../base/index.ts'
-import type { Files } from '../../../base/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 
-const fileName = 'shares'
 const magic = 0x3144534e
 const format = 1
 const headBytes = 6
-/** Two shares and a seed take a tenth of this. A longer file counts as damaged. */
-const fileBytesMax = 4096
 
 export type Secret = { readonly round: number; readonly bytes: Uint8Array }
 
@@ -38,59 +34,17 @@ export type Secrets = {
   readonly seeds: readonly Secret[]
 }
 
-export class ShareFile {
-  private readonly files: Files
-  private readonly directory: string
-
-  constructor(files: Files, directory: string) {
-    this.files = files
-    this.directory = directory
-  }
-
-  /** Returns undefined if there is no file. I/O errors are thrown. */
-  async read(isUncached = false): Promise<Secrets | 'damaged' | undefined> {
-    if (await this.isHuge()) return 'damaged'
-    const bytes = await (isUncached ? readFromDisk(this.files, this.path) : this.files.readFile(this.path))
-    if (bytes === undefined) return undefined
-    try {
-      return decode(bytes) ?? 'damaged'
-    } catch (error) {
-      if (isNitroError(error)) return 'damaged'
-      throw error
-    }
-  }
-
-  /** Replaces the content durably, and then writes zeros over the bytes of the old one. */
-  async write(secrets: Secrets): Promise<void> {
-    const old = await this.files.open(this.path).catch((error: unknown) => {
-      if (isNitroError(error, 'NotFound')) return undefined
-      throw error
-    })
-    try {
-      await replaceFile(this.files, this.directory, fileName, encode(secrets))
-      await old?.write(0, new Uint8Array(Math.min(await old.size(), fileBytesMax)))
-      await old?.sync()
-    } finally {
-      await old?.close()
-    }
-  }
-
-  /** A file that can't be opened for writing may still be read. */
-  private async isHuge(): Promise<boolean> {
-    const file = await this.files.open(this.path).catch(() => undefined)
-    try {
-      return file !== undefined && (await file.size()) > fileBytesMax
-    } finally {
-      await file?.close()
-    }
-  }
-
-  private get path(): string {
-    return `${this.directory}/${fileName}`
+/** Returns undefined if there is no file. I/O errors are thrown. */
+export async function readSecrets(file: SmallFile): Promise<Secrets | 'damaged' | undefined> {
+  try {
+    return await file.read(decode)
+  } catch (error) {
+    if (isNitroError(error, 'DataCorrupt')) return 'damaged'
+    throw error
   }
 }
 
-function encode(secrets: Secrets): Uint8Array {
+export function encodeSecrets(secrets: Secrets): Uint8Array {
   const writer = new ByteWriter(256)
   writer.u32(magic)
   writer.u16(format)
@@ -99,7 +53,17 @@ function encode(secrets: Secrets): Uint8Array {
   return writer.take()
 }
 
-function decode(bytes: Uint8Array): Secrets | undefined {
+function decode(bytes: Uint8Array): Secrets {
+  try {
+    const secrets = decodeIfIntact(bytes)
+    if (secrets !== undefined) return secrets
+  } catch (error) {
+    if (!isNitroError(error)) throw error
+  }
+  throw new NitroError('DataCorrupt', 'the file shares is damaged')
+}
+
+function decodeIfIntact(bytes: Uint8Array): Secrets | undefined {
   const end = bytes.length - 4
   if (end < headBytes || new ByteReader(bytes, end).u32() !== checksum32(bytes, 0, end)) return undefined
   const reader = new ByteReader(bytes, 0, end)

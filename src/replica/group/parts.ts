@@ -54,7 +54,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const cosigning = cosigningOf(context, divergence)
   const folds = foldsOf(context, cosigning)
   const draws = new MemberDraws({ ...context, cosigning })
-  const scrubber = new Scrubber({ ...context, draws })
+  const scrubber = new Scrubber(context)
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
   // Every event takes this order. It matters in these places:

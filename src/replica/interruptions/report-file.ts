@@ -4,32 +4,36 @@
  *
  *   u32 checksum of the member's incarnation and the report, report
  */
-import { ByteWriter, NitroError, checksum32, concatBytes, equalBytes, replaceFile } from '../../../base/index.ts'
-import type { Files } from '../../../base/index.ts'
+import { ByteWriter, NitroError, checksum32, concatBytes, equalBytes } from '../../../base/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 import { decodeReport, emptyReport, encodeReport } from './report.ts'
 import type { Report } from './report.ts'
 
-const name = 'interrupted-calls'
 const checksumBytes = 4
 
 export class ReportFile {
   /** The durable content. */
   report: Report = emptyReport
-  private readonly files: Files
-  private readonly directory: string
+  private readonly file: SmallFile
   private readonly incarnation: Uint8Array
 
-  constructor(files: Files, directory: string, incarnation: Uint8Array) {
-    this.files = files
-    this.directory = directory
+  constructor(file: SmallFile, incarnation: Uint8Array) {
+    this.file = file
     this.incarnation = incarnation
   }
 
   /** Throws `DataCorrupt`. */
   async read(): Promise<void> {
-    const path = `${this.directory}/${name}`
-    const bytes = await this.files.readFile(path)
-    if (bytes === undefined) return
+    const { file } = this
+    const report = await file.read((bytes) => this.decode(bytes))
+    if (report === undefined) return
+    // The process that wrote the file may have died before it synced the directory.
+    await file.files.syncDirectory(file.directory)
+    this.report = report
+  }
+
+  private decode(bytes: Uint8Array): Report {
+    const { path } = this.file
     const body = bytes.subarray(checksumBytes)
     if (!equalBytes(bytes, this.withChecksum(body))) {
       const remedy = 'remove it, and this member learns from its peers or from an operator which calls to skip'
@@ -37,13 +41,11 @@ export class ReportFile {
         details: { removable: path },
       })
     }
-    // The process that wrote the file may have died before it synced the directory.
-    await this.files.syncDirectory(this.directory)
-    this.report = decodeReport(body)
+    return decodeReport(body)
   }
 
   async write(report: Report): Promise<void> {
-    await replaceFile(this.files, this.directory, name, this.withChecksum(encodeReport(report)))
+    await this.file.write(this.withChecksum(encodeReport(report)))
     this.report = report
   }
 

@@ -4,16 +4,9 @@
  * The copy is written after a configuration entry is applied. The copy may lag behind the state, but is never ahead of the log; the
  * table in the state itself always wins.
  */
-import {
-  ByteReader,
-  ByteWriter,
-  NitroError,
-  checksum32,
-  isNitroError,
-  messageOf,
-  replaceFile,
-} from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, checksum32, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
+import { SmallFile } from '../../storage/index.ts'
 import { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 import type { Configuration } from './configuration.ts'
 
@@ -24,11 +17,9 @@ export interface MembershipCopy {
   readonly configuration: Configuration
 }
 
-const name = 'membership'
 const magic = 0x4e534d31
 
-/** Replaces the copy durably. */
-export async function writeMembership(files: Files, directory: string, copy: MembershipCopy): Promise<void> {
+export function encodeMembership(copy: MembershipCopy): Uint8Array {
   const body = new ByteWriter()
   body.u64(copy.index)
   body.u64(copy.term)
@@ -37,13 +28,15 @@ export async function writeMembership(files: Files, directory: string, copy: Mem
   out.u32(magic)
   out.u32(checksum32(body.view()))
   out.raw(body.view())
-  await replaceFile(files, directory, name, out.take())
+  return out.take()
 }
 
 /** The copy, or undefined when there is none. Throws `DataCorrupt` or `UnsupportedFormat`. */
-export async function readMembership(files: Files, directory: string): Promise<MembershipCopy | undefined> {
-  const bytes = await files.readFile(`${directory}/${name}`)
-  if (bytes === undefined) return undefined
+export function readMembership(files: Files, directory: string): Promise<MembershipCopy | undefined> {
+  return new SmallFile(files, directory, 'membership').read((bytes) => decode(bytes, directory))
+}
+
+function decode(bytes: Uint8Array, directory: string): MembershipCopy {
   try {
     const reader = new ByteReader(bytes)
     if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('checksum')
@@ -60,21 +53,18 @@ export async function readMembership(files: Files, directory: string): Promise<M
 
 /** Best-effort access to the copy in one data directory. Errors are logged and not thrown. */
 export class MembershipFile {
-  private readonly files: Files
-  private readonly directory: string
+  private readonly file: SmallFile
   private readonly logger: Logger
-  private last: Promise<void> = Promise.resolve()
 
-  constructor(files: Files, directory: string, logger: Logger) {
-    this.files = files
-    this.directory = directory
+  constructor(file: SmallFile, logger: Logger) {
+    this.file = file
     this.logger = logger
   }
 
   /** The copy; undefined when there is none that can be read. */
   async read(): Promise<MembershipCopy | undefined> {
     try {
-      return await readMembership(this.files, this.directory)
+      return await this.file.read((bytes) => decode(bytes, this.file.directory))
     } catch (error) {
       this.logger.warn({ reason: messageOf(error) }, 'the copy of the member table cannot be read')
       return undefined
@@ -83,15 +73,8 @@ export class MembershipFile {
 
   /** Writes a copy in the background; copies are written in the order of the calls. */
   remember(copy: MembershipCopy): void {
-    this.last = this.last
-      .then(() => writeMembership(this.files, this.directory, copy))
-      .catch((error: unknown) => {
-        this.logger.warn({ reason: messageOf(error) }, 'the copy of the member table was not written')
-      })
-  }
-
-  /** Resolves when everything is written. */
-  written(): Promise<void> {
-    return this.last
+    void this.file.tryWrite(encodeMembership(copy), (error) =>
+      this.logger.warn({ reason: messageOf(error) }, 'the copy of the member table was not written'),
+    )
   }
 }

@@ -3,8 +3,9 @@
  *
  *   u32 magic, u32 checksum of the rest, string own address, uint count, {uint raft id, string address}*
  */
-import { ByteReader, ByteWriter, checksum32, messageOf, replaceFile } from '../../../base/index.ts'
-import type { ReplicaPorts } from '../ports/ports.ts'
+import { ByteReader, ByteWriter, checksum32, messageOf } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 
 export interface MoveRecord {
   /** The last address at which this member has run while the member table had it; empty if there was none. */
@@ -13,39 +14,34 @@ export interface MoveRecord {
   readonly replaced: ReadonlyMap<number, string>
 }
 
-const name = 'moves'
 const magic = 0x4e534131
 
 /** Errors are logged and not thrown: without the file, a member goes by its founding address. */
 export class MoveFile {
   /** Undefined if there is no file that can be read. */
   record: MoveRecord | undefined
-  /** Resolves when everything is written. */
-  written: Promise<void> = Promise.resolve()
-  private readonly ports: Pick<ReplicaPorts, 'files' | 'logger'>
-  private readonly directory: string
+  private readonly file: SmallFile
+  private readonly logger: Logger
 
-  constructor(ports: Pick<ReplicaPorts, 'files' | 'logger'>, directory: string) {
-    this.ports = ports
-    this.directory = directory
+  constructor(file: SmallFile, logger: Logger) {
+    this.file = file
+    this.logger = logger
   }
 
   async load(): Promise<void> {
     try {
-      const bytes = await this.ports.files.readFile(`${this.directory}/${name}`)
-      this.record = bytes && decode(bytes)
+      this.record = await this.file.read(decode)
     } catch (error) {
-      this.ports.logger.warn({ reason: messageOf(error) }, `the file ${name} cannot be read, and is ignored`)
+      this.logger.warn({ reason: messageOf(error) }, 'the file moves cannot be read, and is ignored')
     }
   }
 
   /** Writes in the background, in the order of the calls. */
   save(record: MoveRecord): void {
-    const { files, logger } = this.ports
     this.record = record
-    this.written = this.written
-      .then(() => replaceFile(files, this.directory, name, encode(record)))
-      .catch((error: unknown) => logger.warn({ reason: messageOf(error) }, `the file ${name} was not written`))
+    void this.file.tryWrite(encode(record), (error) =>
+      this.logger.warn({ reason: messageOf(error) }, 'the file moves was not written'),
+    )
   }
 }
 

@@ -23,6 +23,7 @@ import { decodeConfiguration, foundingConfiguration } from '../members/configura
 import type { Consensus } from '../ports/protocols.ts'
 import { CallJournal } from '../data/call-journal.ts'
 import { chunksOf } from '../snapshots/backup.ts'
+import { smallFilesIn } from '../data/small-files.ts'
 import type { SurvivorOptions, SurvivorPorts } from './options.ts'
 import { Replay } from './replay.ts'
 
@@ -233,7 +234,8 @@ class SurvivorReader {
     if (machine.appliedIndex > upTo)
       this.warnings.push(`the state already has the entries up to ${machine.appliedIndex}, which cannot be left out`)
     const configure = this.consensus === 'bft' ? (await this.simplex()).applyBlock : keepConfiguration
-    const reportFile = incarnation && new ReportFile(ports.files, directory, incarnation)
+    const reportFile =
+      incarnation && new ReportFile(smallFilesIn(ports.files, directory)['interrupted-calls'], incarnation)
     await reportFile?.read().catch((error: unknown) => {
       if (!isNitroError(error, 'DataCorrupt')) throw error
       this.warnings.push('the list of skipped calls is damaged, so such calls run again')
@@ -254,7 +256,7 @@ class SurvivorReader {
 
   private async result(machine: Machine): Promise<OpenSurvivor> {
     const { consensus, directory, ports, warnings } = this
-    const alarms = new AlarmFile(ports, directory)
+    const alarms = new AlarmFile(smallFilesIn(ports.files, directory).divergence, ports.logger)
     await alarms.load()
     if (alarms.record.alarm !== undefined) warnings.push("the members' states differed, and this one may be wrong")
     const { appliedIndex: index, appliedTerm: term, revision, trust } = machine

@@ -7,17 +7,16 @@
  */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import type { StateDirectory } from '../../storage/index.ts'
+import type { SmallFile, StateDirectory } from '../../storage/index.ts'
 import { replacementAdvice } from '../members/membership.ts'
 import type { StateDamage } from '../snapshots/state-damage.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { MemberPart, PartStatus } from '../part/member-part.ts'
-import { mendSmallFiles } from './small-files.ts'
 
 export type ScrubberOptions = Pick<
   MemberContext,
   'ports' | 'settings' | 'memberStatus' | 'dataDirectory' | 'data' | 'stored' | 'ordering'
-> & { readonly draws: { mendShares(mended: () => void): void } }
+>
 
 interface Pass {
   readonly kv: StateDirectory['kv']
@@ -43,6 +42,7 @@ export class Scrubber implements MemberPart {
   private readonly intervalMs: number
   private readonly state: StateDirectory
   private readonly damage: StateDamage
+  private readonly smallFiles: readonly SmallFile[]
   private pass: Pass | undefined
   private stepping: Promise<void> | undefined
   private dueMs: number
@@ -51,6 +51,7 @@ export class Scrubber implements MemberPart {
   /** The state's damage for which a quick pass was begun, to see whether it lasts. */
   private recheckedDamage: object | undefined
   private logDamage: string | undefined
+  private fileDamage: string | undefined
 
   constructor(options: ScrubberOptions) {
     this.options = options
@@ -58,6 +59,7 @@ export class Scrubber implements MemberPart {
     this.intervalMs = settings.scrubIntervalMs
     this.state = data.state
     this.damage = stored.damage
+    this.smallFiles = Object.values(options.dataDirectory.smallFiles)
     // A start has just verified everything. Members that start together take turns.
     this.dueMs = ports.clock.monotonicMs() + ((this.intervalMs || Infinity) / 24) * (1 + (memberStatus.selfId % 4))
   }
@@ -65,7 +67,7 @@ export class Scrubber implements MemberPart {
   /** Undefined if scrubbing is off and no damage is known. */
   status(): PartStatus | undefined {
     const { damage, intervalMs } = this
-    const found = [damage.description, this.logDamage].filter((one) => one !== undefined).join(' ')
+    const found = [damage.description, this.fileDamage, this.logDamage].filter((one) => one !== undefined).join(' ')
     if (intervalMs === 0 && found === '') return undefined
     return { scrub: { intervalMs, progressPercent: this.progressPercent, lastPassMs: this.lastPassMs, damage: found } }
   }
@@ -77,7 +79,10 @@ export class Scrubber implements MemberPart {
   tick(): void {
     const { damage, state } = this
     const { memberStatus, ports, stored } = this.options
-    ports.metrics.set('nitrostate_scrub_damaged', damage.found === undefined && this.logDamage === undefined ? 0 : 1)
+    ports.metrics.set(
+      'nitrostate_scrub_damaged',
+      (damage.found ?? this.fileDamage ?? this.logDamage) === undefined ? 0 : 1,
+    )
     if (this.stepping !== undefined || memberStatus.halted || !stored.flusher.isIntact) return
     const nowMs = ports.clock.monotonicMs()
     if (this.pass !== undefined && this.pass.kv !== state.kv) this.end(nowMs)
@@ -113,7 +118,7 @@ export class Scrubber implements MemberPart {
 
   private async *scrubOtherFiles(): AsyncGenerator<number, void> {
     const { state } = this
-    const { data, dataDirectory, draws, ordering, stored } = this.options
+    const { data, ordering } = this.options
     try {
       for (const log of [data.log, ordering.voteLog].filter((one) => one !== undefined)) {
         yield* log.scrub()
@@ -125,13 +130,23 @@ export class Scrubber implements MemberPart {
       // The whole directory may be gone, so nothing is written into it.
       return this.logIsDamaged(error)
     }
-    draws.mendShares(() => this.mended('shares'))
-    await mendSmallFiles(
-      dataDirectory,
-      () => stored.flusher.durable,
-      (file) => this.mended(file),
-    )
+    await this.mendSmallFiles()
     if (await state.mendPointer()) this.mended('state/current')
+  }
+
+  /** Tries every file, and then throws the first error. */
+  private async mendSmallFiles(): Promise<void> {
+    const errors: unknown[] = []
+    for (const file of this.smallFiles) {
+      try {
+        if (await file.mend()) this.mended(file.name)
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    const names = this.smallFiles.filter(({ isDamaged }) => isDamaged).map(({ name }) => name)
+    this.fileDamage = names.length === 0 ? undefined : `a damaged file cannot be written again: ${names.join(', ')}.`
+    if (errors.length > 0) throw errors[0]
   }
 
   private async step(pass: Pass): Promise<void> {

@@ -4,21 +4,21 @@
  *
  *   evidence   u32 magic, u32 checksum of the rest, {blob vote, blob vote}*        votes are encoded as vote log records
  */
-import { ByteReader, ByteWriter, NitroError, checksum32, messageOf, replaceFile } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, checksum32, messageOf } from '../../../base/index.ts'
 import { decodeNote, encodeNote, votesConflict } from '../../../consensus/simplex/index.ts'
 import type { Equivocation, MemberId, Vote } from '../../../consensus/simplex/index.ts'
 import type { ProvenLie } from '../../api/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { Epochs } from '../../proofs/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 
-const name = 'evidence'
 const magic = 0x4e534531
 /** The most proofs per peer that may be deferred until the members of their epochs are known. */
 const deferredMax = 16
 
 export interface EvidenceOptions {
-  readonly ports: Pick<ReplicaPorts, 'files' | 'logger' | 'metrics'>
-  readonly dataDir: string
+  readonly ports: Pick<ReplicaPorts, 'logger' | 'metrics'>
+  readonly file: SmallFile
   readonly epochs: () => Pick<Epochs, 'hasSigned' | 'isMember' | 'nameOf' | 'newest'>
   /** Sends a proof to a member; false if that is not possible now. */
   readonly send: (to: MemberId, proof: Uint8Array) => boolean
@@ -34,7 +34,6 @@ export class Evidence {
   private readonly sent = new Map<MemberId, number>()
   /** Proofs from epochs that this member does not know yet, with their senders. */
   private deferred: { readonly from: MemberId; readonly proof: Equivocation }[] = []
-  private written: Promise<void> = Promise.resolve()
 
   constructor(options: EvidenceOptions) {
     this.options = options
@@ -46,16 +45,11 @@ export class Evidence {
 
   /** Loads the stored evidence. A damaged file is logged and otherwise ignored. */
   async load(): Promise<void> {
-    const { dataDir, ports } = this.options
+    const { file, ports } = this.options
     try {
-      const bytes = await ports.files.readFile(`${dataDir}/${name}`)
-      if (bytes === undefined) return
-      const reader = new ByteReader(bytes)
-      if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('its checksum is wrong')
-      while (reader.remaining > 0) {
-        const proof = readProof(reader)
-        if (this.isValid(proof)) this.proofs.set(proof[0].signer, proof)
-      }
+      const proofs = await file.read(decodeProofs)
+      if (proofs === undefined) return
+      for (const proof of proofs) if (this.isValid(proof)) this.proofs.set(proof[0].signer, proof)
     } catch (error) {
       ports.logger.warn({ reason: messageOf(error) }, 'the evidence against members cannot be read')
     }
@@ -88,16 +82,15 @@ export class Evidence {
   }
 
   private keep(proof: Equivocation): void {
-    const { dataDir, epochs, ports } = this.options
+    const { epochs, file, ports } = this.options
     const [one, other] = proof
     this.proofs.set(one.signer, proof)
     this.count()
     const facts = { member: epochs().nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
     ports.logger.warn(facts, 'a member has signed two conflicting votes')
-    const file = this.encode()
-    this.written = this.written
-      .then(() => replaceFile(ports.files, dataDir, name, file))
-      .catch((error: unknown) => ports.logger.warn({ reason: messageOf(error) }, 'the evidence was not written'))
+    void file.tryWrite(this.encode(), (error) =>
+      ports.logger.warn({ reason: messageOf(error) }, 'the evidence was not written'),
+    )
   }
 
   private count(): void {
@@ -149,8 +142,16 @@ export class Evidence {
 
   /** Resolves when everything is written. */
   idle(): Promise<void> {
-    return this.written
+    return this.options.file.idle()
   }
+}
+
+function decodeProofs(bytes: Uint8Array): readonly Equivocation[] {
+  const reader = new ByteReader(bytes)
+  if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('its checksum is wrong')
+  const proofs: Equivocation[] = []
+  while (reader.remaining > 0) proofs.push(readProof(reader))
+  return proofs
 }
 
 function writeProof(writer: ByteWriter, proof: Equivocation): void {

@@ -20,6 +20,7 @@ import type { Founder } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
 import { LogClock } from '../raft/log-clock.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
+import type { SmallFiles } from '../data/small-files.ts'
 import { Activations } from './activations.ts'
 import { BatchSignatures } from './batch-signatures.ts'
 import { Batches } from './batches.ts'
@@ -53,6 +54,7 @@ import { UnpaidBatches } from './unpaid-batches.ts'
 import { voteClock } from './vote-clock.ts'
 
 export interface SimplexOrderingOptions extends RaftOptions, Signing, VoteLogLocation {
+  readonly smallFiles: SmallFiles
   /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
   /** Bans a member for a minute. */
@@ -97,6 +99,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.delayMs = (timing.electionTicks * timing.tickMs) / 2
     this.voterSet = new VoterSet(position.configuration, {
       ...options,
+      file: options.smallFiles.epochs,
       selfId: raftId,
       outbox: () => this.outbox,
       wanted: () => {
@@ -191,7 +194,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.metrics = new BftMetrics(ports.metrics)
     this.evidenceStore = new Evidence({
       ports,
-      dataDir: options.dataDir,
+      file: options.smallFiles.evidence,
       epochs: () => this.voterSet.epochs,
       send: (to, proof) => this.outbox.evidence(to, proof),
       forged: (member) => this.cutOff(member),

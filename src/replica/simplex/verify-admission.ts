@@ -33,7 +33,7 @@ export async function verifyAdmission({ id, proof }: Admission, dataDirectory: D
   const isOwn = own !== undefined && equalBytes(own.incarnation, identity.incarnation)
   if (!isOwn || !equalBytes(own.keys ?? new Uint8Array(0), keys.pair.publicKeys))
     throw untrustedError(`do not know ${identity.name} by its keys`)
-  await saveEpochs(ports.files, options.dataDir, epochs)
+  await saveEpochs(dataDirectory.smallFiles.epochs, epochs)
   return { id, proof, configuration: table }
 }
 

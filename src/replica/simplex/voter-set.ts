@@ -18,13 +18,14 @@ import { applyBlock } from './apply-change.ts'
 import { asPublicKeys, severalOperators } from '../../proofs/index.ts'
 import { fixedMembershipMessage } from '../../proofs/member-history.ts'
 import type { Epochs, Operator } from '../../proofs/index.ts'
+import type { SmallFile } from '../../storage/index.ts'
 import { openEpochs, saveEpochs } from './epochs-file.ts'
 import type { BftOutbox, FrameHandlers } from './outbox.ts'
 import type { Signing } from './signatures.ts'
 
 export interface VoterSetOptions extends Pick<Signing, 'verify'> {
   readonly selfId: number
-  readonly dataDir: string
+  readonly file: SmallFile
   readonly ports: ReplicaPorts
   readonly peers: Peers
   readonly memberStatus: Pick<MemberStatus, 'machine'>
@@ -57,8 +58,8 @@ export class VoterSet {
   }
 
   async open(): Promise<void> {
-    const { dataDir, founders, ports, verify } = this.options
-    this.epochs = await openEpochs(ports.files, dataDir, founders, { crypto: ports.crypto, verify })
+    const { file, founders, ports, verify } = this.options
+    this.epochs = await openEpochs(file, founders, { crypto: ports.crypto, verify })
     this.provenEpoch = this.epochs.newest
     this.isOpen = true
   }
@@ -93,10 +94,10 @@ export class VoterSet {
    * being saved.
    */
   private save(): Promise<void> {
-    const { dataDir, ports } = this.options
+    const { file } = this.options
     this.saving = this.saving.then(async () => {
       const { newest } = this.epochs
-      await saveEpochs(ports.files, dataDir, this.epochs)
+      await saveEpochs(file, this.epochs)
       this.provenEpoch = newest
     })
     return this.saving

@@ -81,6 +81,7 @@ export function memberContext(cluster: Cluster, options: ClusterOptions): Member
     draws: (member, life, random) => drawPorts(cluster, member, life, random),
     said: (name, said) => checkers.said(name, said),
     foldDiffers: (name, difference) => violations.add('folds are right', `${name} says of a fold: ${difference}`),
+    misusesDisk: (name, what) => violations.add('run', `${name} ${what}`),
     down: (name) => checkers.down(name),
     failed: (name, code) => checkers.failed(name, code),
     point(_name, point, powerLost) {

@@ -18,6 +18,7 @@ import { SimulatedInterrupter } from '../ports/interrupter.ts'
 import type { FoldSizes } from '../ports/folding.ts'
 import { simulatedSecrets } from '../ports/secrets.ts'
 import { VirtualMemory } from '../ports/memory.ts'
+import { withDeclaredFiles } from '../disk/declared-files.ts'
 import { VirtualDisk, fullError, syncError } from '../disk/disk.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
@@ -66,6 +67,7 @@ export interface MemberContext {
   said(name: string, said: SentFrame): void
   /** A node has found that a document was folded wrongly. */
   foldDiffers(name: string, difference: string): void
+  misusesDisk(name: string, what: string): void
   /** A node's process has ended. */
   down(name: string): void
   /** A node has reached a durability point. `powerLost` says whether it loses power there. */
@@ -200,7 +202,7 @@ export class Member {
       ...(consensus === 'bft' ? { consensus, operator: operatorKey.publicKey } : {}),
       ...(world.tls === undefined ? {} : { tls: world.tls, foundingSecret, certificateTtlMs: world.certificateTtlMs }),
       ports: {
-        ...this.disk.mount(life),
+        ...withDeclaredFiles(this.disk.mount(life), dataDir, (what) => world.misusesDisk(name, what)),
         ...preloadedCode,
         clock: life.clock,
         scheduler: life.scheduler,

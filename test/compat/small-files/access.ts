@@ -9,9 +9,9 @@ import { MemberKeys } from '../../../src/replica/data/member-keys.ts'
 import { readDeactivated, saveDeactivated } from '../../../src/replica/data/seed-programs.ts'
 import { readMinRevision, saveMinRevision } from '../../../src/replica/data/seed-revision.ts'
 import { AlarmFile } from '../../../src/replica/divergence/alarm-file.ts'
-import { ShareFile } from '../../../src/replica/draws/share-file.ts'
+import { encodeSecrets, readSecrets } from '../../../src/replica/draws/share-file.ts'
 import { ReportFile } from '../../../src/replica/interruptions/report-file.ts'
-import { readMembership, writeMembership } from '../../../src/replica/members/membership-file.ts'
+import { encodeMembership, readMembership } from '../../../src/replica/members/membership-file.ts'
 import { MoveFile } from '../../../src/replica/members/move-file.ts'
 import { CallJournal } from '../../../src/replica/data/call-journal.ts'
 import { openEpochs, saveEpochs } from '../../../src/replica/simplex/epochs-file.ts'
@@ -21,13 +21,13 @@ import {
   MemoryFiles,
   nodeCrypto as crypto,
   nodeFiles,
-  nodeKeys,
   openState,
   readIdentity,
   writeIdentity,
 } from '../../../src/storage/index.ts'
 import { Witness, createWitness, readWitness } from '../../../src/storage/log/witness.ts'
 import { founded, member, ports as proofPorts } from '../../proofs/history.ts'
+import { smallFilesIn } from '../../../src/replica/index.ts'
 
 export interface Access {
   write(directory: string, value): unknown
@@ -37,6 +37,7 @@ export interface Access {
 const files = { ...nodeFiles, bootId: () => Promise.resolve('the boot id') }
 const ports = { files, logger: silentLogger, metrics: silentMetrics }
 const { incarnation } = member(1)
+const small = (directory: string) => smallFilesIn(files, directory)
 const randomOf = (byte: number) => ({ ...systemRandom, bytes: (count: number) => new Uint8Array(count).fill(byte) })
 
 /** By the path in the data directory. */
@@ -46,7 +47,7 @@ export const access = {
     read: (directory) => readIdentity(files, directory),
   },
   keys: {
-    write: (directory, byte) => MemberKeys.open({ files, keys: nodeKeys, random: randomOf(byte) }, directory),
+    write: (directory, byte) => MemberKeys.open({ random: randomOf(byte) }, small(directory).keys),
     read: async (directory) => Buffer.from((await keyPairIn(directory)).publicKeys).toString('hex'),
   },
   secret: {
@@ -57,8 +58,8 @@ export const access = {
     },
   },
   shares: {
-    write: (directory, secrets) => new ShareFile(files, directory).write(secrets),
-    read: (directory) => new ShareFile(files, directory).read(),
+    write: (directory, secrets) => small(directory).shares.write(encodeSecrets(secrets)),
+    read: (directory) => readSecrets(small(directory).shares),
   },
   'log/witness': {
     async write(directory, facts) {
@@ -107,46 +108,46 @@ export const access = {
     },
   },
   membership: {
-    write: (directory, copy) => writeMembership(files, directory, copy),
+    write: (directory, copy) => small(directory).membership.write(encodeMembership(copy)),
     read: (directory) => readMembership(files, directory),
   },
   moves: {
     write(directory, record) {
-      const file = new MoveFile(ports, directory)
-      file.save(record)
-      return file.written
+      const { moves } = small(directory)
+      new MoveFile(moves, silentLogger).save(record)
+      return moves.idle()
     },
     async read(directory) {
-      const file = new MoveFile(ports, directory)
+      const file = new MoveFile(small(directory).moves, silentLogger)
       await file.load()
       return file.record
     },
   },
   divergence: {
     write(directory, record) {
-      const file = new AlarmFile(ports, directory)
+      const file = new AlarmFile(small(directory).divergence, silentLogger)
       file.update(record)
       return file.written
     },
     async read(directory) {
-      const file = new AlarmFile(ports, directory)
+      const file = new AlarmFile(small(directory).divergence, silentLogger)
       await file.load()
       return file.record
     },
   },
   'interrupted-calls': {
-    write: (directory, report) => new ReportFile(files, directory, incarnation).write(report),
+    write: (directory, report) => new ReportFile(small(directory)['interrupted-calls'], incarnation).write(report),
     async read(directory) {
-      const file = new ReportFile(files, directory, incarnation)
+      const file = new ReportFile(small(directory)['interrupted-calls'], incarnation)
       await file.read()
       return file.report
     },
   },
   'saved-calls': { write: writeSavedCalls, read: readSavedCalls },
   epochs: {
-    write: (directory, epochs) => saveEpochs(files, directory, epochs),
+    write: (directory, epochs) => saveEpochs(small(directory).epochs, epochs),
     async read(directory) {
-      const epochs = await openEpochs(files, directory, undefined, proofPorts)
+      const epochs = await openEpochs(small(directory).epochs, undefined, proofPorts)
       return { newest: epochs.newest, voters: epochs.votersOf(), operators: epochs.operators.map(({ name }) => name) }
     },
   },
@@ -196,5 +197,5 @@ function openJournal(directory: string) {
 
 function evidenceIn(dataDir: string): Evidence {
   const epochs = founded()
-  return new Evidence({ ports, dataDir, epochs: () => epochs, send: () => true, forged() {} })
+  return new Evidence({ ports, file: small(dataDir).evidence, epochs: () => epochs, send: () => true, forged() {} })
 }

@@ -3,8 +3,9 @@ import { hex, isNitroError } from '../../../base/index.ts'
 import type { Logger, Sharing } from '../../../base/index.ts'
 import { inThreadSharing } from '../../../src/draws/in-thread.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
-import { ShareFile } from '../../../src/replica/draws/share-file.ts'
+import { readSecrets } from '../../../src/replica/draws/share-file.ts'
 import { World } from '../world.ts'
+import { smallFilesIn } from '../../../src/replica/index.ts'
 
 export const missing = 'the package @noble/curves is not installed'
 
@@ -72,7 +73,7 @@ export class DrawingCluster {
 
   /** Every secret in the file of a member. */
   async secretsOf(name: string): Promise<string[]> {
-    const found = await new ShareFile(this.world.disk(name), 'data').read()
+    const found = await readSecrets(smallFilesIn(this.world.disk(name), 'data').shares)
     if (typeof found !== 'object') throw new Error(`the file of ${name} is ${found}`)
     return [...found.shares, ...found.seeds].map(({ bytes }) => hex(bytes))
   }

@@ -33,7 +33,7 @@ export const bftDraws: readonly Mutant[] = [
     why: 'two signatures settle a draw, although two members may lie together',
     climate: 'forged draws of seven',
     patches: [
-      { file: 'src/replica/cosigning/signatures.ts', find: 'Math.floor((members.length - 1) / 3) + 1', replace: '2' },
+      { file: 'src/replica/cosigning/signatures.ts', find: 'faultyOf(members.length) + 1', replace: '2' },
     ],
     breaks: ['draws are true'],
   },

@@ -17,6 +17,7 @@ import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import type { Life } from '../../../src/testing/runtime/process.ts'
 import { socketTransport } from '../../../src/testing/runtime/socket.ts'
+import { withDeclaredFiles } from '../../../src/testing/disk/declared-files.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { port, skew } from './settings.ts'
 import { Volume, dataDir } from './volume.ts'
@@ -173,7 +174,7 @@ export class Pod {
     const lookUp = world.dns.resolver(random.split('resolver'))
     const transport = boundTo(this.address, world.network.transport(this.host))
     return {
-      ...this.volume.mount(life),
+      ...withDeclaredFiles(this.volume.mount(life), dataDir, world.reportOf('run')),
       ...preloadedCode,
       clock,
       scheduler,
