@@ -33,7 +33,7 @@ type OptionType =
  * `!` marks a critical option. To ignore a mistake in it would delete or expose the wrong data, or drop a condition or an expiry; or no
  * release has ever accepted such a mistake.
  */
-type OptionRule = OptionType | `${OptionType}!`
+export type OptionRule = OptionType | `${OptionType}!`
 
 /** Fields that a function cannot honour. */
 export interface UnsupportedOptions {

@@ -151,9 +151,8 @@ const defaultTokenTtlMs = 3_600_000
 export async function openLocalNode<const List extends readonly Program[] = readonly []>(
   options: NodeOptions<List> = {},
 ): Promise<RunningNode<List>> {
-  checkOptions(options)
   // Checked before anything is opened: a later error would leave a running replica that nobody can close.
-  const timeoutMs = checkTimeout(options.timeoutMs ?? defaultTimeoutMs)
+  const resolved = checkOptions(options)
   if (options.dataDir === '')
     throw new NitroError('InvalidArgument', 'dataDir is empty; leave it out for a node in memory')
   const discovery = discoveryOf(options)
@@ -183,9 +182,10 @@ export async function openLocalNode<const List extends readonly Program[] = read
     dataDir &&= `${dataDir}/${parseAddress(advertise).port}`
   }
   try {
-    const tickMs = options.tickMs ?? defaultTickMs
+    const { tickMs, timeoutMs } = resolved
     const replica = await Replica.open(
       {
+        ...resolved,
         name: options.name ?? (discovery === undefined ? 'node' : defaultReplicaName()),
         dataDir: dataDir ?? 'memory',
         address: advertise ?? (nodeListener.address || 'local:0'),
@@ -194,21 +194,12 @@ export async function openLocalNode<const List extends readonly Program[] = read
         join: invitation?.endpoints ?? options.join,
         invite: invitation,
         foundingSecret: options.foundingSecret === undefined ? undefined : utf8(options.foundingSecret),
-        learner: options.learner,
-        acceptChangedResults: options.acceptChangedResults,
         isInMemory: options.dataDir === undefined,
         programs: options.programs,
-        checkPrograms: options.checkPrograms,
-        callTimeoutMs: options.callTimeoutMs,
-        consensus: options.consensus,
         operator: options.operator,
         flags: flagsOf(options, ports),
-        limits: options.limits,
-        watchMemory: options.watchMemory,
         timing: { tickMs, electionTicks: Math.max(3, Math.round((options.electionTimeoutMs ?? 10 * tickMs) / tickMs)) },
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
-        scrubIntervalMs: options.scrubIntervalMs,
-        minFreeDiskBytes: options.minFreeDiskBytes,
       },
       // The guard saves calls in the data directory, which a worker knows only once it has its port.
       { ...ports, guard: guardOf({ ...options, dataDir }, ports.logger, ports.clock) },

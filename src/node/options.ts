@@ -7,11 +7,12 @@ import { checkedChanges } from '../../execution/index.ts'
 import type { MachineLimits, Program, SettingChanges } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { OidcProvider } from '../identity/index.ts'
-import { defaultSizes, memoryModes, protocols } from '../replica/index.ts'
+import { defaultSizes, optionTypes, resolveMemberOptions } from '../replica/index.ts'
 import type {
   CodeLoaders,
   Consensus,
   DiscoverySettings,
+  MemberOptions,
   MemoryMode,
   ReplicaPorts,
   ReplicaSizes,
@@ -162,68 +163,15 @@ export interface ThreadNodeOptions extends Omit<NodeOptions, 'programs' | 'http'
   readonly programs?: URL | string | undefined
 }
 
-const nodeRules = new OptionRules<NodeOptions>(
-  {
-    name: 'any',
-    dataDir: 'any',
-    listen: 'any',
-    advertise: 'any',
-    peers: 'any',
-    join: 'any',
-    discover: 'any',
-    joinSecret: 'any',
-    voters: 'number!',
-    bootstrapExpect: 'number!',
-    onQuorumLoss: 'string!',
-    zone: 'string!',
-    removeAfterMs: 'number!',
-    learner: 'boolean',
-    insecure: 'truthy!',
-    programs: 'any',
-    acceptChangedResults: 'boolean!',
-    checkPrograms: 'boolean',
-    consensus: 'any',
-    operator: 'any',
-    logger: 'any',
-    metrics: 'any',
-    http: 'any',
-    http2: 'any',
-    webSocket: 'any',
-    tls: 'any',
-    foundingSecret: 'any',
-    invite: 'any',
-    certificateTtlMs: 'numeric!',
-    certFile: 'any',
-    keyFile: 'any',
-    trustedCaFile: 'any',
-    trustedCaUser: 'string!',
-    certByAddress: 'string!',
-    allowOrigin: 'any',
-    companyLogins: 'any',
-    print: 'any',
-    tickMs: 'numeric',
-    electionTimeoutMs: 'numeric',
-    timeoutMs: 'number',
-    callTimeoutMs: 'number!',
-    minFreeDiskBytes: 'number!',
-    backup: 'any',
-    scrubIntervalMs: 'number!',
-    sizes: 'any',
-    watchMemory: 'string!',
-    thread: 'boolean!',
-    ports: 'any',
-    limits: 'any',
-    initialSettings: 'object!',
-    authTokenTtlMs: 'any',
-    flagsUpTo: 'any',
-  },
-  { strict: true },
-)
+const nodeRules = new OptionRules<NodeOptions>(optionTypes, { strict: true })
 
 export const optionNames: readonly string[] = Object.keys(nodeRules.types)
 
-/** Throws `InvalidArgument`. A misspelt `dataDir` would open a node in memory, and nobody would notice before the first restart. */
-export function checkOptions(options: NodeOptions): void {
+/**
+ * Returns the options that have a default. Throws `InvalidArgument`, also for an unknown name: a misspelt `dataDir` would open
+ * a node in memory, and nobody would notice before the first restart.
+ */
+export function checkOptions(options: NodeOptions): MemberOptions {
   checkObject(options, 'what openNode is given', "{ dataDir: 'data/n1' }")
   nodeRules.check(options, 'openNode')
   checkOverrides(options.sizes, defaultSizes, 'sizes')
@@ -238,15 +186,10 @@ export function checkOptions(options: NodeOptions): void {
   }
   if (peers !== undefined) checkObject(peers, 'peers', "{ n1: '127.0.0.1:7401' }")
   if (join !== undefined) checkList(join, 'join', "['127.0.0.1:7401']")
-  if (options.consensus !== undefined && !protocols.includes(options.consensus)) {
-    throw new NitroError('InvalidArgument', `consensus is ${JSON.stringify(options.consensus)}; it must be raft or bft`)
-  }
   if (options.allowOrigin !== undefined) checkList(options.allowOrigin, 'allowOrigin', "['https://app.example']")
   if (programs !== undefined) checkList(programs, 'programs', '[defineProgram(...)]')
   checkedChanges(options.initialSettings ?? {})
-  checkTokenTtl(options.authTokenTtlMs)
-  checkFlagsUpTo(options.flagsUpTo)
-  checkWatchMemory(options.watchMemory)
+  return resolveMemberOptions(options, options.dataDir === undefined)
 }
 
 const texts = [
@@ -308,19 +251,4 @@ function checkFoundingSecret(secret: string | undefined): void {
   if (secret === undefined || secret.length >= foundingSecretMin) return
   const message = `foundingSecret has ${secret.length} characters; it needs ${foundingSecretMin}, drawn at random`
   throw new NitroError('InvalidArgument', message)
-}
-
-function checkWatchMemory(mode: MemoryMode | undefined): void {
-  if (mode === undefined || memoryModes.includes(mode)) return
-  throw new NitroError('InvalidArgument', `watchMemory is ${JSON.stringify(mode)}; it must be dedicated, shared or off`)
-}
-
-function checkTokenTtl(ms: number | undefined): void {
-  if (ms === undefined || (Number.isSafeInteger(ms) && ms >= 1)) return
-  throw new NitroError('InvalidArgument', `authTokenTtlMs is ${ms}; it must be whole milliseconds from 1 on`)
-}
-
-function checkFlagsUpTo(flag: number | undefined): void {
-  if (flag === undefined || (Number.isSafeInteger(flag) && flag >= 0)) return
-  throw new NitroError('InvalidArgument', `flagsUpTo is ${flag}; it must be the number of a flag, or 0 for none`)
 }

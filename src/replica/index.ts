@@ -19,8 +19,14 @@ export { smallFilesIn } from './data/small-files.ts'
 export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
-export { defaultCallTimeoutMs } from './ports/options.ts'
-export { type Memory, type MemoryMode, type MemoryUsage, memoryModes } from './ports/memory.ts'
+export {
+  type MemberOptions,
+  defaultCallTimeoutMs,
+  defaultTimeoutMs,
+  optionTypes,
+  resolveMemberOptions,
+} from './ports/option-table.ts'
+export type { Memory, MemoryMode, MemoryUsage } from './ports/memory.ts'
 export { type Interrupter, Interruption } from './ports/interrupter.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
 export { decodeOffer, offersOf } from './members/offers.ts'

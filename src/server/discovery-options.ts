@@ -1,10 +1,8 @@
 /** Reads the settings with which identical replicas find each other. `openNode` checks their ranges and combinations. */
 import { homePath } from './config-file.ts'
 import { joinSecretVariable, parseJoinSecrets } from './join-secret.ts'
-import { invalid, readChoice, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
+import { invalid, readList } from './setting-values.ts'
 import type { GivenSettings } from './setting-values.ts'
-
-const quorumLossModes = ['wait', 'reset'] as const
 
 /** Each of them is undefined without `discover`. */
 export interface ServerDiscoveryOptions {
@@ -14,11 +12,6 @@ export interface ServerDiscoveryOptions {
   readonly joinSecret?: string | undefined
   /** The secrets themselves: those of the environment, or those of the file once it has been read. */
   readonly joinSecrets?: readonly string[] | undefined
-  readonly voters?: number | undefined
-  readonly bootstrapExpect?: number | undefined
-  readonly onQuorumLoss?: (typeof quorumLossModes)[number] | undefined
-  readonly zone?: string | undefined
-  readonly removeAfterMs?: number | undefined
 }
 
 /** `secretText` is the value of {@link joinSecretVariable}. Throws `InvalidArgument`. */
@@ -43,11 +36,6 @@ export function readDiscovery(given: GivenSettings, secretText = ''): ServerDisc
   return {
     discover: readList(given.discover)?.join(','),
     ...readSecretSource(given, secretText),
-    voters: readCount(given.voters, Number.MAX_SAFE_INTEGER),
-    bootstrapExpect: readCount(given.bootstrapExpect, Number.MAX_SAFE_INTEGER),
-    onQuorumLoss: readChoice(given.onQuorumLoss, quorumLossModes),
-    zone: readText(given.zone),
-    removeAfterMs: readMilliseconds(given.removeAfterMs, 1, Number.MAX_SAFE_INTEGER),
   }
 }
 

@@ -1,98 +1,29 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
-import { NitroError, readOrigin } from '../../base/index.ts'
+import { NitroError } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
-import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/codec.ts'
 import { readBackupOptions, type ServerBackupOptions } from './backup-options.ts'
-import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
 import { readGatewayOptions, type ServerGatewayOptions } from './gateway-options.ts'
 import { joinSecretVariable } from './join-secret.ts'
-import {
-  invalid,
-  parseAddress,
-  readBoolean,
-  readChoice,
-  readCount,
-  readInterval,
-  readList,
-  readMilliseconds,
-  readPeers,
-  readSize,
-  readText,
-  type GivenSettings,
-  type SettingValue,
-} from './setting-values.ts'
-import { flagName, settingNames, settings } from './settings.ts'
-
-/** The levels that a log line can have, and `silent` for no log. */
-export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const
-export const tlsModes = ['on', 'both', 'off'] as const
-const certByAddressModes = ['auto', 'always', 'never'] as const
-export const logFormats = ['auto', 'json', 'pretty'] as const
+import { invalid, readAddress, readBoolean, type GivenSettings } from './setting-values.ts'
+import { type SettingValues, flagName, settingNames, settings } from './settings.ts'
 
 /** Validated options of {@link runServer}. */
-export interface ServerOptions extends ServerDiscoveryOptions, ServerGatewayOptions, ServerBackupOptions {
-  readonly name: string
+export interface ServerOptions
+  extends SettingValues, ServerDiscoveryOptions, ServerGatewayOptions, ServerBackupOptions {
   readonly dataDir: string
   readonly listen: string
-  readonly advertise: string | undefined
-  readonly peers: Readonly<Record<string, string>> | undefined
-  readonly join: readonly string[] | undefined
-  readonly learner: boolean
-  /** As it was given: the text, or `@` and a path. */
-  readonly invite: string | undefined
-  readonly tls: (typeof tlsModes)[number] | undefined
-  /** Path of the file. */
-  readonly foundingSecret: string | undefined
-  readonly certificateTtlMs: number | undefined
-  /** Paths of PEM files. */
-  readonly certFile: string | undefined
-  readonly keyFile: string | undefined
-  readonly trustedCaFile: string | undefined
-  readonly trustedCaUser?: string | undefined
-  readonly certByAddress?: (typeof certByAddressModes)[number] | undefined
   /** Which of name and address the operator has not chosen. */
   readonly unchosen: { readonly name: boolean; readonly listen: boolean }
   /** The address by which the cluster knows this member, once its data directory has been read. */
   readonly knownAs?: string | undefined
-  readonly insecure: boolean
-  /** Origins of web pages, as browsers send them. */
-  readonly allowOrigin: readonly string[]
-  readonly oidcIssuer: string | undefined
-  readonly oidcAudience: string | undefined
-  readonly oidcUser: string | undefined
-  readonly oidcRoles: string | undefined
-  /** Paths of program modules. */
-  readonly programs: readonly string[]
-  readonly acceptChangedResults?: boolean | undefined
-  readonly consensus: Consensus | undefined
-  readonly operator: string | undefined
-  readonly watchMemory?: MemoryMode | undefined
   /** A runner and a gateway run beside the node. */
   readonly services: boolean
   readonly servicesListen: string
   /** An address, or `off`. */
   readonly dashboardListen: string
   readonly dashboardReadOnly: boolean
-  /** The first values of the cluster's settings. */
-  readonly quotaBytes: number | undefined
-  readonly quotaKeys: number | undefined
-  readonly historyRevisions: number | undefined
-  readonly historyBytes: number | undefined
-  readonly watchProgressMs?: number | undefined
-  readonly flagsUpTo: number | undefined
-  readonly tickMs: number | undefined
-  readonly electionTimeoutMs: number | undefined
-  readonly callTimeoutMs?: number | undefined
-  readonly minFreeDiskBytes?: number | undefined
-  /** In milliseconds; 0 for no scrubbing. */
-  readonly scrubInterval?: number | undefined
-  readonly logLevel: (typeof logLevels)[number]
-  readonly logFormat: (typeof logFormats)[number]
   readonly shutdownGraceMs: number
-  readonly exitWithParent: boolean
-  /** Has no effect, because one process handles all HTTP/2 connections. */
-  readonly grpcProcesses: number
   /** The command that a person types to run this program. It is used in advice about next steps. */
   readonly invocation: string
 }
@@ -117,9 +48,9 @@ const replicaGraceMs = 120_000
  */
 export function resolveServerOptions(sources: ServerOptionSources): ServerOptions {
   const given = gather(sources)
-  const name = readText(given.name) ?? 'n1'
+  const values = readValues(given)
+  const { advertise, dataDir, join, name, peers } = values
   checkName(name, given.name?.origin ?? '--name')
-  const dataDir = readText(given.dataDir)
   if (dataDir === undefined) {
     throw new NitroError(
       'InvalidArgument',
@@ -127,75 +58,40 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     )
   }
   const discovery = readDiscovery(given, sources.environment?.[joinSecretVariable])
-  const peers = readPeers(given.peers)
   for (const peer of Object.keys(peers ?? {})) checkName(peer, given.peers?.origin ?? '--peers')
-  const join = readAddresses(given.join)
   checkMembership(given, name, peers, join)
-  const listen = readAddress(given.listen) ?? peers?.[name] ?? defaultAddress
-  const advertise = readAddress(given.advertise)
+  const listen = values.listen ?? peers?.[name] ?? defaultAddress
   if (advertise?.endsWith(':0')) throw invalid(given.advertise, 'port 0 is no address others can dial')
   checkOwnAddress(given, name, advertise ?? listen, peers)
+  checkOidc(given)
   return {
-    name,
-    dataDir: homePath(dataDir),
-    listen,
-    advertise,
-    peers,
-    join,
-    learner: readBoolean(given.learner) ?? false,
-    invite: readText(given.invite),
-    tls: readChoice(given.tls, tlsModes) ?? (given.trustedCaUser && 'on'),
-    foundingSecret: homePathOf(readText(given.foundingSecret)),
+    ...values,
     ...discovery,
-    certificateTtlMs: readMilliseconds(given.certificateTtlMs, 1_000, Number.MAX_SAFE_INTEGER),
-    certFile: homePathOf(readText(given.certFile)),
-    keyFile: homePathOf(readText(given.keyFile)),
-    trustedCaFile: homePathOf(readText(given.trustedCaFile)),
-    trustedCaUser: readText(given.trustedCaUser),
-    certByAddress: readChoice(given.certByAddress, certByAddressModes),
-    unchosen: { name: given.name === undefined, listen: given.listen === undefined && peers === undefined },
-    insecure: readBoolean(given.insecure) ?? false,
-    allowOrigin: (readList(given.allowOrigin) ?? []).map((one) => readOrigin(one, given.allowOrigin?.origin)),
-    ...readOidc(given),
-    programs: (readList(given.programs) ?? []).map(homePath),
-    acceptChangedResults: readBoolean(given.acceptChangedResults),
-    consensus: readChoice(given.consensus, protocols),
-    operator: readText(given.operator),
-    watchMemory: readChoice(given.watchMemory, memoryModes),
     ...readServices(given),
     ...readGatewayOptions(given),
-    quotaBytes: readSize(given.quotaBytes),
-    quotaKeys: readCount(given.quotaKeys, Number.MAX_SAFE_INTEGER),
-    historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
-    historyBytes: readSize(given.historyBytes),
     ...readBackupOptions(given),
-    watchProgressMs: readMilliseconds(given.watchProgressMs, 100, 86_400_000),
-    flagsUpTo: readCount(given.flagsUpTo, 255),
-    tickMs: readMilliseconds(given.tickMs, 1, 60_000),
-    electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
-    callTimeoutMs: readMilliseconds(given.callTimeoutMs, 0, 3_600_000),
-    minFreeDiskBytes: readSize(given.minFreeDiskBytes),
-    scrubInterval: readInterval(given.scrubInterval),
-    logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
-    logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
-    shutdownGraceMs:
-      readMilliseconds(given.shutdownGraceMs, 1, 600_000) ??
-      (discovery.discover === undefined ? 10_000 : replicaGraceMs),
-    exitWithParent: readBoolean(given.exitWithParent) ?? false,
-    grpcProcesses: readCount(given.grpcProcesses, 64) ?? 0,
+    dataDir,
+    listen,
+    tls: values.tls ?? (given.trustedCaUser && 'on'),
+    unchosen: { name: given.name === undefined, listen: given.listen === undefined && peers === undefined },
+    shutdownGraceMs: values.shutdownGraceMs ?? (discovery.discover === undefined ? 10_000 : replicaGraceMs),
     invocation: sources.invocation ?? 'nitrostate',
   }
 }
 
-function readOidc(given: GivenSettings): Pick<ServerOptions, 'oidcIssuer' | 'oidcAudience' | 'oidcUser' | 'oidcRoles'> {
-  const oidcIssuer = readText(given.oidcIssuer)
-  const oidcAudience = readText(given.oidcAudience)
-  const oidcUser = readText(given.oidcUser)
-  const oidcRoles = readText(given.oidcRoles)
+function readValues(given: GivenSettings): SettingValues {
+  const values: Record<string, unknown> = {}
+  for (const name of settingNames) {
+    const { read } = settings[name]
+    if (read !== undefined) values[name] = read(given[name])
+  }
+  return values as SettingValues
+}
+
+function checkOidc({ oidcAudience, oidcIssuer, oidcRoles, oidcUser }: GivenSettings): void {
   const isWhole = oidcIssuer !== undefined && oidcAudience !== undefined
-  const some = given.oidcIssuer ?? given.oidcAudience ?? given.oidcUser ?? given.oidcRoles
+  const some = oidcIssuer ?? oidcAudience ?? oidcUser ?? oidcRoles
   if (some !== undefined && !isWhole) throw invalid(some, 'OIDC logins need both --oidc-issuer and --oidc-audience')
-  return { oidcIssuer, oidcAudience, oidcUser, oidcRoles }
 }
 
 type ServicesOptions = Pick<ServerOptions, 'services' | 'servicesListen' | 'dashboardListen' | 'dashboardReadOnly'>
@@ -230,10 +126,6 @@ function readServices(given: GivenSettings): ServicesOptions {
 function isSamePort(one: string, other: string): boolean {
   const { port } = splitAddress(one)
   return port !== 0 && port === splitAddress(other).port
-}
-
-function homePathOf(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : homePath(path)
 }
 
 function gather(sources: ServerOptionSources): GivenSettings {
@@ -314,16 +206,4 @@ function checkOwnAddress(
     `${address} is the address of "${other}" in the list of peers, but this node is called "${name}"; ` +
       `give each node its own --name, such as --name ${other} here, and its own --data-dir`,
   )
-}
-
-function readAddress(given: SettingValue | undefined): string | undefined {
-  const value = readText(given)
-  if (value !== undefined && given !== undefined) parseAddress(value, given.origin)
-  return value
-}
-
-function readAddresses(given: SettingValue | undefined): readonly string[] | undefined {
-  const values = readList(given)
-  if (given !== undefined) for (const value of values ?? []) parseAddress(value, given.origin)
-  return values
 }

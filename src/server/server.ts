@@ -7,7 +7,6 @@ import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
 import { loadPrograms, openNode, type Node, type NodeOptions, version } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
-import { backupOf } from './backup-options.ts'
 import { warnOnAddressMismatch } from './address-mismatch.ts'
 import { withEtcdMetrics } from './etcd-metrics.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
@@ -16,6 +15,7 @@ import type { ServerHost } from './host.ts'
 import { type HttpSources, firstProblem, http2Routes, httpRoutes } from './http.ts'
 import { processLogger } from './logger.ts'
 import { prometheusMetrics } from './metrics.ts'
+import { nodeOptionsOf } from './node-options.ts'
 import type { ServerOptions } from './options.ts'
 import { nextStop, parentGone, stopWithin, type StopSource } from './shutdown.ts'
 import { type Notify, ReadinessNotifier } from './sd-notify.ts'
@@ -78,15 +78,17 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
   const source = host.stops(options.exitWithParent)
   const supervisor = new ReadinessNotifier(parts.notify, scheduler)
   try {
-    const nodeOptions = nodeOptionsOf(options, {
+    const hooks = failpointOf(host.environment, () => host.crash())
+    const nodeOptions: NodeOptions = {
+      ...nodeOptionsOf(options),
       programs: await loadPrograms(options.programs),
       logger,
       metrics,
       http: httpRoutes(sources),
       http2: (socket) => etcd.connection(socket),
       webSocket: etcd.webSocket,
-      hooks: failpointOf(host.environment, () => host.crash()),
-    })
+      ...(hooks === undefined ? {} : { ports: { hooks } }),
+    }
     const stop = nextStop(source)
     const opened = await Promise.race([(parts.open ?? openNode)(nodeOptions), stop.reason])
     if (typeof opened === 'string') {
@@ -114,68 +116,6 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     metrics.close()
     await supervisor.lastNotification
   }
-}
-
-function nodeOptionsOf(
-  options: ServerOptions,
-  {
-    hooks,
-    ...rest
-  }: Required<Pick<NodeOptions, 'programs' | 'logger' | 'metrics' | 'http' | 'http2' | 'webSocket'>> & {
-    readonly hooks: ((point: string) => void) | undefined
-  },
-): NodeOptions {
-  const { name, dataDir, listen, advertise, peers, join, learner, insecure, flagsUpTo, tickMs, electionTimeoutMs } =
-    options
-  const { tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile, allowOrigin } = options
-  const { consensus, operator, oidcIssuer: issuer, oidcAudience: audience } = options
-  const { quotaBytes, quotaKeys, historyRevisions, historyBytes } = options
-  const initialSettings = { quotaBytes, quotaKeys, historyRevisions, historyBytes }
-  return {
-    ...(options.discover !== undefined && options.unchosen.name ? {} : { name }),
-    dataDir,
-    listen,
-    learner,
-    insecure,
-    tls,
-    invite,
-    foundingSecret,
-    certificateTtlMs,
-    certFile,
-    keyFile,
-    trustedCaFile,
-    trustedCaUser: options.trustedCaUser,
-    certByAddress: options.certByAddress,
-    ...discoveryOf(options),
-    watchMemory: options.watchMemory ?? 'dedicated',
-    ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
-    ...(issuer === undefined || audience === undefined
-      ? {}
-      : { companyLogins: { issuer, audience, user: options.oidcUser, roles: options.oidcRoles } }),
-    ...(advertise === undefined ? {} : { advertise }),
-    ...(peers === undefined ? {} : { peers }),
-    ...(join === undefined ? {} : { join }),
-    ...(consensus === undefined ? {} : { consensus }),
-    ...(operator === undefined ? {} : { operator }),
-    ...((quotaBytes ?? quotaKeys ?? historyRevisions ?? historyBytes) === undefined ? {} : { initialSettings }),
-    ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
-    ...(tickMs === undefined ? {} : { tickMs }),
-    ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
-    backup: backupOf(options),
-    callTimeoutMs: options.callTimeoutMs,
-    minFreeDiskBytes: options.minFreeDiskBytes,
-    scrubIntervalMs: options.scrubInterval,
-    acceptChangedResults: options.acceptChangedResults,
-    ...(hooks === undefined ? {} : { ports: { hooks } }),
-    ...rest,
-  }
-}
-
-function discoveryOf(options: ServerOptions): NodeOptions {
-  const { discover, joinSecrets: joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs } = options
-  return discover === undefined
-    ? {}
-    : { discover, joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs }
 }
 
 /** With `discover`, the node chooses its name and learns its address. */

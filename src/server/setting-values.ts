@@ -2,7 +2,8 @@
  * Parses and validates individual server settings. A value is either text (from a flag or the environment) or already
  * typed (from the configuration file).
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, readOrigin } from '../../base/index.ts'
+import { homePath } from './config-file.ts'
 import { millisecondsOf } from './durations.ts'
 import type { SettingName } from './settings.ts'
 import { bareSizeMin, bytesOf } from './sizes.ts'
@@ -14,6 +15,27 @@ export interface SettingValue {
 }
 
 export type GivenSettings = Partial<Record<SettingName, SettingValue>>
+
+/** Parses a setting, which is undefined if no source has it. Throws `InvalidArgument`. */
+export type Reader<T> = (given: SettingValue | undefined) => T
+
+export function orElse<T>(read: Reader<T | undefined>, byDefault: NoInfer<T>): Reader<T> {
+  return (given) => read(given) ?? byDefault
+}
+
+export function milliseconds(min: number, max = Number.MAX_SAFE_INTEGER): Reader<number | undefined> {
+  return (given) => readMilliseconds(given, min, max)
+}
+
+export function count(max = Number.MAX_SAFE_INTEGER): Reader<number | undefined> {
+  return (given) => readCount(given, max)
+}
+
+export function choice<const Choices extends readonly string[]>(
+  ...choices: Choices
+): Reader<Choices[number] | undefined> {
+  return (given) => readChoice(given, choices)
+}
 
 function refuse(given: SettingValue, wanted: string): NitroError {
   return new NitroError('InvalidArgument', `${given.origin}: expected ${wanted}, not ${JSON.stringify(given.value)}`)
@@ -27,7 +49,7 @@ export function readText(given: SettingValue | undefined): string | undefined {
 }
 
 /** One of `choices`, in any case. Throws `InvalidArgument`. */
-export function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
+function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
   const value = readText(given)
   if (value === undefined) return undefined
   const choice = choices.find((one) => one === value.toLowerCase())
@@ -139,6 +161,33 @@ function splitPeer(given: SettingValue, item: string): [name: string, address: s
   const at = item.indexOf('=')
   if (at <= 0) throw refuse(given, 'name=host:port pairs separated by commas')
   return [item.slice(0, at).trim(), item.slice(at + 1).trim()]
+}
+
+/** A path, in which `~` is the home directory. */
+export function readPath(given: SettingValue | undefined): string | undefined {
+  const path = readText(given)
+  return path && homePath(path)
+}
+
+export function readPaths(given: SettingValue | undefined): readonly string[] {
+  return (readList(given) ?? []).map(homePath)
+}
+
+/** Origins of web pages, as browsers send them. */
+export function readOrigins(given: SettingValue | undefined): readonly string[] {
+  return (readList(given) ?? []).map((one) => readOrigin(one, given?.origin))
+}
+
+export function readAddress(given: SettingValue | undefined): string | undefined {
+  const value = readText(given)
+  if (value !== undefined && given !== undefined) parseAddress(value, given.origin)
+  return value
+}
+
+export function readAddresses(given: SettingValue | undefined): readonly string[] | undefined {
+  const values = readList(given)
+  if (given !== undefined) for (const value of values ?? []) parseAddress(value, given.origin)
+  return values
 }
 
 /** Splits `host:port`, `[v6]:port`. Throws `InvalidArgument`. */

@@ -16,11 +16,19 @@ import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import { DataDirectory } from '../../src/replica/data/data-directory.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto, writeIdentity } from '../../src/storage/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
+import { resolveMemberOptions } from '../../src/replica/ports/option-table.ts'
 import { ManualClock, founded, founders, putCommand } from './support.ts'
 
 let files: MemoryFiles
 let ports: ReplicaPorts
-const options = resolveOptions({ name: 'n1', dataDir: 'data', address: 'n1:1', sizes: { logSegmentBytes: 4096 } })
+const defaults = resolveMemberOptions({}, false)
+const options = resolveOptions({
+  ...defaults,
+  name: 'n1',
+  dataDir: 'data',
+  address: 'n1:1',
+  sizes: { logSegmentBytes: 4096 },
+})
 
 beforeEach(() => {
   files = new MemoryFiles()
@@ -387,7 +395,7 @@ describe('a member', () => {
 })
 
 describe('options', () => {
-  const good = { name: 'n1', dataDir: 'data', address: 'n1:1' }
+  const good = { ...defaults, name: 'n1', dataDir: 'data', address: 'n1:1' }
   const peers = { n1: 'a:1', n2: 'b:1' }
 
   test.each([

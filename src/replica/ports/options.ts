@@ -1,18 +1,14 @@
-/** The options with which a replica is opened. They are validated once, here, with errors that say what to change. */
+/** The options with which a replica is opened. `option-table.ts` checks single options, and this file the rules between them. */
 import { fromHex } from '../../../base/index.ts'
 import { flagsUpTo, manifestOf } from '../../../execution/index.ts'
-import type { MachineLimits, Program } from '../../../execution/index.ts'
+import type { Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import { isMemberName } from '../../proofs/index.ts'
 import { bad } from './discovery-options.ts'
 import type { DiscoveryOptions } from './discovery-options.ts'
-import type { MemoryMode } from './memory.ts'
+import type { MemberOptions } from './option-table.ts'
 import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
-import type { Consensus } from './protocols.ts'
-
-export const defaultCallTimeoutMs = 30_000
-const defaultScrubIntervalMs = 24 * 3_600_000
 
 /** The part of an invite that a joining node presents to the cluster. */
 export interface InviteProof {
@@ -21,7 +17,7 @@ export interface InviteProof {
 }
 
 /** The complete options of a replica. */
-export interface ReplicaOptions {
+export interface ReplicaOptions extends MemberOptions {
   readonly name: string
   /** The directory of log, state and identity; a path of the Files and Kv ports. */
   readonly dataDir: string
@@ -34,41 +30,26 @@ export interface ReplicaOptions {
   /** Addresses of a running cluster to join; empty to form one. */
   readonly join: readonly string[]
   /** The credentials of this node, if it joins with an invite. */
-  readonly invite: InviteProof | undefined
+  readonly invite?: InviteProof | undefined
   /** The shared secret with which founders authenticate each other on encrypted links, if any. */
-  readonly foundingSecret: Uint8Array | undefined
+  readonly foundingSecret?: Uint8Array | undefined
   /** Set if this replica finds its peers by itself. */
   readonly discovery?: DiscoveryOptions | undefined
   /** The role that a joining node asks for. */
   readonly target: 'voter' | 'learner'
-  /** The consensus protocol. */
-  readonly consensus: Consensus
   /** The public key of the operator who may change the members of a BFT cluster, 32 bytes. */
   readonly operator: Uint8Array | undefined
   readonly programs: readonly Program[]
   /** Numbers of the flags that this node can run; undefined for all flags that the release knows. */
   readonly flags: readonly number[] | undefined
-  /** Whether every method runs twice, to find methods that are not deterministic. */
-  readonly checkPrograms: boolean
-  /** Whether a replay may change the outcome of calls. */
-  readonly acceptChangedResults?: boolean | undefined
   /** Whether the data ends with the process, so that nothing is ever replayed. */
   readonly isInMemory?: boolean | undefined
-  /** The time after which the `interrupter` port, if there is one, interrupts a method or a query. */
-  readonly callTimeoutMs: number
-  /** The time in which all data on disk is read and verified once; 0 for never. */
-  readonly scrubIntervalMs: number
-  /** Limits of the machine that differ from the defaults; the same on every member. */
-  readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
-  readonly watchMemory: MemoryMode
-  /** The disk is short below this many free bytes; undefined to derive that from its size. */
-  readonly minFreeDiskBytes?: number | undefined
 }
 
 /** The parts of {@link ReplicaOptions} that have defaults. */
-export interface ReplicaSettings {
+export interface ReplicaSettings extends MemberOptions {
   readonly name: string
   readonly dataDir: string
   readonly address: string
@@ -77,22 +58,13 @@ export interface ReplicaSettings {
   readonly invite?: InviteProof | undefined
   readonly foundingSecret?: Uint8Array | undefined
   readonly discovery?: DiscoveryOptions | undefined
-  readonly learner?: boolean | undefined
-  readonly consensus?: Consensus | undefined
   /** In hexadecimal digits. */
   readonly operator?: string | undefined
   readonly programs?: readonly Program[] | undefined
   readonly flags?: readonly number[] | undefined
-  readonly checkPrograms?: boolean | undefined
-  readonly acceptChangedResults?: boolean | undefined
   readonly isInMemory?: boolean | undefined
-  readonly callTimeoutMs?: number | undefined
-  readonly scrubIntervalMs?: number | undefined
-  readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
-  readonly watchMemory?: MemoryMode | undefined
-  readonly minFreeDiskBytes?: number | undefined
 }
 
 /** Fills in defaults. Throws `InvalidArgument`. */
@@ -126,45 +98,20 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
-  const { callTimeoutMs = defaultCallTimeoutMs, minFreeDiskBytes } = settings
-  if (!(Number.isSafeInteger(callTimeoutMs) && callTimeoutMs >= 0)) {
-    bad('callTimeoutMs', 'must be a whole number of milliseconds, or 0 for no limit')
-  }
-  if (minFreeDiskBytes !== undefined && !(Number.isSafeInteger(minFreeDiskBytes) && minFreeDiskBytes >= 0)) {
-    bad('minFreeDiskBytes', 'must be a whole number of bytes, 0 or more')
-  }
-  const { scrubIntervalMs = settings.isInMemory === true ? 0 : defaultScrubIntervalMs } = settings
-  if (!(Number.isSafeInteger(scrubIntervalMs) && (scrubIntervalMs === 0 || scrubIntervalMs >= 1000))) {
-    bad('scrubIntervalMs', 'must be a whole number of milliseconds from 1,000 on, or 0 for no scrubbing')
-  }
   // Refused here, before a directory is locked.
   const programs = (settings.programs ?? []).filter((program) => program?.isDeployed !== true)
   manifestOf(programs, settings.limits)
   return {
-    name,
-    dataDir: settings.dataDir,
-    address,
+    ...settings,
     peers: Object.keys(peers).length > 0 || join.length > 0 || discovery !== undefined ? peers : { [name]: address },
     hasPeers: Object.keys(peers).length > 0,
     join,
-    discovery,
-    invite: settings.invite,
-    foundingSecret: settings.foundingSecret,
-    target: settings.learner === true ? 'learner' : 'voter',
-    consensus: settings.consensus ?? 'raft',
+    target: settings.learner ? 'learner' : 'voter',
     operator: operatorKey(settings),
     programs,
     flags: settings.flags ?? flagsUpTo(Infinity, settings.consensus),
-    checkPrograms: settings.checkPrograms === true,
-    acceptChangedResults: settings.acceptChangedResults,
-    isInMemory: settings.isInMemory,
-    callTimeoutMs,
-    scrubIntervalMs,
-    limits: settings.limits ?? {},
-    watchMemory: settings.watchMemory ?? 'shared',
     timing,
     sizes,
-    minFreeDiskBytes,
   }
 }
 

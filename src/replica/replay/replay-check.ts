@@ -73,7 +73,7 @@ export class ReplayCheck implements CallObserver, MemberPart {
     const { isAlone } = this.journal
     const details = { ...call, reason }
     // Only an operator skips a call that has an outcome, and no code could bring that outcome back.
-    if (settings.acceptChangedResults === true || hasAlarm || interruptions.isSkipped(call)) {
+    if (settings.acceptChangedResults || hasAlarm || interruptions.isSkipped(call)) {
       ports.logger.warn(details, 'accepting changed results: answers from this entry on may no longer hold')
       return this.drop()
     }
