@@ -9,6 +9,10 @@ import { run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectKnownLines, scriptOf } from '../frozen.ts'
 
+/** One handler returns the event of its abort, which this build warns of once. */
+const eventWarning =
+  /^\(node:\d+\) NitroStateWarning: an Event can't be sent as MessagePack .*\n\(Use `node --trace-warnings.*\n/m
+
 export async function calls(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('calls and broadcasts between apps')
   await compile(builds)
@@ -16,13 +20,15 @@ export async function calls(report: Report, builds: Builds, directory: string): 
   for (const [callerName, caller] of sides) {
     for (const [serverName, server] of sides) {
       const name = `${callerName} calls ${serverName}`
-      await report.check(name, () => callAcross(caller, server, join(directory, name.replaceAll(' ', '-'))))
+      await report.check(name, () =>
+        callAcross(caller, server, join(directory, name.replaceAll(' ', '-')), server === builds.current),
+      )
     }
   }
 }
 
 /** The node is of the caller's build, so each app also registers with a node of the other build. */
-async function callAcross(caller: Build, server: Build, directory: string): Promise<void> {
+async function callAcross(caller: Build, server: Build, directory: string, warns: boolean): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: ['n1'] })
   const [port] = await freePorts(1)
   const args = [cluster.at('n1').address, String(port)]
@@ -31,15 +37,18 @@ async function callAcross(caller: Build, server: Build, directory: string): Prom
     cluster.main = caller.main
     await cluster.startWhole(['n1'])
     const logPath = join(directory, 'app.log')
-    // One handler returns the event of its abort, which this build rightly warns of.
-    const environment = { NODE_OPTIONS: '--disable-warning=NitroStateWarning' }
-    app = new ServerProcess({ main: scriptOf(server, 'services/server'), words: [], args, logPath, environment })
+    app = new ServerProcess({ main: scriptOf(server, 'services/server'), words: [], args, logPath })
     await app.wrote(/^ready$/m)
     const printed = await run(process.execPath, [scriptOf(caller, 'services/caller'), ...args], caller.project)
     expectKnownLines('the caller', printed, 'services/caller')
     const { code } = await app.end()
     expect(code === 0, `the app ends with the exit code ${code}:\n${app.tail()}`)
-    expectKnownLines("the app's plugin", app.stderr, 'services/server')
+    const lines = app.stderr.replace(eventWarning, '')
+    expect(
+      (lines !== app.stderr) === warns,
+      `the app ${warns ? 'does not warn' : 'warns'} of the event:\n${app.tail()}`,
+    )
+    expectKnownLines("the app's plugin", lines, 'services/server')
   } finally {
     await Promise.all([app?.kill(), cluster.close()])
   }
