@@ -1,18 +1,14 @@
 /** Adds a part to the list, and to nothing else. */
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { memberFrames, text, utf8 } from '../../base/index.ts'
-import * as list from '../../src/replica/group/parts.ts'
+import { independentParts } from '../../src/replica/group/parts.ts'
 import { cluster } from '../../src/testing/index.ts'
 
 const greetingFrame = 63
 
 function addPart(make) {
-  const { createParts } = list
-  const spy = vi.spyOn(list, 'createParts').mockImplementation((context, inputs) => {
-    const parts = createParts(context, inputs)
-    return { ...parts, all: [...parts.all, make(context)] }
-  })
-  onTestFinished(() => spy.mockRestore())
+  independentParts.push(make)
+  onTestFinished(() => void independentParts.pop())
 }
 
 async function formed(size, consensus = 'raft') {

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { backupOf } from '../../src/server/backup-options.ts'
 import { pathFrom, readConfigFile, resolveServerOptions, settingNames, settings } from '../../src/server/index.ts'
+import { optionNames } from '../../src/node/options.ts'
+import { nodeOptionsOf } from '../../src/server/node-options.ts'
 
 const dataDir = 'data/n1'
 
@@ -74,7 +76,7 @@ test('a node listens on its own address in the list of peers unless told otherwi
   expect(resolveServerOptions({ flags: { ...flags, listen: '127.0.0.1:9' } }).listen).toBe('127.0.0.1:9')
 })
 
-test('every setting can be given in each of its three ways', () => {
+test('every setting can be given in each of its three ways, and reaches the option of its name', () => {
   const samples: Record<string, string> = {
     name: 'n1',
     dataDir: 'd',
@@ -164,6 +166,10 @@ test('every setting can be given in each of its three ways', () => {
     expect(byFlag[key], key).not.toEqual(undefined)
     expect(byEnvironment, key).toEqual(byFlag)
     expect(byFile, key).toEqual(byFlag)
+    // These two name files, which are read first.
+    if (key === 'programs' || key === 'joinSecret') continue
+    for (const option of optionNames.filter((name) => name === key || name === `${key}Ms`))
+      expect(nodeOptionsOf(byFlag)[option], key).toEqual(byFlag[key])
   }
 })
 

@@ -59,7 +59,7 @@ export const slow = [
   'test/service/streams/{backlog,delays,groups,handover,no-space,once,retries}.test.ts',
   'test/service/streams/{rewind,stream}.test.ts',
   'test/service/wire/refusals.test.ts',
-  'test/sim/{apps,auth,draws,lease-bound,modules,runners}.test.ts',
+  'test/sim/{apps,auth,draws,lease-bound,member-files,modules,runners}.test.ts',
   'test/sim/checkers/linearizable.test.ts',
   'test/sim/divergence/divergence.test.ts',
   'test/sim/regressions/{ended-certificate,frozen-holder,member-table,repairing-member}.test.ts',

@@ -43,6 +43,11 @@ export interface Parts {
 /** A member that lacks the part for one of these frames drops it without a warning. */
 export const optionalFrames: readonly number[] = [memberFrames.cosign, memberFrames.fold, memberFrames.replicaStatus]
 
+/** The parts that need only the context, and that nobody asks directly. Most new parts belong here. */
+export const independentParts: readonly ((context: MemberContext) => MemberPart)[] = [
+  (context) => new Scrubber(context),
+]
+
 export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const { alarmFile, discovery, loadModules, reportFile } = inputs
   const { journal } = context.data
@@ -54,7 +59,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const cosigning = cosigningOf(context, divergence)
   const folds = foldsOf(context, cosigning)
   const draws = new MemberDraws({ ...context, cosigning })
-  const scrubber = new Scrubber(context)
+  const independent = independentParts.map((make) => make(context))
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
   // Every event takes this order. It matters in these places:
@@ -62,6 +67,6 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   // - replay refuses a changed call before interruptions and divergence record it;
   // - divergence asks interruptions for the call that the member waits at;
   // - autopilot reports whether draws still waits for a share.
-  const all = [space, replay, interruptions, scrubber, cosigning, folds, draws, autopilot, modules, divergence]
+  const all = [space, replay, interruptions, ...independent, cosigning, folds, draws, autopilot, modules, divergence]
   return { all, space, replay, interruptions, draws, autopilot, modules, divergence }
 }
