@@ -206,6 +206,13 @@ function covers(grant: string, target: string, typesOnly: boolean): boolean {
   return target === grant || target.startsWith(grant.endsWith(':') ? grant : `${grant}/`)
 }
 
+/** The code that depends on Node's internals has one entry, even for the rest of `src/node`. */
+const containment = 'src/node/containment/'
+
+function skipsEntry(from: string, path: string): boolean {
+  return path.startsWith(containment) && !from.startsWith(containment) && path !== `${containment}index.ts`
+}
+
 /** What is wrong with an import, or undefined. */
 function objection({ from, target, typesOnly }: Import): string | undefined {
   const folder = folderOf(from)
@@ -218,6 +225,7 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   if (path.startsWith('dist/')) return 'import sources, never dist'
   if (!/\.tsx?$/.test(path)) return 'write the file ending: .ts'
   const other = folderOf(path)
+  if (other === folder && skipsEntry(from, path)) return `import from ${containment}index.ts`
   if (other === folder) return upward(folder, from, path)
   // Tests and benchmarks look inside; examples see what users see.
   const inside = seesAll.has(folder)
@@ -271,6 +279,8 @@ describe('imports', () => {
     expect(refused('src/api/store.ts', '../../execution/index.ts', true)).toBe(false)
     expect(refused('src/wire/frames.ts', '../../execution/codec.ts')).toBe(false)
     expect(refused('src/node/node.ts', '../replica/index.ts')).toBe(false)
+    expect(refused('src/node/node.ts', './containment/index.ts')).toBe(false)
+    expect(refused('src/node/node.ts', './containment/guards/rules.ts')).toBe(true)
     expect(refused('execution/keys/state.ts', '../format/limits.ts')).toBe(false)
     expect(refused('execution/keys/state.ts', '../leases/leases.ts')).toBe(true)
     expect(refused('execution/keys/state.ts', '../index.ts')).toBe(true)

@@ -8,7 +8,7 @@ import { ProgramError, decodeGetResult, decodeResult, encodeCommand } from '../.
 import type { Program } from '../../execution/index.ts'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import type { ModuleProgram } from '../../execution/wasm/program.ts'
-import { methodGuard } from '../../src/node/method-guard.ts'
+import { methodGuard } from '../../src/node/containment/method-guard.ts'
 import { MemoryMachine, entryOf } from '../subjects/memory-machine.ts'
 import { inPairs } from './pairs.ts'
 import type { Pair } from './pairs.ts'

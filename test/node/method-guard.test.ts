@@ -10,7 +10,7 @@ import { Doc } from '../../crdt/index.ts'
 import { defineProgram, flagsUpTo } from '../../execution/index.ts'
 import type { Method } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
-import { guardOf, methodGuard, strictMethodGuard } from '../../src/node/method-guard.ts'
+import { guardOf, methodGuard, strictMethodGuard } from '../../src/node/containment/method-guard.ts'
 import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
@@ -266,7 +266,7 @@ test('this release of Node offers nothing to methods that was not looked at', ()
     const known = new Set([...(runtimeNames[holder] ?? '').split(/\s+/), ...usual, ...plain])
     return names.filter((name) => !known.has(name) && !name.startsWith('_')).map((name) => `${holder}.${name}`)
   })
-  expect(fresh, 'a clock or chance? close it in src/node/guards/; then add it to runtime-names.ts').toEqual([])
+  expect(fresh, 'a clock or chance? close it in src/node/containment/guards/; then add it to runtime-names.ts').toEqual([])
 })
 
 test('a mistaken option is refused inside a method, whether or not the process has warned of it', () => {

@@ -2,7 +2,7 @@
 import { present, silentLogger, silentMetrics, systemRandom } from '../../../base/index.ts'
 import type { Equivocation } from '../../../consensus/simplex/index.ts'
 import type { MethodCall, Program } from '../../../execution/index.ts'
-import { readSavedCalls, writeSavedCalls } from '../../../src/node/leftovers/saved-calls-file.ts'
+import { readSavedCalls, writeSavedCalls } from '../../../src/node/containment/leftovers/saved-calls-file.ts'
 import { restoredSecretName } from '../../../src/node/trust/reconciler.ts'
 import { saveSecret } from '../../../src/node/trust/restoring.ts'
 import { MemberKeys } from '../../../src/replica/data/member-keys.ts'

@@ -11,7 +11,7 @@ import { runInNewContext } from 'node:vm'
 import { pino } from 'pino'
 import { silentLogger, systemClock } from '../../../base/index.ts'
 import { openNode } from '../../../src/node/index.ts'
-import { guardOf } from '../../../src/node/method-guard.ts'
+import { guardOf } from '../../../src/node/containment/method-guard.ts'
 
 const [scenario, argument] = process.argv.slice(2)
 const { listens, ...options } = JSON.parse(argument)

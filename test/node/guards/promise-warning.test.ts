@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
-import { ContainingGuard } from '../../../src/node/guards/containing-guard.ts'
-import { guardOf } from '../../../src/node/method-guard.ts'
+import { ContainingGuard } from '../../../src/node/containment/guards/containing-guard.ts'
+import { guardOf } from '../../../src/node/containment/method-guard.ts'
 
 test('a method that uses promises is named once, before its code after an await runs', async () => {
   const events: unknown[] = []

@@ -3,7 +3,7 @@
  * because a listener would also change what happens to the application's own errors, and could not hide a program's
  * errors from a listener that exits.
  */
-import { AssertionError } from '../../../base/index.ts'
+import { AssertionError } from '../../../../base/index.ts'
 import type { AsyncOrigins } from './async-origin.ts'
 import type { AnyFunction } from './functions.ts'
 

@@ -3,10 +3,10 @@
  * is saved, and the next process applies it instead of running the method. The state is the same either way, so the
  * members need no agreement (ADR 0045).
  */
-import { messageOf } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
-import type { OutcomeStore } from '../../../execution/index.ts'
-import { Interruption } from '../../replica/index.ts'
+import { messageOf } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import type { OutcomeStore } from '../../../../execution/index.ts'
+import { Interruption } from '../../../replica/index.ts'
 import { readSavedCalls, writeSavedCalls } from './saved-calls-file.ts'
 import type { SavedCall } from './saved-calls-file.ts'
 

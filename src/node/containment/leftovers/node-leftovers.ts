@@ -1,8 +1,8 @@
 /** Describes the work that the calls of one node leave behind: its limit, and what the node saves and says if it is endless. */
 import { writeSync } from 'node:fs'
-import { messageOf } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
-import type { GuardedCall } from '../../../execution/index.ts'
+import { messageOf } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import type { GuardedCall } from '../../../../execution/index.ts'
 import type { Leftover } from './leftover-watch.ts'
 import { SavedCalls } from './saved-calls.ts'
 import type { KeptCall } from './saved-calls.ts'

@@ -5,7 +5,7 @@
  *   u32 checksum of the rest; for each call: string id, uint index, uint limitMs, blob outcome (empty if it has none)
  */
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { ByteReader, ByteWriter, NitroError, checksum32 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, checksum32 } from '../../../../base/index.ts'
 
 export interface SavedCall {
   readonly id: string

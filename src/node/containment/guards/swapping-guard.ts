@@ -1,5 +1,5 @@
 /** Replaces functions of the process with stubs while a method runs, and then puts back what it found. */
-import type { GuardedCall, MethodGuard } from '../../../execution/index.ts'
+import type { GuardedCall, MethodGuard } from '../../../../execution/index.ts'
 import type { AnyFunction, GuardedFunction, Holder, Put } from './functions.ts'
 import { isGuardedExport } from './module-exports.ts'
 import { callGuarded, readTimes, running, schedulers } from './rules.ts'

@@ -3,7 +3,7 @@
  * They cannot be interrupted as a method can: V8 would drop the continuations of the node and the application with them.
  */
 import { getHeapStatistics } from 'node:v8'
-import type { Interruption } from '../../replica/index.ts'
+import type { Interruption } from '../../../replica/index.ts'
 import type { AsyncOrigins, Origin } from '../guards/async-origin.ts'
 import { usableInspector } from '../interrupter/process-interrupter.ts'
 import { memoryLimits } from '../interrupter/watchdog.ts'

@@ -1,8 +1,8 @@
 /** Extends a guard to the promises and callbacks that a call leaves behind: their errors are logged, and their time is limited. */
-import { messageOf } from '../../../base/index.ts'
-import type { Clock, Logger } from '../../../base/index.ts'
-import { Thrown } from '../../../execution/index.ts'
-import type { GuardedCall, MethodGuard, OutcomeStore } from '../../../execution/index.ts'
+import { messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger } from '../../../../base/index.ts'
+import { Thrown } from '../../../../execution/index.ts'
+import type { GuardedCall, MethodGuard, OutcomeStore } from '../../../../execution/index.ts'
 import { LeftoverWatch } from '../leftovers/leftover-watch.ts'
 import type { NodeLeftovers } from '../leftovers/node-leftovers.ts'
 import { AsyncOrigins } from './async-origin.ts'

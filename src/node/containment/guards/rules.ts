@@ -4,8 +4,8 @@
  *
  * The state is that of the process, like the functions that are guarded. Methods are synchronous, so only one runs at a time.
  */
-import { NitroError, runningProgram } from '../../../base/index.ts'
-import type { GuardedCall } from '../../../execution/index.ts'
+import { NitroError, runningProgram } from '../../../../base/index.ts'
+import type { GuardedCall } from '../../../../execution/index.ts'
 import { engineClock } from './functions.ts'
 import type { AnyFunction } from './functions.ts'
 

@@ -9,8 +9,8 @@
  * The watchdog counts its own polls instead of reading a clock, so a pause of the whole process does not count.
  */
 import { MessageChannel, Worker } from 'node:worker_threads'
-import { Interruption } from '../../replica/index.ts'
-import { processMemory } from '../process-memory.ts'
+import { Interruption } from '../../../replica/index.ts'
+import { processMemory } from '../../process-memory.ts'
 
 const slots = { call: 0, limitMs: 1, thread: 2 }
 const states = { idle: 0, time: -1, memory: -2 }

@@ -10,9 +10,9 @@
  */
 import { Script, createContext } from 'node:vm'
 import { MessageChannel, isMainThread } from 'node:worker_threads'
-import { Interruption } from '../../replica/index.ts'
-import type { Interrupter } from '../../replica/index.ts'
-import { isRealNode } from '../runtime.ts'
+import { Interruption } from '../../../replica/index.ts'
+import type { Interrupter } from '../../../replica/index.ts'
+import { isRealNode } from '../../runtime.ts'
 import { Watchdog } from './watchdog.ts'
 
 interface Task {

@@ -2,7 +2,7 @@
  * Lists the functions that are replaced while a method runs. The names are part of results, and old logs must replay to
  * the same results, so a function that is added here may be refused only with `programsFlag`.
  */
-import { systemClock } from '../../../base/index.ts'
+import { systemClock } from '../../../../base/index.ts'
 
 export type AnyFunction = (this: unknown, ...args: unknown[]) => unknown
 export type Holder = Record<string, unknown>

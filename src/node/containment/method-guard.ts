@@ -2,19 +2,19 @@
  * Assembles the guard of a node's programs from the parts in `guards/`. It catches mistakes, not malice: it cannot replace
  * a function that a module has already copied (`const { now } = Date`).
  */
-import { silentLogger, systemScheduler } from '../../base/index.ts'
-import type { Clock, Logger } from '../../base/index.ts'
-import type { MethodGuard } from '../../execution/index.ts'
-import { defaultCallTimeoutMs } from '../replica/index.ts'
-import { nodeFiles } from '../storage/index.ts'
+import { silentLogger, systemScheduler } from '../../../base/index.ts'
+import type { Clock, Logger } from '../../../base/index.ts'
+import type { MethodGuard } from '../../../execution/index.ts'
+import { defaultCallTimeoutMs } from '../../replica/index.ts'
+import { nodeFiles } from '../../storage/index.ts'
 import { ContainingGuard } from './guards/containing-guard.ts'
 import { guardDateFormats } from './guards/date-formats.ts'
 import { alwaysGuarded, guardedIfStrict } from './guards/functions.ts'
 import { guardModuleExports } from './guards/module-exports.ts'
 import { SwappingGuard } from './guards/swapping-guard.ts'
 import { NodeLeftovers } from './leftovers/node-leftovers.ts'
-import type { NodeOptions } from './options.ts'
-import { isRealNode } from './runtime.ts'
+import type { NodeOptions } from '../options.ts'
+import { isRealNode } from '../runtime.ts'
 
 /** The normal guard: no real clock, no randomness, no `fetch`. It replaces functions of the whole process. */
 export const methodGuard: MethodGuard = new SwappingGuard(alwaysGuarded, false)

@@ -3,8 +3,8 @@
  * would wait for the end of that write for ever, and hold all later output in memory.
  */
 import { isMainThread } from 'node:worker_threads'
-import { Interruption } from '../../replica/index.ts'
-import type { Interrupter } from '../../replica/index.ts'
+import { Interruption } from '../../../replica/index.ts'
+import type { Interrupter } from '../../../replica/index.ts'
 
 /** Node has no public way to end a write. If these fields go away, nothing is repaired. */
 interface StreamInternals {
