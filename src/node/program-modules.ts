@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
-import { guardModuleExports } from './guards/module-exports.ts'
+import { guardModuleExports } from './containment/index.ts'
 
 /**
  * Imports each module, given by its path or file URL, and collects its default export, an array of programs.

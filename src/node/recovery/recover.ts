@@ -30,7 +30,7 @@ import {
   saveSnapshotFile,
   temporaryFolder,
 } from '../../storage/index.ts'
-import { guardOf } from '../method-guard.ts'
+import { guardOf } from '../containment/index.ts'
 import { interrupterOf } from '../node-ports.ts'
 import { minRevisionMax, restoreSnapshot } from '../restore.ts'
 import { checkBackupPath, checkDirectories, checkOneCluster, distinctDirectories } from './directories.ts'
