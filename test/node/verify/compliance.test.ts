@@ -95,10 +95,15 @@ describe('a verifying client', () => {
   })
 
   test('reads a range page by page', async () => {
-    await Promise.all(Array.from({ length: 7 }, (_, at) => client.store.put(`page/${at}`, 'v')))
+    // A page has 1,000 records.
+    const written = Array.from({ length: 2001 }, (_, at) => `page/${String(at).padStart(4, '0')}`)
+    await Promise.all(written.map((key) => client.store.put(key, 'v')))
+    const reads: string[] = []
+    await using own = await cluster.connect({ onReceipt: (_, { program }) => reads.push(program) })
     const keys = []
-    for await (const { key } of client.store.entries({ prefix: 'page/', pageSize: 3 })) keys.push(key)
-    expect(keys).toHaveLength(7)
+    for await (const entry of own.store.entries({ prefix: 'page/' })) keys.push(entry.keyText())
+    expect(keys).toEqual(written)
+    expect(reads).toEqual(['kv', 'kv', 'kv'])
   })
 
   test('completes more commands at once than a session has numbers, each exactly once', async () => {
