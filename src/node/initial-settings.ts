@@ -7,7 +7,7 @@ import { decodeSettings, largeDocumentsFlag, programsFlag, settingNames, setting
 import type { CheckedChanges, ClusterSettings } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
 import type { Replica } from '../replica/index.ts'
-import { atMost } from '../waiting/index.ts'
+import { TaskLoop, type Wait, atMost } from '../waiting/index.ts'
 
 const retryMs = 1000
 
@@ -34,7 +34,7 @@ export class InitialSettings {
     if (Object.keys(wanted).length === 0) return
     this.firstAttempt = this.attempt().then((isDone) => {
       this.firstAttempt = undefined
-      if (!isDone) void this.retry()
+      if (!isDone) this.retry()
     })
   }
 
@@ -43,19 +43,22 @@ export class InitialSettings {
     return this.firstAttempt === undefined ? '' : 'writing the initial settings to the log'
   }
 
-  private async retry(): Promise<void> {
+  private retry(): void {
     const { replica } = this
     const flag = flagFor(this.wanted)
-    while (!replica.ended) {
-      await this.nextChange()
-      if (replica.group?.machine?.activation.flagOn(flag) === true && (await this.attempt())) return
-    }
+    const hasFlag = (): boolean => replica.group?.machine?.activation.flagOn(flag) === true
+    const untilChange = (): Wait => ({ ms: retryMs, wakeOn: replica.nextChange() })
+    new TaskLoop(replica.ports.scheduler, {
+      firstWait: untilChange(),
+      step: async () => (hasFlag() && (await this.attempt()) ? 'done' : untilChange()),
+      hasEnded: () => replica.ended,
+    }).start()
   }
 
   /** Returns false if it has to be repeated. */
   private async attempt(): Promise<boolean> {
     const { replica } = this
-    while (!replica.ready && !replica.ended) await this.nextChange()
+    while (!replica.ready && !replica.ended) await atMost(replica.ports.scheduler, retryMs, replica.nextChange())
     try {
       if (!replica.ended) this.warnOfDifferences(await this.write())
       return true
@@ -81,9 +84,5 @@ export class InitialSettings {
       const message = 'the cluster has another value for this setting; change it with "nitrostate config cluster set"'
       this.replica.ports.logger.warn({ setting, given, inForce }, message)
     }
-  }
-
-  private async nextChange(): Promise<void> {
-    await atMost(this.replica.ports.scheduler, retryMs, this.replica.nextChange())
   }
 }

@@ -9,7 +9,7 @@
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
-import { atMost, pause, unlessAborted } from '../../waiting/index.ts'
+import { TaskLoop, atMost, pause, unlessAborted } from '../../waiting/index.ts'
 import type { BackupFolder } from './folder.ts'
 import { CommandFailed } from './maker.ts'
 import type { BackupPlan } from './options.ts'
@@ -43,8 +43,7 @@ const closingMs = 2_000
 
 export class BackupSchedule {
   private readonly parts: ScheduleParts
-  private readonly stopping = new AbortController()
-  private readonly done: Promise<void>
+  private readonly loop: TaskLoop
   /** The time of the last good backup that this member has seen, and the monotonic time before which it makes no other. */
   private seen: { readonly timeMs: number | undefined; readonly notBeforeMs: number } | undefined
   private failures = 0
@@ -53,28 +52,22 @@ export class BackupSchedule {
 
   constructor(parts: ScheduleParts) {
     this.parts = parts
-    this.done = this.run()
+    const { scheduler, logger } = parts.replica.ports
+    this.loop = new TaskLoop(scheduler, {
+      firstWait: { ms: pollMs },
+      step: async () => ({ ms: await this.step() }),
+      failed: (error) => {
+        logger.warn({ reason: messageOf(error) }, 'a backup could not be claimed or recorded')
+        return { ms: retryMs.first }
+      },
+    })
+    this.loop.start()
   }
 
   /** Stops a backup that is under way, and waits briefly for its files and its claim to go. */
   async close(): Promise<void> {
-    this.stopping.abort(new NitroError('Closed', 'the node is stopping'))
-    await atMost(this.parts.replica.ports.scheduler, closingMs, Promise.all([this.done, this.work]))
-  }
-
-  private async run(): Promise<void> {
-    const { scheduler, logger } = this.parts.replica.ports
-    const { signal } = this.stopping
-    let waitMs = pollMs
-    while (!signal.aborted) {
-      await pause(scheduler, waitMs, signal)
-      try {
-        waitMs = await this.step()
-      } catch (error) {
-        if (!signal.aborted) logger.warn({ reason: messageOf(error) }, 'a backup could not be claimed or recorded')
-        waitMs = retryMs.first
-      }
-    }
+    this.loop.stop(new NitroError('Closed', 'the node is stopping'))
+    await atMost(this.parts.replica.ports.scheduler, closingMs, Promise.all([this.loop.idle, this.work]))
   }
 
   /** Returns how long to wait before the next step. */
@@ -82,7 +75,7 @@ export class BackupSchedule {
     const { records, replica, store, session } = this.parts
     if (!records.isShared) return this.stepAlone()
     const { name } = replica.options
-    const { signal } = this.stopping
+    const { signal } = this.loop
     const known = records.current
     if (!this.isDue(known)) return pollMs
     if (known?.last !== undefined && known.last.member !== name)
@@ -102,11 +95,11 @@ export class BackupSchedule {
 
   private async stepAlone(): Promise<number> {
     const { newestFile, records, replica } = this.parts
-    await unlessAborted(this.work, this.stopping.signal)
+    await unlessAborted(this.work, this.loop.signal)
     if (records.own === undefined) {
       // Otherwise each start would make a backup, and restarts could push all older ones out.
       const reading = newestFile().catch(() => undefined)
-      const newest = await unlessAborted(reading, this.stopping.signal)
+      const newest = await unlessAborted(reading, this.loop.signal)
       records.own = { last: newest && { ...newest, member: replica.options.name } }
     }
     return this.isDue(records.own) ? this.attempt() : pollMs
@@ -143,7 +136,7 @@ export class BackupSchedule {
     try {
       file = await this.makeInTime(event.timeMs)
     } catch (error) {
-      this.stopping.signal.throwIfAborted()
+      this.loop.signal.throwIfAborted()
       logger.error({ reason: messageOf(error) }, 'a backup has failed')
       metrics.add('nitrostate_backup_failures_total')
       await this.record(({ last }) => ({ last, failure: { ...event, reason: publicReason(error) } }))
@@ -160,7 +153,7 @@ export class BackupSchedule {
     const timer = replica.ports.scheduler.after(plan.timeoutMs, () =>
       late.abort(new NitroError('Timeout', `the backup has taken more than ${plan.timeoutMs} ms`)),
     )
-    const signal = AbortSignal.any([late.signal, this.stopping.signal])
+    const signal = AbortSignal.any([late.signal, this.loop.signal])
     const work = make(this.parts.records.clusterId, timeMs, signal)
     this.work = work.catch(() => undefined)
     try {

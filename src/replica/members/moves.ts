@@ -15,7 +15,7 @@ import { capabilities, messageOf } from '../../../base/index.ts'
 import type { ConfChangeV2 } from '../../../consensus/index.ts'
 import { isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Hello } from '../../../net/index.ts'
-import { pause } from '../../waiting/index.ts'
+import { type NextStep, TaskLoop } from '../../waiting/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { AddressBook } from './address-book.ts'
@@ -66,14 +66,16 @@ export class Moves {
   private readonly options: MovesOptions
   /** The moves that the member table lacks, by raft id. */
   private readonly pending = new Map<number, Move>()
-  private readonly stopping = new AbortController()
+  private readonly loop: TaskLoop
   /** Whether `peers` names this member's address, so that it describes the place where this member runs. */
   private readonly isListed: boolean
-  private isRunning = false
+  private lastAdvice = ''
+  private sameAdviceSteps = 0
 
   /** Call before the member dials its peers. */
   constructor(options: MovesOptions) {
     this.options = options
+    this.loop = new TaskLoop(options.ports.scheduler, { firstWait: { ms: stepMs }, step: () => this.step() })
     const { addressBook, file, member, settings } = options
     const { address, name, peers } = settings
     this.isListed = settings.hasPeers === true && peers[name] === address && isDialable(address)
@@ -88,7 +90,7 @@ export class Moves {
       const listed = this.isListed && one.id !== member.selfId ? this.listedElsewhere(one) : undefined
       if (listed !== undefined && file.record?.replaced.get(one.id) === one.address) this.follow(one, listed, false)
     }
-    if (settings.hasPeers && self?.address !== peers[name]) void this.run()
+    if (settings.hasPeers && self?.address !== peers[name]) this.loop.start()
     this.review()
   }
 
@@ -118,7 +120,7 @@ export class Moves {
   private follow(member: Member, to: string, isAnnounced: boolean): void {
     this.pending.set(member.id, { from: member.address, to, isAnnounced })
     this.options.addressBook.setHint(member, to)
-    void this.run()
+    this.loop.start()
   }
 
   private forget(id: number): void {
@@ -162,23 +164,13 @@ export class Moves {
   }
 
   /** Records moves and gives advice, for as long as there is something to record or to say. */
-  private async run(): Promise<void> {
-    if (this.isRunning) return
-    this.isRunning = true
-    const { logger, scheduler } = this.options.ports
-    let last = ''
-    let steps = 0
-    for (;;) {
-      await pause(scheduler, stepMs, this.stopping.signal)
-      if (this.stopping.signal.aborted) return
-      await this.recordOne()
-      const advice = this.advice()
-      if (advice === '' && this.pending.size === 0) break
-      steps = advice === last ? steps + 1 : 0
-      last = advice
-      if (advice !== '' && steps === adviceSteps) logger.warn({}, advice)
-    }
-    this.isRunning = false
+  private async step(): Promise<NextStep> {
+    await this.recordOne()
+    const advice = this.advice()
+    this.sameAdviceSteps = advice === this.lastAdvice ? this.sameAdviceSteps + 1 : 0
+    this.lastAdvice = advice
+    if (advice !== '' && this.sameAdviceSteps === adviceSteps) this.options.ports.logger.warn({}, advice)
+    return advice === '' && this.pending.size === 0 ? 'done' : { ms: stepMs }
   }
 
   private async recordOne(): Promise<void> {
@@ -219,7 +211,7 @@ export class Moves {
   }
 
   stop(): void {
-    this.stopping.abort()
+    this.loop.stop()
   }
 }
 
