@@ -10,7 +10,7 @@ import { isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
 import type { Configuration, Group, Replica } from '../../replica/index.ts'
-import { atMost, pause } from '../../waiting/index.ts'
+import { type NextStep, TaskLoop, type Wait, pause } from '../../waiting/index.ts'
 import { certificateInUse } from './authority.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
@@ -58,36 +58,41 @@ interface MemberCertificate extends Credentials {
 
 export class TrustReconciler {
   private readonly options: TrustReconcilerOptions
+  private readonly loop: TaskLoop
+  private readonly repairs: TaskLoop
   private own: MemberCertificate | undefined
   private shown = ''
   private isAlone = false
-  private isRepairDue = false
-  private isRepairing = false
   private warnedEpoch = 0
 
   constructor(options: TrustReconcilerOptions) {
     this.options = options
+    const { logger, replica, scheduler } = options
+    const hasEnded = (): boolean => replica.ended
+    const failed = (error: unknown): Wait => {
+      logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
+      return { ms: afterFailureMs }
+    }
+    this.loop = new TaskLoop(scheduler, { step: () => this.attempt(), failed, hasEnded })
+    this.repairs = new TaskLoop(scheduler, { step: () => this.repairCopies(), failed, hasEnded })
   }
 
   /** Runs until the replica has ended. */
-  async run(): Promise<void> {
-    const { replica, scheduler, logger } = this.options
-    while (!replica.ended) {
-      let pauseMs = intervalMs
-      let hasFailed = false
-      // A change during the step must not be missed.
-      const change = replica.nextChange()
-      try {
-        await this.step()
-        if (this.own !== undefined)
-          pauseMs = Math.min(intervalMs, Math.max(1, this.own.renewMs - this.options.wallMs()))
-      } catch (error) {
-        logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
-        pauseMs = afterFailureMs
-        hasFailed = true
-      }
-      this.options.encryption.firstAttemptDone()
-      await (hasFailed ? pause(scheduler, pauseMs) : atMost(scheduler, pauseMs, change))
+  run(): Promise<void> {
+    this.loop.start()
+    return this.loop.idle
+  }
+
+  private async attempt(): Promise<Wait> {
+    const { encryption, replica, wallMs } = this.options
+    // A change during the step must not be missed.
+    const wakeOn = replica.nextChange()
+    try {
+      await this.step()
+      const untilRenewalMs = this.own === undefined ? Infinity : Math.max(1, this.own.renewMs - wallMs())
+      return { ms: Math.min(intervalMs, untilRenewalMs), wakeOn }
+    } finally {
+      encryption.firstAttemptDone()
     }
   }
 
@@ -127,23 +132,14 @@ export class TrustReconciler {
    * revocations wait for the repairs, and their rate is limited, so that such a member can't use up this member's fuel.
    */
   private async stepOnBft(secret: ClusterSecret | undefined, machine: Machine): Promise<void> {
-    this.isRepairDue = true
-    if (!this.isRepairing) void this.repairCopies()
+    this.repairs.start()
     if (secret !== undefined) await this.refreshCredentials(secret, machine)
   }
 
-  private async repairCopies(): Promise<void> {
-    const { logger, replica, scheduler } = this.options
-    this.isRepairing = true
-    while (this.isRepairDue && !replica.ended) {
-      this.isRepairDue = false
-      await this.repairOnce().catch((error: unknown) => {
-        logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
-        this.isRepairDue = true
-      })
-      await pause(scheduler, afterFailureMs)
-    }
-    this.isRepairing = false
+  private async repairCopies(): Promise<NextStep> {
+    await this.repairOnce()
+    await pause(this.options.scheduler, afterFailureMs)
+    return 'done'
   }
 
   private async repairOnce(): Promise<void> {
