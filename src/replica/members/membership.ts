@@ -272,7 +272,8 @@ function removedError(configuration: Configuration, name: string): NitroError {
     successor === undefined
       ? `${name} was removed from this cluster`
       : `${name} was replaced, and its successor ${isClaimed(successor) ? 'is a member' : 'has not joined yet'}`
-  return new NitroError('Removed', message, { details: { name } })
+  const details = successor === undefined ? { name } : { name, hasSuccessorJoined: isClaimed(successor) }
+  return new NitroError('Removed', message, { details })
 }
 
 /** The error for a process whose name the cluster knows with another data directory. */
