@@ -47,6 +47,32 @@ describe('words', () => {
   })
 })
 
+/** The files that may look into the text of an error. */
+const matchesMessages = [
+  // The runtime, a library or another program has worded these messages.
+  'base/system.ts',
+  'execution/keys/stack-overflow.ts',
+  'net/sockets/tls.ts',
+  'src/cli/commands/copy-to-etcd.ts',
+  'src/cli/unreachable.ts',
+  'src/platform/gateway/etcd/services/lease.ts',
+  'src/platform/service/adapters/packages.ts',
+  'src/platform/service/config/validate.ts',
+  'src/platform/service/nats/dial.ts',
+  'src/platform/service/records/postgres/errors.ts',
+  'src/platform/service/records/postgres/failover.ts',
+  'src/server/input-text.ts',
+  'src/storage/adapters/level.ts',
+  'src/store/collections/format.ts',
+  // This looks only for characters to escape.
+  'net/grpc/rpc-error.ts',
+  // These get our own errors without the detail that they need.
+  'src/cli/revert/run.ts',
+  'src/cli/shared-options.ts',
+  'src/server/explain.ts',
+  'src/testing/cluster/member.ts',
+]
+
 describe('code', () => {
   test('types are not switched off', () => {
     const code = typescript().filter(({ path }) => path !== self)
@@ -66,6 +92,18 @@ describe('code', () => {
     const fixed = new RegExp(`^(?:export )?const (?:fanOut|${what}(?:Target)?${holds}(?:Min|Max)?)\\b.* = [-(\\d]`)
     const advice = 'take it as an argument with this default, see docs/internals/capacities.md'
     expect(findings(structures, fixed, advice)).toEqual([])
+  })
+
+  test('errors are told apart by their codes and details, not by their messages', () => {
+    const message = String.raw`(?:\b(?:message|reasons?)|\b(?:messageOf|reasonOf)\(\w+\)|\bString\(error\))`
+    const searched = String.raw`${message}\??\.(?:includes|startsWith|endsWith|indexOf|match|matchAll|search)\(`
+    const tested = String.raw`\.(?:test|exec)\([\w.?]*${message}\)`
+    const compared = String.raw`\berror\.message [!=]== `
+    const matching = new RegExp([searched, tested, compared].join('|'))
+    const others = product.filter(({ path }) => !matchesMessages.includes(path))
+    expect(findings(others, matching, 'give the error a detail where it is thrown, and test that')).toEqual([])
+    const needless = matchesMessages.filter((path) => !matching.test(readSource(path).text))
+    expect(needless, 'take these files off the list').toEqual([])
   })
 
   test('only the command line prints', () => {

@@ -135,16 +135,17 @@ function restartAdvice({ dataDir }: ServerOptions): string {
 }
 
 /** Never suggests `member replace` for an old data directory, because that would remove its healthy successor. */
-function removedAdvice(options: ServerOptions, { message }: NitroError): string {
+function removedAdvice(options: ServerOptions, error: NitroError): string {
   const { name, dataDir } = options
-  if (message.includes(' was replaced, ') && !message.includes(' has not joined')) {
+  const hasJoined = hasSuccessorJoined(error)
+  if (hasJoined === true) {
     return (
       `The directory ${dataDir} is not needed any more. ` +
       'Delete it once `nitrostate member list` shows that the successor has caught up.'
     )
   }
   const aside = moveAside(options, 'removed')
-  if (message.includes(' was replaced, ')) {
+  if (hasJoined === false) {
     return `Its place waits for a new process with an empty directory:\n${aside}  ${startCommand(options)}`
   }
   return (
@@ -153,6 +154,14 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
     aside +
     joinCommands(options, 'add')
   )
+}
+
+/** Undefined if the removed member has no known successor. */
+function hasSuccessorJoined({ details, message }: NitroError): boolean | undefined {
+  const hasJoined = details['hasSuccessorJoined']
+  if (typeof hasJoined === 'boolean') return hasJoined
+  // Older peers do not send this detail, and a link that a peer closes carries no details at all.
+  return message.includes(' was replaced, ') ? !message.includes(' has not joined') : undefined
 }
 
 /** The data directory holds nothing but the rejected name, so it is safe to move aside. */

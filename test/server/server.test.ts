@@ -168,6 +168,16 @@ test('the old directory of a replaced member is told that it is not needed, and 
   )
 })
 
+test.each([
+  [true, 'the successor has caught up'],
+  [false, 'Its place waits for a new process'],
+])('the advice to a replaced member follows the details of the error: %s', async (hasSuccessorJoined, advice) => {
+  const host = new FakeHost()
+  const open = () => Promise.reject(new NitroError('Removed', 'other words', { details: { hasSuccessorJoined } }))
+  await runServer(resolveServerOptions({ flags }), host, { open })
+  expect(host.written).toContain(advice)
+})
+
 test('who starts two nodes under one name is told to change it', async () => {
   const host = new FakeHost()
   const open = (): Promise<FakeNode> => Promise.reject(new NitroError('AddressInUse', 'no'))

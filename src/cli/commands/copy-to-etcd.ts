@@ -113,7 +113,7 @@ function etcdctlFor(url: string, { etcdCacert: cacert, etcdCert: cert, etcdKey: 
 /** `etcdctl` is given once the copy has begun. */
 function explain(error: unknown, etcdctl: string | undefined): never {
   if (!isNitroError(error)) throw error
-  const { neededRevision } = error.details
+  const { isEtcdUnreachable, neededRevision } = error.details
   if (etcdctl !== undefined) {
     const steps = [`empty etcd with "${etcdctl} del --from-key ''"`]
     if (error.message.includes('space exceeded'))
@@ -126,7 +126,7 @@ function explain(error: unknown, etcdctl: string | undefined): never {
     const other = 'or give --allow-older-revisions, and restart all clients afterwards'
     throw withHint(error, `save a snapshot of the empty etcd, and make its members anew with "${restore}"; ${other}`)
   }
-  if (!error.message.startsWith('no answer from etcd')) throw error
+  if (isEtcdUnreachable !== true) throw error
   throw withHint(
     error,
     "check etcd's client URL with its scheme, and for https --etcd-cacert, --etcd-cert and --etcd-key",

@@ -46,7 +46,10 @@ export class EtcdClient {
     const [headers, body] = await this.exchange(`/etcdserverpb.${services[name]}/${name}`, frames).catch(
       (error: unknown) => {
         const reason = messageOf(this.failure ?? error).trim()
-        throw new NitroError('Unavailable', `no answer from etcd at ${url}: ${reason}`, { cause: error })
+        throw new NitroError('Unavailable', `no answer from etcd at ${url}: ${reason}`, {
+          cause: error,
+          details: { isEtcdUnreachable: true },
+        })
       },
     )
     const status = Number(headers['grpc-status'])
