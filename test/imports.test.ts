@@ -65,7 +65,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/runner':
     'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore yaml node:',
   'src/platform/gateway/http':
-    'base src/waiting net src/api src/client src/platform/service src/platform/runner net/grpc types:net/http2 prom-client node:',
+    'base src/waiting net src/api src/store src/client src/platform/service src/platform/runner net/grpc types:net/http2 prom-client node:',
   'src/platform/gateway/yjs':
     'base src/waiting types:execution net src/api types:src/client src/platform/gateway/http ws yjs node:',
   'src/platform/dashboard':

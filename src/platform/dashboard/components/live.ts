@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
+import { followMap } from '../../../store/index.ts'
 import { pause as pauseOn } from '../../../waiting/index.ts'
 import { RenderThrottle } from './render-throttle.ts'
 
@@ -87,17 +88,13 @@ export function useFollow(
     async ({ signal, show, fail }) => {
       const entries = new Map<string, Entry>()
       if (prefix === undefined || parts.length === 0) return show(() => entries)
-      const restOf = (one: { keyText(): string }): string => one.keyText().slice(prefix.length)
       const follow = async (part: string): Promise<void> => {
-        for await (const item of store.follow({ prefix: prefix + part }, { consistency: 'committed', signal })) {
-          if (item.type === 'reset') continue
-          if (item.type === 'state') {
-            for (const rest of entries.keys()) if (rest.startsWith(part)) entries.delete(rest)
-            for (const entry of item.entries) entries.set(restOf(entry), entry)
-          }
-          for (const event of item.type === 'events' ? item.events : []) {
-            if (event.type === 'delete') entries.delete(restOf(event))
-            else if (event.type === 'put' && event.entry !== undefined) entries.set(restOf(event), event.entry)
+        const updates = followMap(store, { prefix: prefix + part }, { consistency: 'committed', signal })
+        for await (const { changes, isAll } of updates) {
+          if (isAll) for (const rest of entries.keys()) if (rest.startsWith(part)) entries.delete(rest)
+          for (const [key, entry] of changes) {
+            if (entry === undefined) entries.delete(key.slice(prefix.length))
+            else entries.set(key.slice(prefix.length), entry)
           }
           show(() => new Map(entries))
         }

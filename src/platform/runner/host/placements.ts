@@ -45,10 +45,10 @@ export class Placements {
 
   private followPlaced(host: string, signal: AbortSignal): Promise<void> {
     const all = new Map<string, PlacementEntry>()
-    return followKeys(this.ports, { prefix: placedPrefix(host) }, signal, (changes, isAll) => {
+    return followKeys(this.ports, { prefix: placedPrefix(host) }, signal, ({ changes, isAll }) => {
       if (isAll) all.clear()
-      for (const [key, value] of changes) {
-        const placement = value && this.read(key, value)
+      for (const [key, entry] of changes) {
+        const placement = entry && this.read(key, entry.value)
         if (placement === undefined) all.delete(key)
         else all.set(key, placement)
       }
@@ -72,9 +72,9 @@ export class Placements {
 
   private followRunsIn(signal: AbortSignal): Promise<void> {
     const { client, logger } = this.ports
-    return followKeys(this.ports, onlyKey(runsInKey), signal, async (changes) => {
-      const [, value] = changes.at(-1) ?? []
-      this.mayStart = mayRunIn((await client.admin.status({ signal })).clusterId, value && text(value))
+    return followKeys(this.ports, onlyKey(runsInKey), signal, async ({ changes }) => {
+      const [, entry] = changes.at(-1) ?? []
+      this.mayStart = mayRunIn((await client.admin.status({ signal })).clusterId, entry && text(entry.value))
       if (!this.mayStart) {
         logger.warn(
           {},

@@ -43,11 +43,11 @@ export class Registry {
   private follow(namespace: string, awaited: Map<string, OnRegistered>): void {
     const stop = new AbortController()
     this.namespaces.set(namespace, { awaited, stop })
-    void followKeys(this.ports, { prefix: servicesPrefix(namespace) }, stop.signal, (changes) => {
-      for (const [key, value] of changes) {
+    void followKeys(this.ports, { prefix: servicesPrefix(namespace) }, stop.signal, ({ changes }) => {
+      for (const [key, entry] of changes) {
         const [, service = '', id = '', startId = ''] = /\/([^/]+)\/(([^/-]+)-[^/]*)$/.exec(key) ?? []
         const found = awaited.get(startId)
-        if (found !== undefined && value !== undefined) found(decodeEntry({ service, id }, value).address)
+        if (found !== undefined && entry !== undefined) found(decodeEntry({ service, id }, entry.value).address)
       }
     })
   }

@@ -5,6 +5,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
+import { followMap } from '../../../store/index.ts'
 import { ownNamespace, progressPrefix, reportsPrefix, wantedPrefix } from '../state/keys.ts'
 import type { ClusterView } from './cluster-view.ts'
 
@@ -78,16 +79,19 @@ export class ViewWatcher {
 
   private async follow(prefix: string, range: WatchedRange): Promise<never> {
     const { signal } = range.stop
-    for await (const item of this.ports.store.follow({ prefix }, { signal })) {
+    const onReset = (): void => {
       signal.throwIfAborted()
-      if (item.type === 'state') {
-        const entries = new Map(item.entries.map((entry) => [entry.keyText(), entry]))
+      range.revision = -1
+      this.ports.onChange()
+    }
+    for await (const { changes, isAll, revision } of followMap(this.ports.store, { prefix }, { signal, onReset })) {
+      signal.throwIfAborted()
+      if (isAll) {
+        const entries = new Map(changes)
         for (const key of range.keys) if (!entries.has(key)) this.set(range, key, undefined)
-        for (const [key, entry] of entries) this.set(range, key, entry)
-      } else if (item.type === 'events') {
-        for (const event of item.events) if (event.type !== 'emit') this.set(range, event.keyText(), event.entry)
       }
-      range.revision = item.type === 'reset' ? -1 : item.revision
+      for (const [key, entry] of changes) this.set(range, key, entry)
+      range.revision = revision
       this.ports.onChange()
     }
     throw new NitroError('Closed', 'the client was closed')

@@ -1,6 +1,7 @@
 /** Watches a key prefix in the cluster for a configuration source, and restarts the watch after errors. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
+import { followMap } from '../../../store/index.ts'
 import { RetryDelay } from '../discovery/retry-delay.ts'
 import type { SourcePorts } from './source.ts'
 
@@ -36,16 +37,11 @@ async function run({ prefix, what, take }: KeySubscription, ports: KeyPorts, onL
   while (!signal.aborted) {
     try {
       const store = await ports.store()
-      for await (const item of store.follow({ prefix }, { signal })) {
-        if (item.type === 'reset') continue
-        if (item.type === 'state') {
-          entries.clear()
-          for (const entry of item.entries) entries.set(entry.keyText(), entry)
-        } else {
-          for (const event of item.events) {
-            if (event.type === 'put' && event.entry !== undefined) entries.set(event.keyText(), event.entry)
-            else if (event.type === 'delete') entries.delete(event.keyText())
-          }
+      for await (const { changes, isAll } of followMap(store, { prefix }, { signal })) {
+        if (isAll) entries.clear()
+        for (const [key, entry] of changes) {
+          if (entry === undefined) entries.delete(key)
+          else entries.set(key, entry)
         }
         await take(entries)
         isLoaded = true

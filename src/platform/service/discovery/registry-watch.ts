@@ -1,6 +1,7 @@
 /** Watches the registry entries of one service in the cluster, and maintains its instance list. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
-import type { Entry, FollowItem, Store } from '../../../api/index.ts'
+import type { Entry, Store } from '../../../api/index.ts'
+import { type MapUpdate, followMap } from '../../../store/index.ts'
 import type { InstanceWatch, Instance, Instances, SourcePorts } from './discovery.ts'
 import { decodeEntry, parseEntryKey, servicePrefix, servicesPrefix } from './entry.ts'
 import { RetryDelay } from './retry-delay.ts'
@@ -58,8 +59,8 @@ export class RegistryWatch implements InstanceWatch {
     const retryDelay = new RetryDelay(this.ports)
     while (!signal.aborted) {
       try {
-        for await (const item of store.follow({ prefix: this.prefix }, { signal })) {
-          this.take(item)
+        for await (const update of followMap(store, { prefix: this.prefix }, { signal })) {
+          this.take(update)
           retryDelay.reset()
         }
         // The node or client was closed. Keep using the last list.
@@ -78,18 +79,10 @@ export class RegistryWatch implements InstanceWatch {
     }
   }
 
-  private take(item: FollowItem): void {
-    if (item.type === 'reset') return
-    if (item.type === 'state') {
-      this.byKey.clear()
-      for (const entry of item.entries) this.put(entry)
-    } else {
-      for (const event of item.events) {
-        if (event.type === 'put' && event.entry !== undefined) this.put(event.entry)
-        else if (event.type === 'delete') this.byKey.delete(event.keyText())
-      }
-    }
-    this.revision = item.revision
+  private take({ changes, isAll, revision }: MapUpdate): void {
+    if (isAll) this.byKey.clear()
+    for (const [key, entry] of changes) this.set(key, entry)
+    this.revision = revision
     this.downMs = undefined
     this.list = [...this.byKey.values()]
     this.ports.probe.answered()
@@ -97,9 +90,9 @@ export class RegistryWatch implements InstanceWatch {
     this.ports.changed()
   }
 
-  private put(entry: Entry): void {
-    const key = entry.keyText()
+  private set(key: string, entry: Entry | undefined): void {
     this.byKey.delete(key)
+    if (entry === undefined) return
     const place = parseEntryKey(servicesPrefix(this.ports.namespace), key)
     try {
       if (place === undefined) throw new NitroError('MalformedFrame', 'the key names no instance')

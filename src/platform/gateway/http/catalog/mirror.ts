@@ -3,7 +3,8 @@
  * keeps its contents when no node answers.
  */
 import { messageOf } from '../../../../../base/index.ts'
-import type { Entry, FollowItem } from '../../../../api/index.ts'
+import type { Entry } from '../../../../api/index.ts'
+import { type MapUpdate, followMap } from '../../../../store/index.ts'
 import { RetryDelay } from '../../../service/gateway.ts'
 import type { GatewayPorts } from './ports.ts'
 
@@ -41,8 +42,8 @@ export class Mirror<T> {
     let hasWarned = false
     while (!signal.aborted) {
       try {
-        for await (const item of ports.client.store.follow({ prefix }, { signal, consistency: 'committed' })) {
-          this.take(item)
+        for await (const update of followMap(ports.client.store, { prefix }, { signal, consistency: 'committed' })) {
+          this.take(update)
           pauses.reset()
           hasWarned = false
           known()
@@ -58,18 +59,11 @@ export class Mirror<T> {
     }
   }
 
-  private take(item: FollowItem): void {
-    if (item.type === 'reset') return
-    const names = new Set<string>(item.type === 'state' ? this.byName.keys() : [])
-    if (item.type === 'state') {
-      this.byName.clear()
-      for (const entry of item.entries) names.add(this.set(entry.keyText(), entry))
-    } else {
-      for (const event of item.events) {
-        if (event.type !== 'emit') names.add(this.set(event.keyText(), event.type === 'put' ? event.entry : undefined))
-      }
-    }
-    this.revision = item.revision
+  private take({ changes, isAll, revision }: MapUpdate): void {
+    const names = new Set<string>(isAll ? this.byName.keys() : [])
+    if (isAll) this.byName.clear()
+    for (const [key, entry] of changes) names.add(this.set(key, entry))
+    this.revision = revision
     for (const name of names) this.options.changed(name)
   }
 
