@@ -1,5 +1,6 @@
 /** The top-level commands of `nitrostate`. The code of each is loaded only for a command line that needs it. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
+import { declareCommand } from './command-effect.ts'
 import type { CliContext } from './context.ts'
 
 /** What some commands need to know about the command line. */
@@ -87,7 +88,7 @@ export const commandTable: Readonly<Record<string, Readonly<Record<string, LoadC
 
 /** Only for the list of commands: `help` is replaced by `--help` before the command line is parsed. */
 function helpCommand(): Command {
-  return new Command('help')
+  return declareCommand('help', 'standalone')
     .description('print help for a command')
     .argument('[command...]', 'the command')
     .option('--all', 'list every command, the shared options and the exit codes')

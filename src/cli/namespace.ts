@@ -71,13 +71,10 @@ export function namespaceOf(_context: CliContext, command: Command): string {
   return namespace ?? environment?.namespace ?? (second === undefined ? undefined : first) ?? 'default'
 }
 
-const announced = new WeakSet<Command>()
-
-/** Outside `local`, prints environment and namespace, as in `prod/shop:`. A command calls it before it changes something. */
+/** Outside `local`, prints environment and namespace, as in `prod/shop:`. The `Effect` of a command says who calls this. */
 export async function announce(context: CliContext, command: Command): Promise<void> {
   const { environment } = credentialsOf(command)
-  if (environment === undefined || announced.has(command)) return
-  announced.add(command)
+  if (environment === undefined) return
   await note(context, `${environment.name}/${namespaceOf(context, command)}:`)
 }
 

@@ -5,7 +5,7 @@
 import { Command, CommanderError } from 'commander'
 import { version } from '../node/version.ts'
 import { escapeText } from './bytes-text.ts'
-import { isMutating } from './mutating-commands.ts'
+import { effectOf } from './command-effect.ts'
 import { wordsAfterDashes } from './child.ts'
 import { commandTable, hiddenHeading } from './command-table.ts'
 import type { CliContext } from './context.ts'
@@ -32,7 +32,7 @@ export async function buildProgram(
   addSharedOptions(root, rootNames)
     .hook('preAction', refuseUnusedOptions)
     .hook('preAction', (_root, command) => loadCredentials(context, command))
-    .hook('preAction', (_root, command) => (isMutating(command) ? announce(context, command) : undefined))
+    .hook('preAction', (_root, command) => (effectOf(command) === 'changes' ? announce(context, command) : undefined))
   for (const [heading, commands] of Object.entries(commandTable)) {
     for (const [name, load] of Object.entries(commands)) {
       const command = isNeeded(name) ? (await load())(context, { root, childWords }) : new Command(name)

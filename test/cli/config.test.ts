@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { callWordsOf } from '../../src/cli/service-shorthand.ts'
 import { wantedKey } from '../../src/platform/runner/codec.ts'
-import { isMutating } from '../../src/cli/mutating-commands.ts'
+import { effectOf } from '../../src/cli/command-effect.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { actions, root } from './command-tree.ts'
 import { nodeStatus, runInHarness } from './harness.ts'
@@ -132,7 +132,9 @@ test('without such a service, config set names the commands that may be meant', 
 })
 
 test('set and unset say which environment they change', () => {
-  const mutating = [...actions].filter(([path, command]) => path.startsWith('config') && isMutating(command))
+  const mutating = [...actions].filter(
+    ([path, command]) => path.startsWith('config') && effectOf(command) === 'changes',
+  )
   expect(mutating.map(([path]) => path)).toEqual(['config cluster set', 'config cluster unset'])
 })
 

@@ -2,7 +2,7 @@
  * `nitrostate auth keys|remove-key|add-key|require-signatures|reset-keys|allow-unsigned`: shows and changes the keys with
  * which the users of a BFT cluster sign, and whether they must.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   ByteWriter,
   NitroError,
@@ -28,6 +28,7 @@ import type { Client } from '../../client/index.ts'
 import { signingKeyOf } from '../../identity/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { askYes } from '../namespace.ts'
@@ -52,7 +53,7 @@ export function keyCommands(context: CliContext): readonly Command[] {
 }
 
 function keysCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('keys'))
+  return addSharedOptions(declareCommand('keys', 'reads'))
     .description('on BFT: print all users with their signing keys, the roles, and the invites that can give a key')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async (client, { output = 'table', timeoutMs }) => {
@@ -67,7 +68,7 @@ function keysCommand(context: CliContext): Command {
 }
 
 function removeKeyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('remove-key'))
+  return addSharedOptions(declareCommand('remove-key', 'changes'))
     .description('on BFT: take one signing key from a user; "trust revoke" takes all, and the certificates too')
     .argument('<user>', 'name of the user')
     .argument('<fingerprint>', 'the key, as "auth keys" shows it')
@@ -84,7 +85,7 @@ function removeKeyCommand(context: CliContext): Command {
 }
 
 function addKeyCommand(context: CliContext): Command {
-  return addOrderOptions(addSharedOptions(new Command('add-key')))
+  return addOrderOptions(addSharedOptions(declareCommand('add-key', 'changes')))
     .description('on BFT, as the operators: give a user a new signing key, and print the line that logs in with it')
     .argument('<user>', 'name of the user, such as root when no administrator is left')
     .action((user: string, _options: unknown, command: Command) =>
@@ -95,7 +96,7 @@ function addKeyCommand(context: CliContext): Command {
 }
 
 function resetCommand(context: CliContext): Command {
-  return addOrderOptions(addSharedOptions(new Command('reset-keys')))
+  return addOrderOptions(addSharedOptions(declareCommand('reset-keys', 'changes')))
     .description(
       'on BFT, as the operators: revoke all signing keys and invites, require signatures, and print the line that logs in as root',
     )
@@ -138,7 +139,7 @@ async function orderKey(
 }
 
 function requireCommand(context: CliContext): Command {
-  return addOrderOptions(addSharedOptions(new Command('require-signatures')))
+  return addOrderOptions(addSharedOptions(declareCommand('require-signatures', 'changes')))
     .description(
       'on BFT, as the operators: show who can sign, and from then on refuse commands that no user has signed',
     )
@@ -190,7 +191,7 @@ function checkCanRequire({ digest, isEnabled, roles, users }: Review, { except, 
 }
 
 function allowCommand(context: CliContext): Command {
-  return addOrderOptions(addSharedOptions(new Command('allow-unsigned')))
+  return addOrderOptions(addSharedOptions(declareCommand('allow-unsigned', 'changes')))
     .description('on BFT, as the operators: undo require-signatures, so that any member can act as any user again')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async (client, { output = 'table' }) => {

@@ -1,5 +1,6 @@
 /** `nitrostate auth enable|disable|status`: turns authentication on or off, or shows whether it is enabled. */
 import { Command } from 'commander'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -33,7 +34,7 @@ export function authCommand(context: CliContext): Command {
 }
 
 function switchCommand(context: CliContext, word: 'enable' | 'disable', description: string): Command {
-  return addSharedOptions(new Command(word))
+  return addSharedOptions(declareCommand(word, 'changes'))
     .description(description)
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { timeoutMs }) => {
@@ -44,7 +45,7 @@ function switchCommand(context: CliContext, word: 'enable' | 'disable', descript
 }
 
 function statusCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('status'))
+  return addSharedOptions(declareCommand('status', 'reads'))
     .description('print whether permissions are enabled, and their revision')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output, timeoutMs }) => {

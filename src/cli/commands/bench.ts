@@ -6,6 +6,7 @@ import { duration, integer } from '../arguments.ts'
 import { keySource, numberedKey, readableValue } from '../bench/keys.ts'
 import { startLoad, type LoadOptions, type LoadResult } from '../bench/load.ts'
 import { benchReport, reportText } from '../bench/report.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { showProgress } from '../progress.ts'
 import { consistencyOption, openClient, sharedOptions, addSharedOptions } from '../shared-options.ts'
@@ -43,7 +44,7 @@ export function benchCommand(context: CliContext): Command {
 }
 
 function benchPut(context: CliContext): Command {
-  return addBenchOptions(new Command('put'))
+  return addBenchOptions(declareCommand('put', 'changes'))
     .description('measure writes')
     .action((options: BenchOptions, command: Command) =>
       withConnections(context, command, options, async (clients, timeoutMs) => {
@@ -57,7 +58,7 @@ function benchPut(context: CliContext): Command {
 }
 
 function benchGet(context: CliContext): Command {
-  return addBenchOptions(new Command('get'))
+  return addBenchOptions(declareCommand('get', 'changes'))
     .description('measure reads; first writes every key once')
     .addOption(consistencyOption())
     .option('--no-fill', 'do not write the keys first')

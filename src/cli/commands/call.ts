@@ -1,7 +1,8 @@
 /** `nitrostate call SERVICE ENDPOINT`: calls an endpoint of a service, with flags derived from its input schema. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { withApp } from '../app.ts'
 import { callService } from '../call/call-service.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { addServiceArgument } from '../namespace.ts'
 import { addCallOptions } from '../service-shorthand.ts'
@@ -19,7 +20,7 @@ Examples:
   nitrostate call shop order --json order.json`
 
 export function callCommand(context: CliContext): Command {
-  return addServiceArgument(addCallOptions(new Command('call')), '<service>', String)
+  return addServiceArgument(addCallOptions(declareCommand('call', 'may change')), '<service>', String)
     .description('call an endpoint of a service; prints its answer')
     .argument('[endpoint]', 'name of the endpoint; without it, they are listed')
     .argument('[flags...]', 'fields of the input, such as --name Jane')

@@ -1,6 +1,7 @@
 /** `nitrostate compact REVISION`: deletes the key history before a revision. */
-import { Argument, Command } from 'commander'
+import { Argument, type Command } from 'commander'
 import { integer } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -13,7 +14,7 @@ Examples:
   nitrostate compact 12000    # keep the history from revision 12000 on`
 
 export function compactCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('compact'))
+  return addSharedOptions(declareCommand('compact', 'changes'))
     .description('delete the history before a revision')
     .addArgument(new Argument('<revision>', 'oldest revision to keep').argParser(integer(1)))
     .addHelpText('after', examples)

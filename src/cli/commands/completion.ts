@@ -1,6 +1,7 @@
 /** `nitrostate completion SHELL`: prints a shell script for tab completion of commands, flags and their values. */
 import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { lookUpCompletions } from '../completion/lookup.ts'
 import { scripts, type CommandCompletions } from '../completion/scripts.ts'
 import type { CommandLine } from '../command-table.ts'
@@ -21,7 +22,7 @@ const dynamicPaths =
   /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove)|\/program\/(call|rollback|remove))$/
 
 export function completionCommand(context: CliContext, { root }: CommandLine): Command {
-  return new Command('completion')
+  return declareCommand('completion', 'standalone')
     .description('print a script that makes a shell complete commands, services and options')
     .addArgument(oneOf(new Argument('<shell>', 'your shell'), Object.keys(scripts)))
     .addHelpText('after', examples)
@@ -35,9 +36,11 @@ export function completionCommand(context: CliContext, { root }: CommandLine): C
 
 /** The hidden command that the completion scripts run to look up names. */
 export function completeCommand(context: CliContext, { root }: CommandLine): Command {
-  return new Command('__complete').argument('[words...]').action(async (typed: readonly string[]) => {
-    await context.stdout.write((await lookUpCompletions(context, root, typed)).map((word) => `${word}\n`).join(''))
-  })
+  return declareCommand('__complete', 'standalone')
+    .argument('[words...]')
+    .action(async (typed: readonly string[]) => {
+      await context.stdout.write((await lookUpCompletions(context, root, typed)).map((word) => `${word}\n`).join(''))
+    })
 }
 
 function* completionsOf(command: Command, path: string): Generator<CommandCompletions, void, undefined> {

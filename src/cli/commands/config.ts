@@ -4,6 +4,7 @@ import { settingNames } from '../../../execution/codec.ts'
 import type { ClusterSettings, Usage } from '../../api/index.ts'
 import { notations, readSettingName, readSettingValue, typedName, unlimited } from '../cluster-settings.ts'
 import type { SettingName } from '../cluster-settings.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { Measure, percent } from '../measures.ts'
 import { printRecord, printRows, type OutputFormat, type Row } from '../output.ts'
@@ -43,7 +44,7 @@ export function clusterConfigCommand(context: CliContext): Command {
 }
 
 function getCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('get'))
+  return addSharedOptions(declareCommand('get', 'reads'))
     .description('print the settings, and how much is in use (the default)')
     .argument('[name]', 'only this setting, such as quota-bytes')
     .action((typed: string | undefined, _options: unknown, command: Command) => {
@@ -56,7 +57,7 @@ function getCommand(context: CliContext): Command {
 }
 
 function setCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('set'))
+  return addSharedOptions(declareCommand('set', 'changes'))
     .description('change a setting on all members')
     .argument('<name>', 'such as quota-bytes')
     .argument('<value>', `a number, a size such as 2G, or a time such as 12h; 0 or "${unlimited}" for no limit`)
@@ -67,7 +68,7 @@ function setCommand(context: CliContext): Command {
 }
 
 function unsetCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('unset'))
+  return addSharedOptions(declareCommand('unset', 'changes'))
     .description('restore the default of a setting')
     .argument('<name>', 'such as quota-bytes')
     .action((typed: string, _options: unknown, command: Command) =>

@@ -1,11 +1,12 @@
 /** `nitrostate snapshot copy-to-etcd URL`: moves the keys and leases of a cluster into an empty etcd. */
 import { readFile } from 'node:fs/promises'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError, decodeInput, isNitroError, messageOf } from '../../../base/index.ts'
 import { auditStream } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { CopyOptions } from '../../platform/gateway/etcd/copy/copy.ts'
 import { homePath, shellLine } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
@@ -30,7 +31,7 @@ Examples:
   nitrostate snapshot copy-to-etcd http://127.0.0.1:2379`
 
 export function copyToEtcdCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('copy-to-etcd'))
+  return addSharedOptions(declareCommand('copy-to-etcd', 'reads'))
     .description('copy all keys and leases into an empty etcd')
     .argument('<url>', 'client URL of one member of etcd')
     .option('--etcd-cacert <file>', "authority of etcd's certificate, PEM", homePath)

@@ -1,8 +1,9 @@
 /** `nitrostate del KEY`: deletes one key, or a range of any size. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { DeleteResult, Store } from '../../api/index.ts'
 import { del, get, key as keyIs } from '../../store/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note } from '../context.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
@@ -25,7 +26,7 @@ Examples:
   nitrostate del --all                          # every key`
 
 export function delCommand(context: CliContext): Command {
-  const command = addSharedOptions(new Command('del'))
+  const command = addSharedOptions(declareCommand('del', 'changes'))
     .description('delete one or more keys; prints how many were deleted')
     .argument('[key]', 'key to delete')
     .option('--prefix <prefix>', 'delete all keys that begin with this prefix')

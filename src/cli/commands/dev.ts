@@ -1,11 +1,12 @@
 /** `nitrostate dev`: runs a local development cluster, with one server process per node, until Ctrl-C. */
 import { join } from 'node:path'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import picocolors from 'picocolors'
 import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
 import { protocols } from '../../replica/codec.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
 import { tlsArguments, rootIdentity } from '../dev/tls.ts'
@@ -55,7 +56,7 @@ Examples:
   nitrostate dev --allow-origin http://localhost:5173    # let a web page in`
 
 export function devCommand(context: CliContext): Command {
-  return new Command('dev')
+  return declareCommand('dev', 'standalone')
     .description('run a cluster on this machine for development, until Ctrl-C')
     .addOption(
       new Option('--nodes <count>', 'number of nodes, 1 to 9 (default: 3, with bft 4)').argParser(integer(1, 9)),

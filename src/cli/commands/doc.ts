@@ -10,6 +10,7 @@ import type { Client } from '../../client/index.ts'
 import { observeDocuments } from '../../documents/observe.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { documentEventJson, documentEventLines } from '../doc/events.ts'
 import { readValues } from '../doc/read.ts'
@@ -45,7 +46,7 @@ function listCommand(context: CliContext): Command {
     readonly limit?: number
     readonly consistency: Consistency
   }
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list documents, with their sizes')
     .argument('[prefix]', 'list only documents whose keys begin with this prefix')
     .addOption(new Option('--limit <count>', 'list at most this many documents').argParser(integer(1)))
@@ -63,7 +64,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function getCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('get'))
+  return addSharedOptions(declareCommand('get', 'reads'))
     .description('print the values of a document; exit code 3 if there is no such document')
     .argument('<key>', 'key of the document')
     .argument('[name]', 'name of one value; a text is printed as it is')
@@ -108,7 +109,7 @@ function watchCommand(context: CliContext): Command {
     readonly prefix?: string
     readonly limit?: number
   }
-  return addSharedOptions(new Command('watch'))
+  return addSharedOptions(declareCommand('watch', 'reads'))
     .description('print who changes what in documents as it happens, until Ctrl-C')
     .argument('[key]', 'key of the document; it need not exist yet')
     .option('--prefix <prefix>', 'watch all documents whose keys begin with this prefix')
@@ -148,7 +149,7 @@ function watchCommand(context: CliContext): Command {
 }
 
 function deleteCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('delete'))
+  return addSharedOptions(declareCommand('delete', 'changes'))
     .description('delete a document for everybody; exit code 3 if there is no such document')
     .argument('<key>', 'key of the document')
     .action((key: string, _options: unknown, command: Command) =>
@@ -161,7 +162,7 @@ function deleteCommand(context: CliContext): Command {
 }
 
 function forgetCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('forget'))
+  return addSharedOptions(declareCommand('forget', 'changes'))
     .description('forget deleted text and old history of a document now; its values stay')
     .argument('<key>', 'key of the document')
     .action((key: string, _options: unknown, command: Command) =>

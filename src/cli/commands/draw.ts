@@ -2,8 +2,9 @@
  * `nitrostate draw NAME`: prints the verifiable random value of a name (a draw from the cluster's random beacon).
  * `--key` prints the public key that verifies draws, and `--new-key` replaces that key.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../base/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
@@ -30,7 +31,7 @@ const afterNewKey = `From now on, new names are drawn with this key. Publish it 
 What was drawn before keeps its value, and is still checked with the key that it had.`
 
 export function drawCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('draw'))
+  return addSharedOptions(declareCommand('draw', 'changes'))
     .description('print the random value of a name, which anybody can check')
     .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
     .option('--key', 'print the public key that checks draws; it is made if there is none')

@@ -7,6 +7,7 @@ import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { identityPath } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { environmentsPath, localName, readEnvironments, writeEnvironments, type Environments } from '../environments.ts'
 import { identityOf } from '../identity.ts'
@@ -36,7 +37,7 @@ export function envCommand(context: CliContext): Command {
 }
 
 function addCommand(context: CliContext): Command {
-  return new Command('add')
+  return declareCommand('add', 'standalone')
     .description('add an environment')
     .argument('<name>', 'name of the environment')
     .argument('[identity]', 'its identity file, which stays where it is (default: one that "login" makes)')
@@ -59,7 +60,7 @@ function addCommand(context: CliContext): Command {
 }
 
 function useCommand(context: CliContext): Command {
-  return new Command('use')
+  return declareCommand('use', 'standalone')
     .description('make all commands use an environment')
     .argument('<name>', 'name of the environment')
     .action(async (name: string) => {
@@ -75,7 +76,7 @@ function useCommand(context: CliContext): Command {
 }
 
 function removeCommand(context: CliContext): Command {
-  return new Command('remove')
+  return declareCommand('remove', 'standalone')
     .description('remove an environment; its identity file stays')
     .argument('<name>', 'name of the environment')
     .action(async (name: string) => {
@@ -89,7 +90,7 @@ function removeCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'), ['output'])
+  return addSharedOptions(declareCommand('list', 'standalone'), ['output'])
     .description('list the environments, and show which is in use')
     .action(async (_options: unknown, command: Command) => {
       const { use, added } = await readEnvironments(context)

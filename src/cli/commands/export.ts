@@ -1,6 +1,7 @@
 /** `nitrostate export [PREFIX]`: writes keys and values to standard output as JSON lines. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import type { Consistency } from '../../api/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { dumpLine } from '../dump.ts'
 import { writeText } from '../output.ts'
@@ -20,7 +21,7 @@ Examples:
 const chunkChars = 64 * 1024
 
 export function exportCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('export'))
+  return addSharedOptions(declareCommand('export', 'reads'))
     .description('write keys and values to standard output as JSON lines')
     .argument('[prefix]', 'export only keys that begin with this prefix')
     .addOption(consistencyOption())

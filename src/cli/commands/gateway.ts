@@ -3,6 +3,7 @@
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, integer, listenAddress, oneOf, wordList } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/http.ts'
 import type { YjsFlags } from '../gateway/yjs.ts'
@@ -66,7 +67,9 @@ function httpCommand(context: CliContext): Command {
     ...callerOptions(),
     ...processOptions(),
   ]
-  const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')
+  const command = declareCommand('http', 'standalone').description(
+    'pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C',
+  )
   for (const one of options) command.addOption(one)
   return command.addHelpText('after', examples).action(async () => {
     const { runGateway } = await import('../gateway/http.ts')
@@ -109,7 +112,7 @@ Examples:
 
 /** Runs the gateway for editors until a signal ends it. */
 function yjsCommand(context: CliContext): Command {
-  const command = new Command('yjs')
+  const command = declareCommand('yjs', 'standalone')
     .description('keep the documents of editors that use y-websocket or Hocuspocus, until SIGTERM or Ctrl-C')
     .option('--listen <host:port>', 'address to listen on', listenAddress, '127.0.0.1:1234')
     .option('--no-gc', 'keep deleted content, so that snapshots show old versions; give it to every gateway')

@@ -1,9 +1,10 @@
 /** `nitrostate get KEY`: reads one key. By default it prints the raw value. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, valueFor } from '../output.ts'
 import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
@@ -21,7 +22,7 @@ Examples:
   nitrostate get config/mode -o json       # also print revisions, version and lease`
 
 export function getCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('get'))
+  return addSharedOptions(declareCommand('get', 'reads'))
     .description('print the value of a key; exit code 3 if there is no such key')
     .argument('<key>', 'key to read')
     .addOption(

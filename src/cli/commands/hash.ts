@@ -2,8 +2,9 @@
  * `nitrostate hash`: prints the state hash of each node, and compares the hashes of nodes that are at the same log
  * index.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import type { HashInfo } from '../../api/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
@@ -18,7 +19,7 @@ Examples:
   nitrostate hash --cluster`
 
 export function hashCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('hash'))
+  return addSharedOptions(declareCommand('hash', 'reads'))
     .description('check that all nodes have the same state, by comparing hashes')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .addHelpText('after', examples)

@@ -1,5 +1,6 @@
 /** `nitrostate health`: checks that each node can serve a linearizable read. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
@@ -15,7 +16,7 @@ Examples:
   nitrostate health --cluster --timeout 2s`
 
 export function healthCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('health'))
+  return addSharedOptions(declareCommand('health', 'reads'))
     .description('check that each node can answer an up-to-date read')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .addHelpText('after', examples)

@@ -1,9 +1,10 @@
 /** `nitrostate history KEY`: lists the stored versions of one key, or the revisions that changed a prefix, newest first. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRows, type Row } from '../output.ts'
 import { rangeHistory } from '../range-history.ts'
@@ -27,7 +28,7 @@ Examples:
 const defaultRevisions = 100
 
 export function historyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('history'))
+  return addSharedOptions(declareCommand('history', 'reads'))
     .description('list the stored versions of a key, newest first; exit code 3 if none')
     .argument('[key]', 'key to look up')
     .option('--prefix <prefix>', 'list the revisions that changed keys with this prefix, and how many')

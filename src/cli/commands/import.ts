@@ -1,10 +1,11 @@
 /** `nitrostate import [FILE]`: writes keys and values to the cluster from the JSON lines that `export` produces. */
 import { createReadStream, statSync } from 'node:fs'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Store } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
 import { decodeChunks } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { parseDump, recordLocation } from '../dump.ts'
 import { jsonTexts, type JsonText } from '../json-records.ts'
@@ -21,7 +22,7 @@ Examples:
   nitrostate export --endpoints old:7401 | nitrostate import --endpoints new:7401`
 
 export function importCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('import'))
+  return addSharedOptions(declareCommand('import', 'changes'))
     .description('write keys and values to the cluster, from JSON lines')
     .argument('[file]', 'file to read; if it is missing or "-", standard input')
     .addOption(

@@ -2,11 +2,12 @@
  * `nitrostate invite`: creates an invite with which a machine joins the cluster, or a person or service gets an
  * identity.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { duration, integer } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { exactTime } from '../measures.ts'
 import { printRecord, writeText } from '../output.ts'
@@ -27,7 +28,13 @@ interface InviteFlags extends InviteOptions {
 }
 
 export function inviteCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('invite'), ['endpoints', 'identity', 'dataDir', 'output', 'timeout'])
+  return addSharedOptions(declareCommand('invite', 'changes'), [
+    'endpoints',
+    'identity',
+    'dataDir',
+    'output',
+    'timeout',
+  ])
     .description('let a machine, a person or a service into the cluster, by one line to paste')
     .option('--user <name>', 'for this person, who gets an identity for a year; the user is made if there is none')
     .option('--role <name>', 'a role that the user gets')

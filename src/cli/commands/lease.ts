@@ -6,6 +6,7 @@ import { NitroError, isNitroError, text, timerMsMax } from '../../../base/index.
 import type { Leases } from '../../api/index.ts'
 import { holderMs } from '../../store/index.ts'
 import { integer, lifetime } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord } from '../output.ts'
@@ -32,7 +33,7 @@ export function leaseCommand(context: CliContext): Command {
 const idArgument = (): Argument => new Argument('<id>', 'id of the lease').argParser(integer(1))
 
 function grantCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('grant'))
+  return addSharedOptions(declareCommand('grant', 'changes'))
     .description('create a lease; prints its id')
     .addArgument(
       new Argument('<ttl>', 'time after which the lease ends if it is not renewed, such as 30s; at least 1s').argParser(
@@ -52,7 +53,7 @@ function grantCommand(context: CliContext): Command {
 }
 
 function keepCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('keep'))
+  return addSharedOptions(declareCommand('keep', 'reads'))
     .description('keep a lease alive until Ctrl-C; exit code 4 if it is lost')
     .addArgument(idArgument())
     .option('--once', 'renew the lease only once')
@@ -120,7 +121,7 @@ function lost(id: number, why: string): NitroError {
 }
 
 function revokeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('revoke'))
+  return addSharedOptions(declareCommand('revoke', 'changes'))
     .description('end a lease now and delete its keys; prints how many were deleted')
     .addArgument(idArgument())
     .action((id: number, _options: unknown, command: Command) =>
@@ -132,7 +133,7 @@ function revokeCommand(context: CliContext): Command {
 }
 
 function ttlCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('ttl'))
+  return addSharedOptions(declareCommand('ttl', 'reads'))
     .description('print how long a lease has left, and how many keys it has')
     .addArgument(idArgument())
     .option('--keys', 'also print the keys')
@@ -147,7 +148,7 @@ function ttlCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list the ids of all leases')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ leases }, { output = 'table', timeoutMs }) => {

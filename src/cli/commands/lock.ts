@@ -3,11 +3,12 @@
  * leadership while a command runs, or until Ctrl-C.
  */
 import { hostname } from 'node:os'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { AcquireOptions } from '../../api/index.ts'
 import { duration, lifetime } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CommandLine } from '../command-table.ts'
 import type { CliContext } from '../context.ts'
 import { holdFor } from '../hold-lock.ts'
@@ -42,7 +43,7 @@ Examples:
 
 /** Runs a command under a lock. */
 export function lockCommand(context: CliContext, { childWords }: CommandLine): Command {
-  return holdOptions(addSharedOptions(new Command('lock')))
+  return holdOptions(addSharedOptions(declareCommand('lock', 'changes')))
     .description('run a command while holding a lock, or hold the lock until Ctrl-C')
     .usage('[options] <name> [-- command...]')
     .argument('<name>', 'name of the lock')
@@ -64,7 +65,7 @@ export function lockCommand(context: CliContext, { childWords }: CommandLine): C
 
 /** Runs a command as a leader. */
 export function electCommand(context: CliContext, { childWords }: CommandLine): Command {
-  return holdOptions(addSharedOptions(new Command('elect')))
+  return holdOptions(addSharedOptions(declareCommand('elect', 'changes')))
     .description('run a command while leading an election, or lead until Ctrl-C')
     .usage('[options] <name> [value] [-- command...]')
     .argument('<name>', 'name of the election')

@@ -2,11 +2,12 @@
  * `nitrostate locks [PREFIX]`: lists the locks, elections and other synchronization primitives that have holders or
  * waiters.
  */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { latin1 } from '../../../base/index.ts'
 import type { SyncKind } from '../../api/index.ts'
 import { oneOf } from '../arguments.ts'
 import { displayBytes } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -14,7 +15,7 @@ import { addSharedOptions, withClient } from '../shared-options.ts'
 const kinds: readonly SyncKind[] = ['lock', 'rwlock', 'semaphore', 'leader', 'doubleBarrier', 'once', 'assign']
 
 export function locksCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('locks'))
+  return addSharedOptions(declareCommand('locks', 'reads'))
     .description('list the locks, leaderships and jobs that are held or waited for')
     .argument('[prefix]', 'list only names that begin with this prefix')
     .addOption(oneOf(new Option('--kind <kind>', 'list only this kind'), kinds))

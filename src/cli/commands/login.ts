@@ -4,7 +4,7 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { Identity, encryptionByName, enter } from '../../client/index.ts'
 import {
@@ -20,6 +20,7 @@ import {
 } from '../../identity/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { endpointList } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { identityFileFor, identityOf, inviteText } from '../identity.ts'
 import { writeText } from '../output.ts'
@@ -49,7 +50,7 @@ interface LoginFlags extends ClusterFlags {
 
 export function loginCommand(context: CliContext): Command {
   const others = ['withToken', 'etcd']
-  return new Command('login')
+  return declareCommand('login', 'standalone')
     .description('use an invite: get an identity, which all commands use from then on')
     .argument('[invite]', 'the invite; @FILE or - reads it from a file or standard input')
     .option('--identity <file>', 'keep the identity in this file (env: NITROSTATE_IDENTITY)')

@@ -1,5 +1,5 @@
 /** `nitrostate logs NAME`: fetches the output of a service's instances from the runners, and prints it. */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { wantedKey } from '../../platform/runner/codec.ts'
 import type { LogLine, LogsQuery } from '../../platform/runner/codec.ts'
@@ -7,6 +7,7 @@ import type { OfHost, RunnerFailure } from '../../platform/runner/index.ts'
 import { untilInterrupted } from '../app.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { reportFailure } from '../failure.ts'
@@ -37,7 +38,7 @@ Examples:
   nitrostate logs helloworld -o value | wc -l   # only what the service has written`
 
 export function logsCommand(context: CliContext): Command {
-  return addServiceArgument(addNamespaceOptions(new Command('logs')), '<name>')
+  return addServiceArgument(addNamespaceOptions(declareCommand('logs', 'reads')), '<name>')
     .description('print what the instances of a service have written, on all hosts')
     .option('-f, --follow', 'go on with new lines, until Ctrl-C')
     .addOption(

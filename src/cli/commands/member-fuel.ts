@@ -1,5 +1,5 @@
 /** `nitrostate member fuel`: shows the fuel of a BFT cluster's members, and lets the operator set its rate. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { signFuelOrder } from '../../../execution/index.ts'
 import type { FuelReport } from '../../api/index.ts'
@@ -7,6 +7,7 @@ import { readOperatorKey } from '../../identity/index.ts'
 import { severalOperators } from '../../proofs/index.ts'
 import { homePath } from '../../server/index.ts'
 import { countOf, unlimited } from '../cluster-settings.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { percent } from '../measures.ts'
 import { printRecord, printRows, type OutputFormat } from '../output.ts'
@@ -16,7 +17,7 @@ import { addSharedOptions, withClient } from '../shared-options.ts'
 import { operatorKeyOption } from '../signed-membership.ts'
 
 export function fuelCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('fuel'))
+  return addSharedOptions(declareCommand('fuel', 'reads'))
     .description('with BFT: show or set how much work each member may cause')
     .argument('[rate]', `fuel per second and member, such as 500M; "default" or "${unlimited}"`)
     .addOption(operatorKeyOption())

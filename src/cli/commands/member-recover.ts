@@ -1,10 +1,11 @@
 /** `nitrostate member recover`: makes a new cluster from the data directories that are left when a majority is lost. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { isNitroError } from '../../../base/index.ts'
 import type { RecoverResult, Survivor } from '../../node/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { endpoint, integer, wordList } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRows, type OutputFormat, type Row } from '../output.ts'
@@ -40,7 +41,7 @@ Examples:
   nitrostate member recover old/n1 old/n2 --save recovered.snap`
 
 export function recoverCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('recover'), ['output'])
+  return addSharedOptions(declareCommand('recover', 'standalone'), ['output'])
     .description('after the loss of a majority: make a new cluster from the directories that are left')
     .argument('<directories...>', 'data directories of stopped members, or copies of them')
     .option('--data-dir <dir>', 'directory to create for the first new member (default: only report)', homePath)

@@ -8,6 +8,7 @@ import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
 import { evidenceNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord, printRows } from '../output.ts'
@@ -60,7 +61,7 @@ export function memberCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list all members with their addresses and roles')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
@@ -105,7 +106,7 @@ async function membersOf(
 }
 
 function addCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('add'))
+  return addSharedOptions(declareCommand('add', 'changes'))
     .description('reserve a place for a new node; prints the command that starts it')
     .argument('<name>', 'name of the new node')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
@@ -163,7 +164,7 @@ function addressOf(word: string): string {
 }
 
 function promoteCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('promote'))
+  return addSharedOptions(declareCommand('promote', 'changes'))
     .description('make a learner a voter; it must have caught up')
     .argument('<name>', 'name of the learner')
     .action((name: string, _options: unknown, command: Command) =>
@@ -175,7 +176,7 @@ function promoteCommand(context: CliContext): Command {
 }
 
 function updateCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('update'))
+  return addSharedOptions(declareCommand('update', 'changes'))
     .description('change the address of a member; it keeps its data')
     .argument('<name>', 'name of the member')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
@@ -198,7 +199,7 @@ function updateCommand(context: CliContext): Command {
 }
 
 function removeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('remove'))
+  return addSharedOptions(declareCommand('remove', 'changes'))
     .description('take a member out of the cluster')
     .argument('<name>', 'name of the member')
     .option(
@@ -253,7 +254,7 @@ async function hasAuthority(trust: Trust, options: RequestOptions): Promise<bool
 }
 
 function replaceCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('replace'))
+  return addSharedOptions(declareCommand('replace', 'changes'))
     .description('replace a member that has lost its data by an empty node of the same name')
     .argument('<name>', 'name of the member')
     .addArgument(
@@ -284,7 +285,7 @@ function replaceCommand(context: CliContext): Command {
 }
 
 function chooseStateCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('choose-state'))
+  return addSharedOptions(declareCommand('choose-state', 'changes'))
     .description("when the members' states differ: keep this member's, and let the others take it")
     .argument('<name>', 'name of the member whose state is kept')
     .addOption(operatorKeyOption())

@@ -4,6 +4,7 @@
  */
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { largeIntegersOption } from '../large-integers.ts'
 import { addSharedOptions } from '../shared-options.ts'
@@ -20,7 +21,7 @@ Examples:
 
 export function meshCommand(context: CliContext): Command {
   const member = (name: 'members' | 'publish' | 'watch' | 'run', description: string): Command => {
-    const command: Command = new Command(name)
+    const command: Command = declareCommand(name, 'standalone')
       .description(description)
       .argument('<mesh>', 'name of the mesh')
       .option('--join <host:port,...>', 'addresses of members; one that answers is enough', endpointList)

@@ -1,9 +1,10 @@
 /** `nitrostate new NAME`: scaffolds a service project that `nitrostate run` can deploy. */
 import { basename, resolve } from 'node:path'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CommandLine } from '../command-table.ts'
 import { note, type CliContext } from '../context.ts'
 import { isReservedWord } from '../service-shorthand.ts'
@@ -28,7 +29,7 @@ Examples:
   nitrostate new helloworld --link        # after "git clone": let tests and editors find nitrostate`
 
 export function newCommand(context: CliContext, { root }: CommandLine): Command {
-  return new Command('new')
+  return declareCommand('new', 'standalone')
     .description('write a new service into a folder')
     .argument('<name>', 'name of the service and its folder; may be a path')
     .addOption(oneOf(new Option('--template <kind>', 'what to write'), ['app', 'http', 'worker']).default('app'))

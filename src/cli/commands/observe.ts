@@ -1,7 +1,8 @@
 /** `nitrostate observe NAME`: prints the leader of an election, and every change of leader. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import type { LeaderView } from '../../api/index.ts'
 import { displayBytes } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
@@ -13,7 +14,7 @@ Examples:
   nitrostate observe scheduler --once -o value    # print only the text of the current leader`
 
 export function observeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('observe'))
+  return addSharedOptions(declareCommand('observe', 'reads'))
     .description('print the leader of an election, and each new one, until Ctrl-C')
     .argument('<name>', 'name of the election')
     .option('--once', 'print only the current leader; exit code 3 if there is none')

@@ -1,6 +1,7 @@
 /** `nitrostate program skip`: lets the cluster skip a call that its members have interrupted. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { probeNodes } from './node-probe.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
@@ -15,7 +16,7 @@ Examples:
   nitrostate program skip 4711 0`
 
 export function skipCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('skip'))
+  return addSharedOptions(declareCommand('skip', 'changes'))
     .description('skip an interrupted call that never ends')
     .argument('<entry>', 'index of the log entry')
     .argument('<position>', 'position of the call in that entry')

@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { NitroError, escapeText, isBytes, isNitroError } from '../../../base/index.ts'
 import { callsBuiltin } from '../../../execution/index.ts'
 import type { Admin, DeployedProgram } from '../../api/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { jsonValue } from '../doc/values.ts'
 import { printJson } from '../json-output.ts'
@@ -53,7 +54,7 @@ export function programCommand(context: CliContext): Command {
  * deadline of `admin`.
  */
 function activationCommand(name: string): Command {
-  const command = addSharedOptions(new Command(name))
+  const command = addSharedOptions(declareCommand(name, 'changes'))
   for (const option of command.options)
     if (option.long === '--timeout') option.description = 'time limit, such as 30s or 2m (default: 1m)'
   return command
@@ -130,7 +131,7 @@ function deployCommand(context: CliContext): Command {
 
 function callCommand(context: CliContext): Command {
   type Options = { readonly json?: string; readonly query?: true }
-  return addSharedOptions(new Command('call'))
+  return addSharedOptions(declareCommand('call', 'changes'))
     .description('call a method of a program, deployed or in code; prints its result')
     .argument('<name>', 'name of the program')
     .argument('<method>', 'name of the method')
@@ -176,7 +177,7 @@ export async function activePrograms(admin: Admin, timeoutMs: number): Promise<r
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list the active programs, with their versions and methods')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
@@ -205,7 +206,7 @@ function rollbackCommand(context: CliContext): Command {
 }
 
 function removeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('remove'))
+  return addSharedOptions(declareCommand('remove', 'changes'))
     .description('remove a deployed program with its modules; its keys stay')
     .argument('<name>', 'name of a deployed program')
     .action((name: string, _options: unknown, command: Command) =>

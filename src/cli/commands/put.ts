@@ -1,6 +1,7 @@
 /** `nitrostate put KEY [VALUE]`: writes one key. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { integer, timeWithUnit } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, readInput, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -22,7 +23,7 @@ Examples:
   date | nitrostate put last/run              # the value is the output of a command`
 
 export function putCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('put'))
+  return addSharedOptions(declareCommand('put', 'changes'))
     .description('write a key; prints the new revision of the store')
     .argument('<key>', 'key to write')
     .argument('[value]', 'value to write; if it is missing or "-", standard input is the value, byte for byte')

@@ -1,9 +1,10 @@
 /** `nitrostate range [PREFIX]`: lists or counts the keys in a range. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency, Entry, RangeOptions, RangeOrder } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
 import { integer, oneOf } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printListing, tableRows } from '../listing.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
@@ -40,7 +41,7 @@ Examples:
   nitrostate range -o jsonl | jq .value                     # all values, for other programs`
 
 export function rangeCommand(context: CliContext): Command {
-  const command = addSharedOptions(new Command('range'))
+  const command = addSharedOptions(declareCommand('range', 'reads'))
     .description('list keys and their values: all, or those with a prefix or in a range')
     .argument('[prefix]', 'list only keys that begin with this prefix')
     .option('--prefix <prefix>', 'the same as the argument')

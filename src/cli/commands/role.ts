@@ -6,6 +6,7 @@ import type { Access, Permission } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { allowCalls, callTargetOf, forbidCalls, withoutDiscoveryPermissions } from '../../platform/service/codec.ts'
 import { oneOf } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import type { Row } from '../output.ts'
@@ -44,7 +45,7 @@ export function roleCommand(context: CliContext): Command {
 }
 
 function nameCommand(context: CliContext, word: string, description: string, past: 'added' | 'deleted'): Command {
-  return addSharedOptions(new Command(word))
+  return addSharedOptions(declareCommand(word, 'changes'))
     .description(description)
     .argument('<role>', 'name of the role')
     .action((role: string, _options: unknown, command: Command) =>
@@ -55,7 +56,7 @@ function nameCommand(context: CliContext, word: string, description: string, pas
 }
 
 function getCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('get'))
+  return addSharedOptions(declareCommand('get', 'reads'))
     .description('list the permissions of a role')
     .argument('<role>', 'name of the role')
     .action((role: string, _options: unknown, command: Command) =>
@@ -80,7 +81,7 @@ function tableRowOf({ access, key, rangeEnd }: Permission): Row {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list all roles')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
@@ -96,7 +97,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function grantCommand(context: CliContext): Command {
-  const command = addSharedOptions(new Command('grant-permission'))
+  const command = addSharedOptions(declareCommand('grant-permission', 'changes'))
     .description('allow a role to read or write keys')
     .argument('<role>', 'name of the role')
     .addArgument(oneOf(new Argument('<access>', 'what to allow'), ['read', 'write', 'readwrite'] satisfies Access[]))
@@ -126,7 +127,7 @@ function grantCommand(context: CliContext): Command {
 }
 
 function revokeCommand(context: CliContext): Command {
-  const command = addSharedOptions(new Command('revoke-permission'))
+  const command = addSharedOptions(declareCommand('revoke-permission', 'changes'))
     .description('take a permission from a role; give the same keys as in the grant')
     .argument('<role>', 'name of the role')
   return withRange(command).action(

@@ -2,10 +2,11 @@
  * `nitrostate run [SOURCE] [-- COMMAND...]`: deploys a folder, git repository or npm package as a service, or updates
  * it.
  */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
 import { splitOperands } from '../child.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CommandLine } from '../command-table.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
@@ -35,7 +36,7 @@ Examples:
   nitrostate run jobs --kind worker --single -- node nightly.js`
 
 export function runCommand(context: CliContext, { childWords }: CommandLine): Command {
-  const command = new Command('run')
+  const command = declareCommand('run', 'may change')
     .description('keep code running as a service, or update it')
     .usage('[options] [source] [-- command...]')
     .argument('[source]', 'a folder, a git repository as URL#TAG, or npm:PACKAGE@VERSION (default: this folder)')

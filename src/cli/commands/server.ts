@@ -1,5 +1,5 @@
 /** `nitrostate server`: runs one node of a cluster until a signal stops it. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import {
   homePath,
   processHost,
@@ -8,6 +8,7 @@ import {
   settingNames,
   settings,
 } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { checkGatewaySettings } from '../sidecars/gateway-flags.ts'
 import { startServerSidecars } from '../sidecars/server.ts'
 import type { CliContext } from '../context.ts'
@@ -44,7 +45,7 @@ Examples:
   nitrostate server --name n4 --data-dir data/n4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401`
 
 export function serverCommand(context: CliContext): Command {
-  const command = new Command('server')
+  const command = declareCommand('server', 'standalone')
     .description('run one node of a cluster, until SIGTERM or Ctrl-C')
     .option('--config <file>', 'JSON file with settings (env: NITROSTATE_CONFIG)')
   for (const name of settingNames) command.option(settings[name].flag, settings[name].help)

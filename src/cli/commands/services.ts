@@ -1,12 +1,13 @@
 /** `nitrostate services [NAME]`: lists the services, or the instances or releases of one service. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { addNamespaceOptions, addServiceArgument } from '../namespace.ts'
 import { printInstances, printReleases, printServices } from '../run/lists.ts'
 import { withDeployScope } from '../run/scope.ts'
 
 export function servicesCommand(context: CliContext): Command {
-  return addServiceArgument(addNamespaceOptions(new Command('services')), '[name]')
+  return addServiceArgument(addNamespaceOptions(declareCommand('services', 'reads')), '[name]')
     .description('list the services, or the instances of one')
     .option('--releases', 'list the releases of this service that are kept')
     .action(async (name: string | undefined, { releases }: { readonly releases?: true }, command: Command) => {

@@ -1,15 +1,16 @@
 /** `nitrostate snapshot key`: makes the key pair for encrypted backups. */
 import { writeFile } from 'node:fs/promises'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
 import { diskError, generateBackupKey } from '../../storage/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, sharedOptions } from '../shared-options.ts'
 
 export function snapshotKeyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('key'), ['output'])
+  return addSharedOptions(declareCommand('key', 'standalone'), ['output'])
     .description('make a key for encrypted backups: write the private key to a file, and print the public key')
     .argument('<file>', 'key file to create, in the format of age-keygen', homePath)
     .action(async (file: string, _options: unknown, command: Command) => {

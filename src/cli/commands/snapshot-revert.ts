@@ -1,9 +1,10 @@
 /** `nitrostate snapshot revert`: puts keys back as they were at a revision, or as they are in a backup. */
 import { statSync } from 'node:fs'
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
 import { integer, oneOf } from '../arguments.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { keyFileOption } from '../key-file.ts'
@@ -40,7 +41,7 @@ Examples:
   nitrostate snapshot revert --prefix config/ --from backup.snap --only-missing`
 
 export function revertCommand(context: CliContext): Command {
-  const command = addSharedOptions(new Command('revert'))
+  const command = addSharedOptions(declareCommand('revert', 'changes'))
     .description('put keys back as they were at a revision or in a backup, while the cluster runs')
     .argument('[key]', 'key to put back')
     .option('--prefix <prefix>', 'put back all keys that begin with this prefix')

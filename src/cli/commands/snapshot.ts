@@ -19,6 +19,7 @@ import {
 import type { BackupInfo, EtcdSnapshotInfo } from '../../storage/index.ts'
 import { endpoint, integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { keyFileOption } from '../key-file.ts'
 import { printRecord, type Row } from '../output.ts'
@@ -82,7 +83,7 @@ export function snapshotCommand(context: CliContext): Command {
 }
 
 function saveCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('save'))
+  return addSharedOptions(declareCommand('save', 'reads'))
     .description('save the whole state to a file')
     .argument('<file>', 'file to write')
     .option(
@@ -123,7 +124,7 @@ const noSecretNote =
   'The backup holds no cluster secret: the cluster has none, or the node runs an older release and a restore needs --keys.'
 
 function verifyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('verify'), ['output'])
+  return addSharedOptions(declareCommand('verify', 'standalone'), ['output'])
     .description('check that a snapshot file is not damaged, and list its programs')
     .argument('<file>', 'snapshot file of NitroState or etcd')
     .addOption(keyFileOption())
@@ -150,7 +151,7 @@ function skipHashCheckOption(): Option {
 }
 
 function restoreCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('restore'), ['output'])
+  return addSharedOptions(declareCommand('restore', 'standalone'), ['output'])
     .description('create the data directory for a node of a new cluster from a snapshot file')
     .argument('<file>', 'snapshot file of NitroState or etcd')
     .option('--name <name>', 'name of the node that will use the directory (omit it with discover)')

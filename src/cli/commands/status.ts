@@ -2,13 +2,14 @@
  * `nitrostate status`: shows the role, leader, log positions and revision of each node, with notes on upgrades and
  * faults.
  */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { bftRole, clipped } from '../../api/codec.ts'
 import type { NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
 import { backupNotes } from '../backup-status.ts'
 import { evidenceNotes, operatorNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { followNewVoters } from '../endpoint-update.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
@@ -45,7 +46,7 @@ interface Options {
 }
 
 export function statusCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('status'))
+  return addSharedOptions(declareCommand('status', 'reads'))
     .description('show role, leader, log positions and revision of each node')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .option('--check', 'exit code 5 unless every node answers and is ready')

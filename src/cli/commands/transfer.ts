@@ -1,5 +1,6 @@
 /** `nitrostate transfer [NAME]`: transfers the cluster's leadership to another member. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -10,7 +11,7 @@ Examples:
   nitrostate transfer       # make the member with the most complete log the leader`
 
 export function transferCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('transfer'))
+  return addSharedOptions(declareCommand('transfer', 'changes'))
     .description('make another member the leader; prints its name')
     .argument('[name]', 'name of the new leader (default: the member with the most complete log)')
     .addHelpText('after', examples)

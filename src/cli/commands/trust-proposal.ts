@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { readOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { requireHolders } from '../draw-holders.ts'
 import { askYes } from '../namespace.ts'
@@ -40,7 +41,7 @@ export function proposalCommand(context: CliContext): Command {
 }
 
 function createCommand(context: CliContext): Command {
-  const create = addSharedOptions(new Command('create'))
+  const create = addSharedOptions(declareCommand('create', 'reads'))
     .description('write a proposal to change members, operators, fuel or the key of draws')
     .argument('<file>', 'new file for the proposal')
   for (const option of [...requestOptions(), operatorKeyOption()]) create.addOption(option)
@@ -55,7 +56,7 @@ function createCommand(context: CliContext): Command {
 }
 
 function showCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('show'), ['output'])
+  return addSharedOptions(declareCommand('show', 'standalone'), ['output'])
     .description('say what a proposal changes, and who has signed it')
     .argument('<file...>', copiesHelp)
     .action(async (files: readonly string[], _options: unknown, command: Command) => {
@@ -69,7 +70,7 @@ interface SignFlags {
 }
 
 function signCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('sign'), ['output'])
+  return addSharedOptions(declareCommand('sign', 'standalone'), ['output'])
     .description('say what a proposal changes, and add your signature to its file')
     .argument('<file>', 'file of the proposal')
     .addOption(operatorKeyOption().makeOptionMandatory())
@@ -92,7 +93,7 @@ function signCommand(context: CliContext): Command {
 }
 
 function submitCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('submit'))
+  return addSharedOptions(declareCommand('submit', 'changes'))
     .description('give a proposal with enough signatures to the cluster')
     .argument('<file...>', copiesHelp)
     .option('--force', 'go on even if the key of draws may be lost')

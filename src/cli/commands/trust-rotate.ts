@@ -1,11 +1,12 @@
 /** `nitrostate trust rotate|renew`: replaces the certificate authority and the cluster secret without shutting anybody out. */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { encodeKeyArgs } from '../../../execution/codec.ts'
 import type { Client } from '../../client/index.ts'
 import { RotationCalls, rotationPollMs } from '../../client/rotation.ts'
 import type { RotationStatus } from '../../client/rotation.ts'
 import { pause } from '../../waiting/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { printDone, printRows } from '../output.ts'
 import { addSharedOptions, withClient, withNode, type SharedOptions } from '../shared-options.ts'
@@ -30,7 +31,7 @@ interface RotateFlags {
 type Outstanding = { readonly user: string; readonly reason: string }
 
 export function rotateCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('rotate'))
+  return addSharedOptions(declareCommand('rotate', 'reads'))
     .description('replace the authority and the cluster secret gradually')
     .addOption(new Option('--status', 'list who has not renewed yet').conflicts(['finish', 'force']))
     .option('--finish', 'end the rotation, unless somebody has not renewed yet')
@@ -48,7 +49,7 @@ export function rotateCommand(context: CliContext): Command {
 }
 
 export function renewCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('renew'))
+  return addSharedOptions(declareCommand('renew', 'reads'))
     .description('bring your identity up to date with a rotation of the authority')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async (client, { login, output = 'table', timeoutMs }) => {

@@ -1,11 +1,12 @@
 /** `nitrostate trust verify`: checks a receipt without a connection, and prints what it proves. */
 import { readFile } from 'node:fs/promises'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError, hex, isBytes, isNitroError, messageOf } from '../../../base/index.ts'
 import type { VerifiedReceipt, VerifyReceiptOptions } from '../../proofs/verify-receipt.ts'
 import { homePath } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
 import { bytesMember, textOf } from '../bytes-text.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
@@ -20,7 +21,7 @@ interface VerifyFlags {
 }
 
 export function verifyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('verify'), ['output'])
+  return addSharedOptions(declareCommand('verify', 'standalone'), ['output'])
     .description('check a receipt of a BFT cluster without a connection, and print what it proves')
     .argument('<file>', 'the receipt, as --receipt has saved it')
     .requiredOption('--cluster <id>', 'id of the cluster, from a source that you trust', clusterIdOf)

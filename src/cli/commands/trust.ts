@@ -6,6 +6,7 @@ import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { makeOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { identityOf } from '../identity.ts'
 import { printList } from '../listing.ts'
@@ -49,7 +50,7 @@ export function trustCommand(context: CliContext): Command {
 }
 
 function statusCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('status'))
+  return addSharedOptions(declareCommand('status', 'reads'))
     .description('print for each member whether it has the cluster secret, and how many connections are plain')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin, trust }, { output = 'table', timeoutMs }) => {
@@ -83,7 +84,7 @@ function statusCommand(context: CliContext): Command {
 }
 
 function invitesCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('invites'))
+  return addSharedOptions(declareCommand('invites', 'reads'))
     .description('list invites, ended ones of the last week included')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ trust }, { output = 'table', timeoutMs }) => {
@@ -98,7 +99,7 @@ function invitesCommand(context: CliContext): Command {
 }
 
 function devicesCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('devices'))
+  return addSharedOptions(declareCommand('devices', 'reads'))
     .description('list the devices of a person')
     .argument('<user>', 'name of the user')
     .action((user: string, _options: unknown, command: Command) =>
@@ -120,7 +121,7 @@ function whoamiCommand(context: CliContext): Command {
     readonly identity?: string
     readonly output?: OutputFormat
   }
-  return addSharedOptions(new Command('whoami'), ['output'])
+  return addSharedOptions(declareCommand('whoami', 'standalone'), ['output'])
     .description('print the user and the device of your identity, without asking the cluster')
     .option('--identity <file>', 'read this identity file (env: NITROSTATE_IDENTITY)')
     .action(async (_options: unknown, command: Command) => {
@@ -133,7 +134,7 @@ function whoamiCommand(context: CliContext): Command {
 }
 
 function revokeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('revoke'))
+  return addSharedOptions(declareCommand('revoke', 'changes'))
     .description('revoke what was issued to a user or service, or one invite')
     .argument('<who>', 'name of a user or service, or number of an invite')
     .option('--device <id>', 'only this device of the user, as "trust devices" lists it')
@@ -147,7 +148,7 @@ function revokeCommand(context: CliContext): Command {
 }
 
 function requireCommand(context: CliContext, word: string, isRequired: boolean, description: string): Command {
-  return addSharedOptions(new Command(word))
+  return addSharedOptions(declareCommand(word, 'changes'))
     .description(description)
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ trust }, { output = 'table', timeoutMs }) => {
@@ -159,7 +160,7 @@ function requireCommand(context: CliContext, word: string, isRequired: boolean, 
 }
 
 function operatorKeyCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('operator-key'), ['output'])
+  return addSharedOptions(declareCommand('operator-key', 'standalone'), ['output'])
     .description('make the key of whoever may change the members of a BFT cluster, and print its public half')
     .argument('<file>', 'new file for the key; keep it where no member runs')
     .action(async (file: string, _options: unknown, command: Command) => {

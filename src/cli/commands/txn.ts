@@ -1,7 +1,8 @@
 /** `nitrostate txn`: runs one transaction, read from standard input as text or JSON. */
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { parseJson } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
 import { receiptOption } from '../signing.ts'
@@ -35,7 +36,7 @@ Examples:
   echo '{"if":[{"test":"missing","key":"a"}],"then":[{"op":"del","key":"b"}]}' | nitrostate txn`
 
 export function txnCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('txn'))
+  return addSharedOptions(declareCommand('txn', 'changes'))
     .description('run a transaction, read from standard input as lines or as JSON')
     .addOption(receiptOption())
     .addHelpText('after', examples)

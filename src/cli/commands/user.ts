@@ -4,6 +4,7 @@
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Auth, RequestOptions } from '../../api/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord, type Row } from '../output.ts'
@@ -43,7 +44,7 @@ export function userCommand(context: CliContext): Command {
 }
 
 function addCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('add'))
+  return addSharedOptions(declareCommand('add', 'changes'))
     .description('add a user; asks for the password, or reads it from standard input')
     .argument('<name>', 'name of the user')
     .option('--no-password', "add a user who can't log in with a password")
@@ -56,7 +57,7 @@ function addCommand(context: CliContext): Command {
 }
 
 function passwordCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('passwd'))
+  return addSharedOptions(declareCommand('passwd', 'changes'))
     .description('change the password of a user, who must log in again everywhere')
     .argument('<name>', 'name of the user')
     .action(async (name: string, _options: unknown, command: Command) => {
@@ -80,7 +81,7 @@ function noPasswordError(name: string): NitroError {
 }
 
 function getCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('get'))
+  return addSharedOptions(declareCommand('get', 'reads'))
     .description('print the roles of a user')
     .argument('<name>', 'name of the user')
     .action((name: string, _options: unknown, command: Command) =>
@@ -92,7 +93,7 @@ function getCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list all users')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
@@ -108,7 +109,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function roleCommand(context: CliContext, word: string, description: string, past: 'granted' | 'revoked'): Command {
-  return addSharedOptions(new Command(word))
+  return addSharedOptions(declareCommand(word, 'changes'))
     .description(description)
     .argument('<name>', 'name of the user')
     .argument('<role>', 'name of the role')
@@ -127,7 +128,7 @@ function nameCommand(
   run: (auth: Auth, name: string, options: RequestOptions) => Promise<void>,
   past: string,
 ): Command {
-  return addSharedOptions(new Command(word))
+  return addSharedOptions(declareCommand(word, 'changes'))
     .description(description)
     .argument('<name>', 'name of the user')
     .action((name: string, _options: unknown, command: Command) =>

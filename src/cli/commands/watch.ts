@@ -1,11 +1,12 @@
 /**
  * `nitrostate watch [KEY] [-- COMMAND...]`: prints the events of keys as they happen, or runs a command for each event.
  */
-import { Command, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { WatchBatch, WatchEvent, WatchEventType, WatchOptions } from '../../api/index.ts'
 import { duration, integer, oneOf } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
+import { declareCommand } from '../command-effect.ts'
 import type { CommandLine } from '../command-table.ts'
 import { note, type CliContext } from '../context.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
@@ -45,7 +46,7 @@ Examples:
   nitrostate watch --prefix config/ --resume seen -- ./reload.sh    # run a script for each event`
 
 export function watchCommand(context: CliContext, { childWords }: CommandLine): Command {
-  const command = addSharedOptions(new Command('watch'))
+  const command = addSharedOptions(declareCommand('watch', 'reads'))
     .description('print changes of keys as they happen, or run a command for each')
     .usage('[options] [key] [-- command...]')
     .argument('[key]', 'key to watch')

@@ -15,12 +15,13 @@ import type { Settings, SettingsChange } from '../../../platform/service/index.t
 import { json, withoutSecrets } from '../../../platform/service/tools.ts'
 import { withApp, type AppScope } from '../../app.ts'
 import { integer } from '../../arguments.ts'
+import { declareCommand, type Effect } from '../../command-effect.ts'
 import { note, readText, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
 import { printJson } from '../../json-output.ts'
 import { largeIntegersOption } from '../../large-integers.ts'
 import { Measure } from '../../measures.ts'
-import { announce, addNamespaceOptions, addServiceArgument } from '../../namespace.ts'
+import { addNamespaceOptions, addServiceArgument } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
 import { readPassword } from '../../password.ts'
 import { namespacesWith } from '../../run/namespace-search.ts'
@@ -51,11 +52,11 @@ export function configCommand(context: CliContext): Command {
     .addCommand(rollbackCommand(context))
 }
 
-const subcommand = (name: string, description: string): Command =>
-  addServiceArgument(addNamespaceOptions(new Command(name)), '<service>', String).description(description)
+const subcommand = (name: string, effect: Effect, description: string): Command =>
+  addServiceArgument(addNamespaceOptions(declareCommand(name, effect)), '<service>', String).description(description)
 
 function getCommand(context: CliContext): Command {
-  return subcommand('get', 'print a setting, or all; exit code 3 if there is none')
+  return subcommand('get', 'reads', 'print a setting, or all; exit code 3 if there is none')
     .argument('[path]', 'such as db.url; a secret is printed only if this is its own path')
     .action((service: string, path: string | undefined, _options: unknown, command: Command) =>
       withApp(context, command, async (scope) => {
@@ -98,7 +99,7 @@ function missing({ namespace }: AppScope, service: string, path: string | undefi
 }
 
 function setCommand(context: CliContext): Command {
-  return subcommand('set', 'write a setting; prints the new version')
+  return subcommand('set', 'changes', 'write a setting; prints the new version')
     .argument('<path>', 'such as db.url')
     .argument('[value]', 'JSON, or else a text; if it is missing or "-", standard input')
     .option('--secret', 'encrypt it; it is a text unless --json is given')
@@ -106,7 +107,6 @@ function setCommand(context: CliContext): Command {
     .option('--json', 'the value must be JSON')
     .addOption(largeIntegersOption())
     .action(async (service: string, path: string, given: string | undefined, flags: SetFlags, command: Command) => {
-      await announce(context, command)
       const typed = given === undefined || given === '-' ? await readValue(context, flags) : given
       const value = valueOf(typed, flags, largeIntegersOf(flags.largeIntegers, context.environment))
       await change(context, command, service, (settings, { timeoutMs }) =>
@@ -150,7 +150,7 @@ function valueOf(given: string, flags: SetFlags, largeIntegers: LargeIntegers): 
 }
 
 function deleteCommand(context: CliContext): Command {
-  return subcommand('delete', 'delete a setting with all below it; prints the new version')
+  return subcommand('delete', 'changes', 'delete a setting with all below it; prints the new version')
     .argument('<path>', 'such as db.url')
     .action((service: string, path: string, _options: unknown, command: Command) =>
       change(context, command, service, async (settings, scope) => {
@@ -163,7 +163,7 @@ function deleteCommand(context: CliContext): Command {
 }
 
 function versionsCommand(context: CliContext): Command {
-  return subcommand('versions', 'list the last 100 versions of the settings, newest first').action(
+  return subcommand('versions', 'reads', 'list the last 100 versions of the settings, newest first').action(
     (service: string, _options: unknown, command: Command) =>
       withApp(context, command, async (scope) => {
         const versions = await scope.app.settings(service).versions({ timeoutMs: scope.timeoutMs })
@@ -179,7 +179,7 @@ function versionsCommand(context: CliContext): Command {
 }
 
 function rollbackCommand(context: CliContext): Command {
-  return subcommand('rollback', 'write the settings as they were at a version; prints the new version')
+  return subcommand('rollback', 'changes', 'write the settings as they were at a version; prints the new version')
     .addArgument(new Argument('<version>', 'one of those that "versions" lists').argParser(integer(1)))
     .action((service: string, version: number, _options: unknown, command: Command) =>
       change(context, command, service, (settings, { timeoutMs }) => settings.rollback(version, { timeoutMs })),
@@ -192,7 +192,6 @@ async function change(
   service: string,
   make: (settings: Settings, scope: AppScope) => Promise<SettingsChange>,
 ): Promise<void> {
-  await announce(context, command)
   await withApp(context, command, async (scope) => {
     const { version } = await make(scope.app.settings(service), scope)
     await printRecord(context, scope.output ?? 'table', { version }, 'version')

@@ -13,13 +13,13 @@ import {
   unplacedServices,
 } from '../../../platform/runner/deploy/index.ts'
 import { homePath } from '../../../server/index.ts'
+import { declareCommand } from '../../command-effect.ts'
 import { restoredBackupHint } from '../../hints.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
 import { printList } from '../../listing.ts'
 import { Measure, mebibyte } from '../../measures.ts'
-import { announce } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
 import { withDeployScope } from '../../run/scope.ts'
 import { sharedOptions, addSharedOptions } from '../../shared-options.ts'
@@ -31,7 +31,7 @@ export function hostCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list the hosts')
     .action((_flags: unknown, command: Command) =>
       withDeployScope(context, command, async (scope) => {
@@ -58,12 +58,11 @@ function listCommand(context: CliContext): Command {
 }
 
 function drainCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('drain'))
+  return addSharedOptions(declareCommand('drain', 'changes'))
     .description('move all instances off a host, and place none there until it is resumed')
     .argument('<name>', 'name of the host')
     .option('--no-wait', 'do not wait until the host is empty')
     .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
-      await announce(context, command)
       await withDeployScope(context, command, async (scope) => {
         const ran = await drain(scope, name)
         if (wait) await waitUntilDrained(scope, name, ran)
@@ -77,11 +76,10 @@ function drainCommand(context: CliContext): Command {
 }
 
 function resumeCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('resume'))
+  return addSharedOptions(declareCommand('resume', 'changes'))
     .description('let a drained host run services again, and a restored backup start its services')
     .argument('[name]', 'name of the host')
     .action(async (name: string | undefined, _flags: unknown, command: Command) => {
-      await announce(context, command)
       await withDeployScope(context, command, async (scope) => {
         if (name !== undefined) await resume(scope, name)
         const restored = await resumeAfterRestore(scope)
@@ -96,7 +94,7 @@ function resumeCommand(context: CliContext): Command {
 }
 
 function endCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('end'), ['output'])
+  return addSharedOptions(declareCommand('end', 'standalone'), ['output'])
     .description('end the services that a stopped server or runner has left on this machine; needs no cluster')
     .argument('<dir>', 'its data directory')
     .action(async (dir: string, _flags: unknown, command: Command) => {

@@ -1,6 +1,7 @@
 /** `nitrostate service manifest` and `service build`: run a service without a runner. Neither needs a cluster. */
-import { Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { homePath } from '../../../server/index.ts'
+import { declareCommand } from '../../command-effect.ts'
 import type { CliContext } from '../../context.ts'
 import type { ManifestFlags } from '../../manifest/write.ts'
 import { namespaceName, serviceNameParser } from '../../namespace.ts'
@@ -19,7 +20,7 @@ Examples:
   nitrostate service build . /opt/shop    # then /opt/shop/start runs the service`
 
 export function manifestCommand(context: CliContext): Command {
-  const command = new Command('manifest')
+  const command = declareCommand('manifest', 'standalone')
   return command
     .description('write a Dockerfile, and the files that run a service in Kubernetes')
     .argument('[folder]', 'the folder of the service (default: this folder)')
@@ -45,7 +46,7 @@ export function manifestCommand(context: CliContext): Command {
 }
 
 export function buildCommand(context: CliContext): Command {
-  return new Command('build')
+  return declareCommand('build', 'standalone')
     .description('install and build a copy of a service as a runner does, for an image')
     .argument('<folder>', 'the folder of the service')
     .argument('<target>', 'a new or empty folder, which gets the code and the script "start"')

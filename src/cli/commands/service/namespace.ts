@@ -5,8 +5,9 @@ import { Command } from 'commander'
 import { isNitroError } from '../../../../base/index.ts'
 import { wantedPrefix } from '../../../platform/runner/codec.ts'
 import { addNamespace, developerRole, readNamespaces, removeNamespace } from '../../../platform/runner/deploy/index.ts'
+import { declareCommand } from '../../command-effect.ts'
 import type { CliContext } from '../../context.ts'
-import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
+import { confirm, namespaceName, yesOption } from '../../namespace.ts'
 import { printDone, printRows } from '../../output.ts'
 import { withDeployScope } from '../../run/scope.ts'
 import { addSharedOptions } from '../../shared-options.ts'
@@ -18,11 +19,10 @@ export function namespaceCommand(context: CliContext): Command {
 }
 
 function add(context: CliContext): Command {
-  return addSharedOptions(new Command('add'))
+  return addSharedOptions(declareCommand('add', 'changes'))
     .description('make a namespace, and the role NAME/developer for those who run services in it')
     .argument('<name>', 'name of the namespace', namespaceName)
     .action(async (name: string, _flags: unknown, command: Command) => {
-      await announce(context, command)
       await withDeployScope(context, command, async (scope) => {
         await addNamespace(scope, name)
         const invite = `${context.invocation} invite --user NAME --role ${developerRole(name)}`
@@ -33,7 +33,7 @@ function add(context: CliContext): Command {
 }
 
 function list(context: CliContext): Command {
-  return addSharedOptions(new Command('list'))
+  return addSharedOptions(declareCommand('list', 'reads'))
     .description('list the namespaces, with the number of their services where you may see it')
     .action((_flags: unknown, command: Command) =>
       withDeployScope(context, command, async (scope) => {
@@ -51,12 +51,11 @@ function list(context: CliContext): Command {
 }
 
 function remove(context: CliContext): Command {
-  return addSharedOptions(new Command('remove'))
+  return addSharedOptions(declareCommand('remove', 'changes'))
     .description('remove a namespace without services, and its role; settings and data stay')
     .argument('<name>', 'name of the namespace', namespaceName)
     .addOption(yesOption())
     .action(async (name: string, _flags: unknown, command: Command) => {
-      await announce(context, command)
       await confirm(context, command, `Remove the namespace ${name}?`)
       await withDeployScope(context, command, async (scope) => {
         await removeNamespace(scope, name)

@@ -1,8 +1,9 @@
 /**
  * `nitrostate service runner`: runs the service instances that are assigned to this machine, until a signal stops it.
  */
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { endpoint, endpointList } from '../../arguments.ts'
+import { declareCommand } from '../../command-effect.ts'
 import type { CliContext } from '../../context.ts'
 import { bytesOf } from '../../../server/index.ts'
 import { mebibyte } from '../../measures.ts'
@@ -45,7 +46,7 @@ export function runnerCommand(context: CliContext): Command {
     ...processOptions(),
     new Option('--end-services', 'end the services when the runner stops, as "dev" does'),
   ]
-  const command = new Command('runner').description(
+  const command = declareCommand('runner', 'standalone').description(
     'run the services that are placed on this machine, until SIGTERM or Ctrl-C',
   )
   for (const one of options) command.addOption(one)

@@ -6,12 +6,13 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { age, integer, size } from '../../arguments.ts'
 import { untilInterrupted, withApp } from '../../app.ts'
 import { escapeText } from '../../bytes-text.ts'
+import { declareCommand, type Effect } from '../../command-effect.ts'
 import type { CliContext } from '../../context.ts'
 import { hintLine } from '../../failure.ts'
 import { printEach } from '../../json-output.ts'
 import { printList } from '../../listing.ts'
 import { Measure } from '../../measures.ts'
-import { announce, addNamespaceOptions, confirm, yesOption } from '../../namespace.ts'
+import { addNamespaceOptions, confirm, yesOption } from '../../namespace.ts'
 import { printDone, printRecord } from '../../output.ts'
 import { eventsOf, groupsOf, otherNamespaces, removeStream, retry, setStream } from '../../streams.ts'
 import type { ReadFlags, Retention } from '../../streams.ts'
@@ -40,11 +41,11 @@ export function streamCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
 }
 
-const subcommand = (name: string, description: string): Command =>
-  addNamespaceOptions(new Command(name)).description(description).argument('<stream>', 'name of the stream')
+const subcommand = (name: string, effect: Effect, description: string): Command =>
+  addNamespaceOptions(declareCommand(name, effect)).description(description).argument('<stream>', 'name of the stream')
 
 function listCommand(context: CliContext): Command {
-  return addNamespaceOptions(new Command('list'))
+  return addNamespaceOptions(declareCommand('list', 'reads'))
     .description('list the streams of the namespace')
     .action((_options: unknown, command: Command) =>
       withApp(context, command, async (scope) => {
@@ -73,7 +74,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function readCommand(context: CliContext): Command {
-  return subcommand('read', 'print the events of a stream as JSON, one on each line')
+  return subcommand('read', 'reads', 'print the events of a stream as JSON, one on each line')
     .addOption(
       new Option(
         '--from <start>',
@@ -92,7 +93,7 @@ function readCommand(context: CliContext): Command {
 }
 
 function groupsCommand(context: CliContext): Command {
-  return subcommand('groups', 'list the groups of a stream: how far they are, and their dead letters').action(
+  return subcommand('groups', 'reads', 'list the groups of a stream: how far they are, and their dead letters').action(
     (name: string, _options: unknown, command: Command) =>
       withApp(context, command, async (scope) => {
         const rows = await groupsOf(scope, name)
@@ -102,11 +103,10 @@ function groupsCommand(context: CliContext): Command {
 }
 
 function retryCommand(context: CliContext): Command {
-  return subcommand('retry', 'append the dead letters of a group to the stream again, each once')
+  return subcommand('retry', 'changes', 'append the dead letters of a group to the stream again, each once')
     .argument('<group>', 'name of the group')
     .option('--all-groups', 'do it although other groups get the events a second time')
     .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
-      await announce(context, command)
       await withApp(context, command, async (scope) => {
         const retried = await retry(scope, name, group, allGroups === true)
         await printRecord(context, scope.output ?? 'table', { retried }, 'retried')
@@ -115,7 +115,7 @@ function retryCommand(context: CliContext): Command {
 }
 
 function rewindCommand(context: CliContext): Command {
-  return subcommand('rewind', 'move a group to another event, also while its consumers run')
+  return subcommand('rewind', 'changes', 'move a group to another event, also while its consumers run')
     .argument('<group>', 'name of the group')
     .addOption(
       new Option('--to <start>', 'earliest, latest, a sequence, or a time such as 2026-01-31T12:00Z')
@@ -123,7 +123,6 @@ function rewindCommand(context: CliContext): Command {
         .makeOptionMandatory(),
     )
     .action(async (name: string, group: string, { to }: { readonly to: Start }, command: Command) => {
-      await announce(context, command)
       await withApp(context, command, async ({ app, output = 'table', timeoutMs }) => {
         await printRecord(context, output, await app.stream(name).rewind(group, to, { timeoutMs }), 'position')
       })
@@ -131,12 +130,11 @@ function rewindCommand(context: CliContext): Command {
 }
 
 function setCommand(context: CliContext): Command {
-  return subcommand('set', 'set the retention of a stream, or create one; prints its settings')
+  return subcommand('set', 'changes', 'set the retention of a stream, or create one; prints its settings')
     .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
     .addOption(new Option('--retain-size <size>', 'how much stays, such as 500K, 64M or 1G').argParser(size))
     .addOption(new Option('--retain-time <time>', 'how long events stay, such as 30m, 12h or 7d').argParser(age))
     .action(async (name: string, retention: Retention, command: Command) => {
-      await announce(context, command)
       await withApp(context, command, async (scope) => {
         const { partitions, retainBytes, retainMs } = await setStream(scope, name, retention)
         const row = { partitions, retainBytes: Measure.size(retainBytes), retainMs: Measure.time(retainMs) }
@@ -146,12 +144,11 @@ function setCommand(context: CliContext): Command {
 }
 
 function removeCommand(context: CliContext): Command {
-  return subcommand('remove', 'remove a stream with its events and groups, or one group')
+  return subcommand('remove', 'changes', 'remove a stream with its events and groups, or one group')
     .option('--group <name>', 'remove only this group')
     .addOption(yesOption())
     .action(async (name: string, { group }: { readonly group?: string }, command: Command) => {
       const what = escapeText(group === undefined ? `the stream ${name}` : `the group ${group} of ${name}`)
-      await announce(context, command)
       await confirm(context, command, `Remove ${what}?`)
       await withApp(context, command, async (scope) => {
         await removeStream(scope, name, group)
