@@ -47,6 +47,22 @@ test('outside local, commands that change something say where, and others do not
   expect((await run('range --count')).err).toBe('')
 })
 
+test.each([
+  ['trust rotate', 1],
+  ['trust rotate --finish', 1],
+  ['trust rotate --status', 0],
+  ['trust renew', 1],
+  ['member fuel 500M', 1],
+  ['member fuel', 0],
+  ['lease keep 7 --once', 1],
+  ['service stop mailer', 1],
+  ['service update mailer --restart', 1],
+  ['service config set mailer a 1', 1],
+])('outside local, "%s" names its environment %i times', async (line, times) => {
+  await useProd()
+  expect((await run(line)).err.match(/^prod\/shop:$/gm) ?? []).toHaveLength(times)
+})
+
 test('outside local, a removal is asked for, and only yes goes on', async () => {
   const store = new FakeStore()
   const wanted = { release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }

@@ -53,7 +53,7 @@ function grantCommand(context: CliContext): Command {
 }
 
 function keepCommand(context: CliContext): Command {
-  return addSharedOptions(declareCommand('keep', 'reads'))
+  return addSharedOptions(declareCommand('keep', 'changes'))
     .description('keep a lease alive until Ctrl-C; exit code 4 if it is lost')
     .addArgument(idArgument())
     .option('--once', 'renew the lease only once')

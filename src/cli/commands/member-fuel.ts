@@ -10,6 +10,7 @@ import { countOf, unlimited } from '../cluster-settings.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { percent } from '../measures.ts'
+import { announce } from '../namespace.ts'
 import { printRecord, printRows, type OutputFormat } from '../output.ts'
 import { historyIn, propose, signedWith } from '../proposals/proposal.ts'
 import { submit } from '../proposals/submit.ts'
@@ -17,12 +18,13 @@ import { addSharedOptions, withClient } from '../shared-options.ts'
 import { operatorKeyOption } from '../signed-membership.ts'
 
 export function fuelCommand(context: CliContext): Command {
-  return addSharedOptions(declareCommand('fuel', 'reads'))
+  return addSharedOptions(declareCommand('fuel', 'may change'))
     .description('with BFT: show or set how much work each member may cause')
     .argument('[rate]', `fuel per second and member, such as 500M; "default" or "${unlimited}"`)
     .addOption(operatorKeyOption())
-    .action((typed: string | undefined, { operatorKey }: { readonly operatorKey?: string }, command: Command) => {
+    .action(async (typed: string | undefined, { operatorKey }: { readonly operatorKey?: string }, command: Command) => {
       const rate = typed === undefined ? undefined : readRate(typed)
+      if (rate !== undefined) await announce(context, command)
       return withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
         const report = await admin.fuel({ timeoutMs })
         if (report.members.length === 0)

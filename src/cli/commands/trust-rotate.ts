@@ -8,6 +8,7 @@ import type { RotationStatus } from '../../client/rotation.ts'
 import { pause } from '../../waiting/index.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
+import { announce } from '../namespace.ts'
 import { printDone, printRows } from '../output.ts'
 import { addSharedOptions, withClient, withNode, type SharedOptions } from '../shared-options.ts'
 
@@ -31,14 +32,15 @@ interface RotateFlags {
 type Outstanding = { readonly user: string; readonly reason: string }
 
 export function rotateCommand(context: CliContext): Command {
-  return addSharedOptions(declareCommand('rotate', 'reads'))
+  return addSharedOptions(declareCommand('rotate', 'may change'))
     .description('replace the authority and the cluster secret gradually')
     .addOption(new Option('--status', 'list who has not renewed yet').conflicts(['finish', 'force']))
     .option('--finish', 'end the rotation, unless somebody has not renewed yet')
     .option('--force', 'with --finish: shut out whoever has not renewed')
     .addHelpText('after', examples)
-    .action(({ status, finish, force }: RotateFlags, command: Command) => {
+    .action(async ({ status, finish, force }: RotateFlags, command: Command) => {
       if (force === true && finish !== true) throw new NitroError('InvalidArgument', '--force goes with --finish')
+      if (status !== true) await announce(context, command)
       return withClient(context, command, (client, shared) => {
         if (status === true) return printStatus(context, client, shared)
         return finish === true
@@ -49,7 +51,7 @@ export function rotateCommand(context: CliContext): Command {
 }
 
 export function renewCommand(context: CliContext): Command {
-  return addSharedOptions(declareCommand('renew', 'reads'))
+  return addSharedOptions(declareCommand('renew', 'changes'))
     .description('bring your identity up to date with a rotation of the authority')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async (client, { login, output = 'table', timeoutMs }) => {
