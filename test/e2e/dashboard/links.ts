@@ -36,7 +36,7 @@ export interface Port {
 export async function dashboardOn(commands: RunnerFixture, args: readonly string[] = []): Promise<Port> {
   const free = ['--listen', '--dashboard-listen', '--metrics-listen'].flatMap((flag) => [flag, '127.0.0.1:0'])
   const daemon = commands.start('links', ['gateway', 'http', '--exit-with-parent', ...free, ...args])
-  const [line] = await daemon.wrote(/^.*"msg":"listening".*$/m)
+  const line = await daemon.wrote(/^.*"msg":"listening".*$/m)
   const { dashboard, metrics } = JSON.parse(line)
   return { daemon, address: dashboard, metrics }
 }

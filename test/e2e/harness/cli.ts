@@ -1,6 +1,6 @@
 /** Runs the built `nitrostate` command as a child process for end-to-end tests. */
-import { spawn } from 'node:child_process'
 import { mainPath } from './run.ts'
+import { TestProcess } from './test-process.ts'
 
 /** The exit code and output of a command. */
 export interface CliRun {
@@ -10,25 +10,16 @@ export interface CliRun {
 }
 
 /** Runs `nitrostate ARGS`, of this build or of another, and resolves when it exits. It is killed after two minutes. */
-export function nitrostate(
+export async function nitrostate(
   args: readonly string[],
   input = '',
   main = mainPath,
   environment: Readonly<Record<string, string>> = {},
 ): Promise<CliRun> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [main, ...args], {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      timeout: 120_000,
-      env: { ...process.env, ...environment },
-    })
-    let out = ''
-    let err = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text))
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text))
-    child.once('error', reject)
-    child.once('close', (code) => resolve({ code, out, err }))
-    child.stdin.on('error', () => {})
-    child.stdin.end(input)
-  })
+  const options = { environment: { ...process.env, ...environment }, timeoutMs: 120_000 }
+  const child = new TestProcess(process.execPath, [main, ...args], options)
+  child.input(input)
+  const { code, signal } = await child.ended
+  if (code === null && signal === null) throw new Error(child.err)
+  return { code, out: child.out, err: child.err }
 }

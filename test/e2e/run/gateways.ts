@@ -24,7 +24,7 @@ export async function gatewayOn(fixture: RunnerFixture, args: readonly string[] 
     '--exit-with-parent',
     ...args,
   ])
-  const [line] = await daemon.wrote(/^.*"msg":"listening".*$/m)
+  const line = await daemon.wrote(/^.*"msg":"listening".*$/m)
   const { address, metrics = '' } = JSON.parse(line)
   return { daemon, address, metrics }
 }
