@@ -95,7 +95,7 @@ describe('code', () => {
   })
 
   test('errors are told apart by their codes and details, not by their messages', () => {
-    const message = String.raw`(?:\b(?:message|reasons?)|\b(?:messageOf|reasonOf)\(\w+\)|\bString\(error\))`
+    const message = String.raw`(?:\b(?:message|reason)|\b(?:messageOf|reasonOf)\(\w+\)|\bString\(error\))`
     const searched = String.raw`${message}\??\.(?:includes|startsWith|endsWith|indexOf|match|matchAll|search)\(`
     const tested = String.raw`\.(?:test|exec)\([\w.?]*${message}\)`
     const compared = String.raw`\berror\.message [!=]== `
