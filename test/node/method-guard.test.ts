@@ -1,5 +1,5 @@
 /** The nondeterministic APIs that the real method guard blocks while a program's method runs. */
-import { execFileSync } from 'node:child_process'
+import childProcess, { execFileSync } from 'node:child_process'
 import crypto from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
@@ -24,7 +24,7 @@ const run = (method: Method, guard = methodGuard, flags = flagsUpTo(10)): Uint8A
 const RealDate = Date
 const mark = performance.mark('before')
 /** These are blocked in the mode that runs every method twice. */
-const rarelyMeant = /^(?:fs|os|Event|PerformanceEntry)\.|cwd|cpuUsage|mark|timeOrigin/
+const rarelyMeant = /^(?:fs|os|child_process|Event|File|PerformanceEntry)\.|uptime|toJSON|cwd|cpuUsage|mark|timeOrigin/
 
 /** Clocks that only the newest releases of Node have. */
 const { Temporal } = globalThis as { Temporal?: { readonly Now: Readonly<Record<string, () => unknown>> } }
@@ -60,6 +60,15 @@ describe('without flag 11, a method can not use', () => {
     ['fs.readFileSync', () => fs.readFileSync('/dev/null')],
     ['fs.existsSync', () => fs.existsSync('/dev/null')],
     ['process.cwd', () => process.cwd()],
+    ['process.uptime', () => process.uptime()],
+    ['performance.toJSON', () => performance.toJSON()],
+    ['File.lastModified', () => new File([], 'f', { lastModified: 0 }).lastModified],
+    ['fs.openSync', () => fs.openSync('/dev/null', 'r')],
+    ['fs.writeFileSync', () => fs.writeFileSync('/dev/null', '')],
+    ['fs.statSync', () => fs.statSync('/dev/null')],
+    ['fs.readdirSync', () => fs.readdirSync('.')],
+    ['child_process.execSync', () => childProcess.execSync('true')],
+    ['child_process.spawnSync', () => childProcess.spawnSync('true')],
   ])('%s: %s', (what, use) => {
     const guard = rarelyMeant.test(what) ? strictMethodGuard : methodGuard
     const result = run((tx) => {
@@ -266,7 +275,9 @@ test('this release of Node offers nothing to methods that was not looked at', ()
     const known = new Set([...(runtimeNames[holder] ?? '').split(/\s+/), ...usual, ...plain])
     return names.filter((name) => !known.has(name) && !name.startsWith('_')).map((name) => `${holder}.${name}`)
   })
-  expect(fresh, 'a clock or chance? close it in src/node/containment/guards/; then add it to runtime-names.ts').toEqual([])
+  expect(fresh, 'a clock or chance? close it in src/node/containment/guards/; then add it to runtime-names.ts').toEqual(
+    [],
+  )
 })
 
 test('a mistaken option is refused inside a method, whether or not the process has warned of it', () => {
