@@ -34,7 +34,7 @@ export class InitialSettings {
     if (Object.keys(wanted).length === 0) return
     this.firstAttempt = this.attempt().then((isDone) => {
       this.firstAttempt = undefined
-      if (!isDone) this.retry()
+      if (!isDone && !replica.ended) this.retry()
     })
   }
 
@@ -50,8 +50,7 @@ export class InitialSettings {
     const untilChange = (): Wait => ({ ms: retryMs, wakeOn: replica.nextChange() })
     new TaskLoop(replica.ports.scheduler, {
       firstWait: untilChange(),
-      step: async () => (hasFlag() && (await this.attempt()) ? 'done' : untilChange()),
-      hasEnded: () => replica.ended,
+      step: async () => ((hasFlag() && (await this.attempt())) || replica.ended ? 'done' : untilChange()),
     }).start()
   }
 

@@ -17,7 +17,7 @@ export interface Task {
   readonly step: () => Promise<NextStep>
   /** Takes the error of a step, and returns how long to back off. Without it, an error rejects {@link TaskLoop.idle}. */
   readonly failed?: (error: unknown) => Wait
-  /** Once this is true, no further wait or step begins. Unlike `stop`, it ends no wait. */
+  /** Once this is true, no further step begins. Unlike `stop`, it ends no wait. */
   readonly hasEnded?: () => boolean
 }
 
@@ -52,17 +52,13 @@ export class TaskLoop {
     this.stopping.abort(reason)
   }
 
-  private hasEnded(): boolean {
-    return this.signal.aborted || this.task.hasEnded?.() === true
-  }
-
   private async run(): Promise<void> {
-    const { failed, firstWait, step } = this.task
+    const { failed, firstWait, hasEnded, step } = this.task
     this.isRunning = true
     let next: NextStep | undefined = firstWait
-    while (next !== 'done' && !this.hasEnded()) {
+    while (next !== 'done') {
       if (next !== undefined) await this.wait(next)
-      if (this.hasEnded()) break
+      if (this.signal.aborted || hasEnded?.() === true) break
       this.isRequested = false
       try {
         next = await step()

@@ -52,7 +52,7 @@ test('a step that fails is repeated after the backoff, until the task has ended'
     hasEnded: () => steps.length === 3,
   })
   await time.until(loop.idle)
-  expect([steps, time.monotonicMs()]).toEqual([[0, 10, 30], 30])
+  expect([steps, time.monotonicMs()]).toEqual([[0, 10, 30], 60])
 })
 
 test('an error that the task does not take is not swallowed', async () => {
