@@ -1,11 +1,12 @@
 /** `nitrostate snapshot copy-to-etcd URL`: moves the keys and leases of a cluster into an empty etcd. */
 import { readFile } from 'node:fs/promises'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { NitroError, decodeInput, isNitroError, messageOf } from '../../../base/index.ts'
 import { auditStream } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { CopyOptions } from '../../platform/gateway/etcd/copy/copy.ts'
 import { homePath, shellLine } from '../../server/index.ts'
+import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
@@ -30,7 +31,7 @@ Examples:
   nitrostate snapshot copy-to-etcd http://127.0.0.1:2379`
 
 export function copyToEtcdCommand(context: CliContext): Command {
-  return addSharedOptions(new Command('copy-to-etcd'))
+  return addSharedOptions(declareCommand('copy-to-etcd', 'reads'))
     .description('copy all keys and leases into an empty etcd')
     .argument('<url>', 'client URL of one member of etcd')
     .option('--etcd-cacert <file>', "authority of etcd's certificate, PEM", homePath)
@@ -113,7 +114,7 @@ function etcdctlFor(url: string, { etcdCacert: cacert, etcdCert: cert, etcdKey: 
 /** `etcdctl` is given once the copy has begun. */
 function explain(error: unknown, etcdctl: string | undefined): never {
   if (!isNitroError(error)) throw error
-  const { neededRevision } = error.details
+  const { isEtcdUnreachable, neededRevision } = error.details
   if (etcdctl !== undefined) {
     const steps = [`empty etcd with "${etcdctl} del --from-key ''"`]
     if (error.message.includes('space exceeded'))
@@ -126,7 +127,7 @@ function explain(error: unknown, etcdctl: string | undefined): never {
     const other = 'or give --allow-older-revisions, and restart all clients afterwards'
     throw withHint(error, `save a snapshot of the empty etcd, and make its members anew with "${restore}"; ${other}`)
   }
-  if (!error.message.startsWith('no answer from etcd')) throw error
+  if (isEtcdUnreachable !== true) throw error
   throw withHint(
     error,
     "check etcd's client URL with its scheme, and for https --etcd-cacert, --etcd-cert and --etcd-key",
