@@ -32,6 +32,7 @@ export const slow = [
   'test/node/watch.test.ts',
   'test/node/auth/{auth,client,compliance,oidc}.test.ts',
   'test/node/backups/schedule.test.ts',
+  'test/node/calls/*.test.ts',
   'test/node/health/{catch-up,stalls}.test.ts',
   'test/node/moving/{bft,raft}.test.ts',
   'test/node/recovery/{command,survivors}.test.ts',
