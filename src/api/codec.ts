@@ -16,3 +16,4 @@ export {
 } from './bft-status.ts'
 export { checkedStatus, checkedWatches, clipped } from './report-shapes.ts'
 export { inviteRequestOf, isStandingInvite } from './invite-request.ts'
+export { deviceInfoOf } from './device-info.ts'

@@ -1,5 +1,5 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
-import { NitroError, messageOf, systemAsyncContext, untraced } from '../../base/index.ts'
+import { Fields, NitroError, messageOf, systemAsyncContext, untraced } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { requestRules } from '../api/codec.ts'
@@ -24,19 +24,25 @@ import {
   createDraws,
   createLeases,
   createPrograms,
+  createSettingsAdmin,
   createStreams,
   tracedEngine,
 } from '../store/index.ts'
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
+import { createDeployments } from '../store/deployments.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { inTime, atMost } from '../waiting/index.ts'
-import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
-import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
-import { createAdmin } from './admin.ts'
+import {
+  CommandSession,
+  QueryRetrier,
+  WatchSession,
+  createAuth,
+  createClusterAdmin,
+  createTrust,
+} from '../wire/index.ts'
+import type { CallParams, CallSender, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
 import type { Agreement } from './agree/agree.ts'
-import { createAuth } from './auth.ts'
-import type { UserCalls } from './auth.ts'
 import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
@@ -50,7 +56,6 @@ import { RotationPoller } from './login/rotation-poller.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream, silenceMs } from './stream.ts'
-import { authorityOf, createTrust } from './trust.ts'
 import type { Verifier } from './verify/verifier.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
@@ -251,20 +256,28 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.documents = new LazyDocuments(engine, documentsPorts, platform.loadDocuments)
     this.store = new EngineStore(traced, common, this.documents)
     this.leases = createLeases(this.engine, settings.ports.scheduler)
-    const calls: UserCalls = {
+    const calls: CallSender = {
       read: (method, params, options) =>
         this.asUser('read', options, (given) => this.calls.read(method, params, given)),
       change: (method, params, options) =>
         this.asUser('change', options, (given) => this.calls.change(method, params, given)),
+      stream: (...args) => this.stream(...args),
     }
     const byCalls = { auth: createAuth(calls), trust: createTrust(calls) }
-    const management = verifier?.management(engine, byCalls, (options) =>
-      authorityOf(settings.identity, calls, options),
-    )
+    const management = verifier?.management(engine, byCalls, (options) => authorityOf(settings, calls, options))
     this.auth = (management ?? byCalls).auth
     this.trust = (management ?? byCalls).trust
     this.identity = settings.identity && clientIdentity(settings.identity)
-    this.admin = createAdmin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
+    const adminCalls: CallSender = {
+      ...calls,
+      read: (...args) => this.calls.read(...args),
+      change: (...args) => this.calls.change(...args),
+    }
+    this.admin = {
+      ...createDeployments(engine, common),
+      ...createSettingsAdmin(engine),
+      ...createClusterAdmin(adminCalls),
+    }
     this.streams = createStreams(engine)
     this.draws = createDraws(engine, common)
     this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
@@ -452,6 +465,13 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
+}
+
+/** The id of the cluster's authority, for an invite; empty if there is none. Only an identity knows it without asking. */
+async function authorityOf({ identity }: ClientSettings, calls: CallSender, options: RequestOptions): Promise<string> {
+  return (
+    identity?.trust ?? new Fields(await calls.read('trust.authorities', {}, options), "the node's answer").text('trust')
+  )
 }
 
 /** Sends requests over the current connection. Without one every request fails at once, and was certainly not executed. */

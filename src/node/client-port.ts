@@ -14,6 +14,7 @@ import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { pause } from '../waiting/index.ts'
 import {
+  callRow,
   decodeCall,
   encodeLeaderHint,
   encodeReply,
@@ -23,22 +24,21 @@ import {
   frameKinds,
   readsErrorMessages,
 } from '../wire/index.ts'
-import type { Call, CallParams, CallValue } from '../wire/index.ts'
-import { auditedCall } from './admin/audit-recorder.ts'
+import type { Call } from '../wire/index.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
 import { withFrameAudit } from './admin/frame-audit.ts'
 import type { Actor, Deed } from '../api/index.ts'
 import type { AdminService } from './admin/admin-service.ts'
-import { ConnectionLogin, isAuthCall } from './auth/login.ts'
+import { ConnectionLogin } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import type { ProxiedPage } from './auth/proxied-pages.ts'
-import { SharedLogins, isSharedCall } from './auth/shared-logins.ts'
-import { allowSecret, secretIsForOwner } from './backups/with-secret.ts'
+import { SharedLogins } from './auth/shared-logins.ts'
+import type { ControlCall } from './calls/call.ts'
+import type { CallDispatcher } from './calls/dispatcher.ts'
 import { Results } from './client-results.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeTrust } from './trust/index.ts'
-import { isTrustCall } from './trust/service.ts'
 import { RemoteOutlet } from './watch-outlet.ts'
 
 const unsentBytesMax = 16 << 20
@@ -52,6 +52,7 @@ const lastAnswerMs = 100
 export interface ClientPortOptions {
   readonly replica: Replica
   readonly admin: AdminService
+  readonly calls: CallDispatcher
   readonly auth: LocalAuth
   readonly trust: NodeTrust
   readonly auditRecorder: AuditRecorder
@@ -240,13 +241,13 @@ export class ClientPort {
   }
 
   private call(call: Call): void {
-    if (call.method === 'snapshot') {
+    if (callRow(call.method).kind === 'stream') {
       this.stream(call).catch((error: unknown) =>
         this.options.logger.warn({ reason: messageOf(error) }, 'stream broke'),
       )
       return
     }
-    this.answer(call).then(
+    this.options.calls.answer(this.withCaller(call)).then(
       (value) => this.send(frameKinds.reply, encodeReply({ id: call.id, ok: true, value })),
       (thrown: unknown) => {
         const error = this.unavailable(call, thrown)
@@ -263,21 +264,11 @@ export class ClientPort {
     return new NitroError('Unavailable', reason)
   }
 
-  private answer({ method, params }: Call): Promise<CallValue> {
-    const operation = this.login.isForwarded(params) ? undefined : auditedCall(method, params)
-    const work = (): Promise<CallValue> => this.run(method, params)
-    return operation === undefined ? work() : this.options.auditRecorder.during(this.login.actor, operation, work)
-  }
-
-  /** Answers a call. A login takes effect at once, for every later request on this connection. */
-  private async run(method: string, params: CallParams): Promise<CallValue> {
-    this.login.mustBeOpenTo(method)
-    if (isSharedCall(method)) return this.share().call(method, params)
-    if (isAuthCall(method)) return this.login.call(method, params)
-    this.login.check(method, params)
-    const { admin, certified, trust } = this.options
-    if (isTrustCall(method)) return trust.service.call(method, params, this.login.engine, certified)
-    return admin.call(method, params)
+  private withCaller({ method, params }: Call): ControlCall {
+    const { login, certified } = this
+    const timeoutMs = typeof params['timeoutMs'] === 'number' ? params['timeoutMs'] : undefined
+    const connection = { login, certified, share: () => this.share() }
+    return { method, params, options: { signal: login.signal, timeoutMs }, caller: login.caller, connection }
   }
 
   private async stream(call: Call): Promise<void> {
@@ -285,10 +276,9 @@ export class ClientPort {
     const { id } = call
     this.streams++
     try {
-      this.login.mustBeOpenTo(call.method)
-      this.login.check(call.method, call.params)
+      const chunks = this.options.calls.stream(this.withCaller(call))
       if (this.streams > streamsMax) throw new NitroError('Overloaded', `${streamsMax} streams are already open`)
-      for await (const data of this.options.admin.snapshot(await this.secretFor(call.params))) {
+      for await (const data of chunks) {
         while (!this.isClosed && this.session.bufferedBytes > streamUnsentMax) {
           await pause(this.options.scheduler, drainPollMs)
         }
@@ -303,18 +293,6 @@ export class ClientPort {
     } finally {
       this.streams--
     }
-  }
-
-  /** The public keys for which a call of root asks for the cluster secret. Throws `PermissionDenied`, `InvalidArgument`. */
-  private async secretFor(params: CallParams): Promise<readonly string[] | undefined> {
-    const { admin, auditRecorder, auth } = this.options
-    return allowSecret(
-      params['secretFor'],
-      (operation, work) => auditRecorder.during(this.login.actorOf(params), operation, work),
-      () => {
-        if (admin.isBft && auth.enabled && this.login.actorOf(params).by !== 'owner') throw secretIsForOwner()
-      },
-    )
   }
 
   /** Sends one message. If too many bytes are unsent, the node reads nothing from this client for a while. */

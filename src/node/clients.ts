@@ -12,6 +12,7 @@ import type { AdminService } from './admin/admin-service.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import { proxiedPage, publicAccessRefusal } from './auth/proxied-pages.ts'
 import type { ProxiedPage } from './auth/proxied-pages.ts'
+import type { CallDispatcher } from './calls/dispatcher.ts'
 import { drainClients } from './client-drain.ts'
 import { ClientPort } from './client-port.ts'
 import type { NodeRooms } from './rooms.ts'
@@ -23,6 +24,7 @@ export interface ClientsOptions {
   readonly replica: Replica
   readonly ports: ReplicaPorts
   readonly admin: AdminService
+  readonly calls: CallDispatcher
   readonly auth: LocalAuth
   readonly trust: NodeTrust
   readonly auditRecorder: AuditRecorder

@@ -48,7 +48,7 @@ import { cronOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
-import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
+import { CommandSession, QueryRetrier, WatchSession, createRightsQueries, createTrust } from '../wire/index.ts'
 import { AuditRecorder } from './admin/audit-recorder.ts'
 import { AdminService } from './admin/admin-service.ts'
 import { AuditStream } from './admin/audit-stream.ts'
@@ -59,22 +59,24 @@ import type { NodeFor } from './auth/node-for.ts'
 import { startBackups } from './backups/index.ts'
 import { backupPlanOf } from './backups/options.ts'
 import type { BackupPlan } from './backups/options.ts'
-import { withSecret } from './backups/with-secret.ts'
+import { BackupRecords } from './backups/records.ts'
+import { backupStatus } from './backups/status.ts'
 import { checkJoiningBft } from './bft-refusals.ts'
+import { CallDispatcher } from './calls/dispatcher.ts'
+import { localSender } from './calls/local.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './method-guard.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
-import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
+import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeRooms } from './rooms.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
-import { localTrust } from './trust/local-trust.ts'
 import { mayNeedWarnings, warnOfTrustOptions } from './trust/warnings.ts'
 
 /** A running node. */
@@ -230,7 +232,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly sync: EngineSync
   readonly programs: ProgramsOf<List>
   readonly admin: Admin
-  readonly auth: LocalAuth
+  readonly auth: LocalAuth & NodeAuth
   readonly trust: Trust
   readonly engine: Engine
   readonly address: string
@@ -239,6 +241,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly ports: ReplicaPorts
   private readonly nodeListener: NodeListener
   private readonly service: AdminService
+  private readonly calls: CallDispatcher
   private readonly clients: Clients
   readonly rooms: NodeRooms
   private readonly commands: CommandSession
@@ -270,7 +273,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.ports = ports
     this.nodeListener = nodeListener
     this.address = nodeListener.address
-    this.service = new AdminService(replica, () => this.auth.memberToken())
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
     this.timing = timing
@@ -307,13 +309,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       wallMs: () => clock.wallMs(),
       appliedIndex,
     })
-    this.admin = createNodeAdmin(
-      this.service,
-      this.draws,
-      createDeployments(engine, timing),
-      createSettingsAdmin(engine),
-      this.auditRecorder.ofProcess,
-    )
     this.list = programs
     const asOwner: Engine = {
       ...engine,
@@ -323,7 +318,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         this.commands.command(program, method, args, options, this.auth.knowsOwner ? 'owner' : undefined),
     }
     const secrets = ports.secrets ?? nodeSecrets
-    this.auth = new LocalAuth({
+    const auth = new LocalAuth({
       replica,
       random,
       clock,
@@ -354,7 +349,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       ofCertificate: (certificate) => this.nodeTrust.authority.userOfCertificate(certificate),
       secret: () => this.nodeTrust.authority.secret(),
     })
-    this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
     encryption.isUpgraded = () => {
@@ -378,34 +372,37 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
       trustedCaUser: options.trustedCaUser,
     })
-    this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
-    this.service.trustWaitingFor = () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor
-    this.trust = localTrust(this.nodeTrust.service, trustEngine, this.auditRecorder.ofProcess)
-    this.service.admitted = async (invite, taker, check) => {
-      const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
-      const known = replica.group?.machine?.trust.invites.get(shown.number)
-      if (known === undefined || known.kind === 'member')
-        return this.nodeTrust.service.admitted({ ...shown, check }, taker)
-      throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
-    }
-    this.clients = new Clients({
+    const records = new BackupRecords(replica)
+    this.service = new AdminService({
       replica,
-      ports,
-      encryption,
-      rooms,
-      admin: this.service,
-      auth: this.auth,
-      trust: this.nodeTrust,
-      auditRecorder: this.auditRecorder,
+      authority: this.nodeTrust.authority,
+      memberToken: () => auth.memberToken(),
+      certificateEndMs: () => encryption.endMs,
+      backupStatus: () => backupStatus(replica, records, backupPlan),
+      trustWaitingFor: () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor,
     })
+    const parts = { replica, admin: this.service, auth, trust: this.nodeTrust, auditRecorder: this.auditRecorder }
+    this.calls = new CallDispatcher({ ...parts, trustEngine })
+    const sender = localSender(this.calls, 'owner')
+    this.auth = Object.assign(auth, createRightsQueries(sender))
+    this.trust = createTrust(sender)
+    this.admin = createNodeAdmin(
+      sender,
+      this.service,
+      this.draws,
+      createDeployments(engine, timing),
+      createSettingsAdmin(engine),
+      this.auditRecorder.ofProcess,
+    )
+    this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
+    this.clients = new Clients({ ...parts, ports, encryption, rooms, calls: this.calls })
     this.nodeTrust.start(
       () => this.clients.review(),
       (address) => this.admin.updateMember(replica.options.name, address),
     )
     const { service, store } = this
-    service.withSecret = (chunks, publicKeys) => withSecret(chunks, this.nodeTrust.authority, publicKeys)
     const files = options.ports?.files ?? nodeFiles
-    this.backups = startBackups({ plan: backupPlan, replica, service, store, session, files })
+    this.backups = startBackups({ plan: backupPlan, replica, records, service, store, session, files })
     this.stopped = replica.stopped.then(async (reason) => {
       await this.shut(reason)
       return reason
@@ -426,7 +423,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private actingFor(principal: Principal): NodeFor<List> {
-    const { auth, commands, watches, session, service, list: programs, reader: queries } = this
+    const { auth, commands, watches, session, list: programs, reader: queries } = this
     const sync = (engine: Engine): Sync => {
       const made = syncOver(engine, session, this.ports)
       this.syncs.add(made)
@@ -442,7 +439,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       sync,
       programs,
       timing: { ...this.timing, lines: [this.rooms.localConnection(() => auth.renewed(principal))] },
-      admin: localAdmin(service),
+      sender: localSender(this.calls, principal),
     })
   }
 

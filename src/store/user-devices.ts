@@ -1,6 +1,7 @@
 /** Implements `trust.devices` and `trust.revokeDevice` on any engine. */
-import { Fields, NitroError, isNitroError } from '../../base/index.ts'
+import { NitroError, isNitroError } from '../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../execution/codec.ts'
+import { deviceInfoOf } from '../api/codec.ts'
 import type { DeviceInfo, Engine, RequestOptions, Trust } from '../api/index.ts'
 
 const program = 'nitro trust'
@@ -20,17 +21,6 @@ export function userDevices(engine: Engine): Pick<Trust, 'devices' | 'revokeDevi
       const args = encodeTrustArgs({ user, device })
       await engine.command(program, 'revokeDevice', args, options).catch(explain(user, device))
     },
-  }
-}
-
-export function deviceInfoOf(item: unknown): DeviceInfo {
-  const fields = new Fields(item, 'a device')
-  return {
-    id: fields.text('id'),
-    kind: fields.oneOf('kind', ['identity', 'key']),
-    invite: fields.count('invite'),
-    addedMs: fields.count('addedMs'),
-    isRevoked: fields.isTrue('isRevoked'),
   }
 }
 

@@ -8,6 +8,7 @@ import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import type { NodeRooms } from '../../src/node/rooms.ts'
 import type { NodeTrust } from '../../src/node/trust/index.ts'
 import type { AuditRecorder } from '../../src/node/admin/audit-recorder.ts'
+import { CallDispatcher } from '../../src/node/calls/dispatcher.ts'
 import { ClientPort } from '../../src/node/client-port.ts'
 import type { Replica } from '../../src/replica/index.ts'
 import type { CommandOwner } from '../../src/wire/index.ts'
@@ -56,10 +57,10 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
   }
   const admin = {
     leaderAddress: () => 'n1:1',
-    call: (method: string) =>
-      method === 'status'
-        ? Promise.resolve({ ready: true })
-        : Promise.reject(method === 'defect' ? new TypeError('boom') : new NitroError('UnknownMethod', method)),
+    status: () => ({ ready: true, active: [], offered: [] }),
+    card() {
+      throw new TypeError('boom')
+    },
     snapshot,
   }
   const asked: CommandOwner[] = []
@@ -67,10 +68,12 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
     query: (...[, , , , , owner]: Parameters<Replica['query']>) => void asked.push(owner),
     submit: (bytes: Uint8Array, owner: CommandOwner, tag: number) => void submitted.push({ bytes, owner, tag }),
   }
+  const auth = { enabled: false, mustCheck: () => false } as unknown as LocalAuth
   const port = new ClientPort(session as unknown as Session, {
     replica: replica as unknown as Replica,
     admin: admin as unknown as AdminService,
-    auth: { enabled: false, mustCheck: () => false } as unknown as LocalAuth,
+    auth,
+    calls: new CallDispatcher({ admin, auth }),
     trust: {} as unknown as NodeTrust,
     rooms: {} as unknown as NodeRooms,
     auditRecorder: {} as unknown as AuditRecorder,
@@ -292,9 +295,9 @@ test('a stream to a client that is gone gives the state back', async () => {
 
 test('a call that meets a defect is Unavailable here, and the log has the stack', async () => {
   const { sent, logged, hear } = setUp()
-  for (const method of ['defect', 'other']) hear(frameKinds.call, encodeCall({ id: 1, method, params: {} }))
+  for (const method of ['card', 'other']) hear(frameKinds.call, encodeCall({ id: 1, method, params: {} }))
   await settled()
   const codes = sent.slice(1).map(({ payload }) => decodeReply(payload))
   expect(codes).toMatchObject([{ error: { code: 'Unavailable' } }, { error: { code: 'UnknownMethod' } }])
-  expect(logged).toEqual([{ method: 'defect', reason: 'boom', stack: expect.stringContaining('client-port.test.ts') }])
+  expect(logged).toEqual([{ method: 'card', reason: 'boom', stack: expect.stringContaining('client-port.test.ts') }])
 })

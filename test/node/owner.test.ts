@@ -8,6 +8,7 @@ import { connect, openNode, ownerOf } from '../../src/index.ts'
 import type { Node } from '../../src/index.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import { ConnectionLogin } from '../../src/node/auth/login.ts'
+import { CallDispatcher } from '../../src/node/calls/dispatcher.ts'
 import type { OtherEnd, Session } from '../../net/index.ts'
 import { runInHarness } from '../cli/harness.ts'
 
@@ -124,12 +125,12 @@ describe('a login of the owner', () => {
 
   test('answers a challenge of its own connection, once', async () => {
     const login = loginFrom('127.0.0.1:5')
-    const asOwner = (params: object) => codeOf(login.call('auth.owner', { ...params }))
+    const asOwner = (params: object) => codeOf(login.logInOwner({ ...params }))
     expect(await asOwner(right)).toMatch(/^PermissionDenied: .*challenge/)
-    await login.call('auth.challenge', {})
+    login.newChallenge()
     expect(await asOwner({ member: 'n1', signature: Uint8Array.of(2) })).toMatch(/^PermissionDenied: .*keys/)
     expect(await asOwner(right)).toMatch(/^PermissionDenied: .*challenge/)
-    await login.call('auth.challenge', {})
+    login.newChallenge()
     expect([await asOwner(right), login.caller]).toEqual(['ok', 'owner'])
   })
 
@@ -140,12 +141,18 @@ describe('a login of the owner', () => {
     ['[::ffff:127.0.0.1]:5', 'ok'],
   ])('from %s: %s', async (remote, code) => {
     const login = loginFrom(remote)
-    await login.call('auth.challenge', {})
-    expect((await codeOf(login.call('auth.owner', right))).split(':')[0]).toBe(code)
+    login.newChallenge()
+    expect((await codeOf(login.logInOwner(right))).split(':')[0]).toBe(code)
   })
 
   test('the key of a namespace never travels in plain text from one machine to another', async () => {
     const login = loginFrom('10.0.0.7:5')
-    expect(await codeOf(login.call('auth.namespaceKey', { namespace: 'shop' }))).toMatch(/^EncryptionRequired: .*key/)
+    const call = {
+      method: 'auth.namespaceKey',
+      params: { namespace: 'shop' },
+      caller: login.caller,
+      connection: { login },
+    }
+    expect(await codeOf(new CallDispatcher({ auth }).answer(call))).toMatch(/^EncryptionRequired: .*key/)
   })
 })

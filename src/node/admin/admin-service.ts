@@ -5,28 +5,9 @@
  * Only the leader makes changes. Other nodes forward them to the leader, and a change is forwarded at most once.
  */
 import { NitroError, emptyBytes, hashText, hex, isBytes, isNitroError } from '../../../base/index.ts'
-import {
-  builtinCommand,
-  builtins,
-  drawMethods,
-  emptyProgramSet,
-  flagsUpTo,
-  lacking,
-  namesOf,
-  signedBatchesFlag,
-} from '../../../execution/index.ts'
+import { emptyProgramSet, flagsUpTo, lacking, namesOf, signedBatchesFlag } from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
-import type {
-  BackupStatus,
-  HashInfo,
-  MemberInfo,
-  NodeCard,
-  NodePosition,
-  NodeStatus,
-  Role,
-  WatchList,
-} from '../../api/index.ts'
-import { severalOperators } from '../../proofs/index.ts'
+import type { BackupStatus, HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role } from '../../api/index.ts'
 import {
   backup,
   callOnce,
@@ -36,24 +17,18 @@ import {
   memberByName,
   memberRole,
   movesMembers,
-  planAdd,
-  planPromote,
-  planRemove,
-  planReplace,
-  planUpdate,
   newKeyOrderText,
   signChoice,
 } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { noAddressChanges, noLearners, noMovesYet } from '../bft-refusals.ts'
-import { joinCluster } from './joining.ts'
-import type { UseInvite } from './joining.ts'
-import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
+import { withSecret } from '../backups/with-secret.ts'
+import { noMovesYet } from '../bft-refusals.ts'
+import { count, text } from './params.ts'
 import { resourceStatus } from './resource-status.ts'
+import type { Authority } from '../trust/authority.ts'
 import { version } from '../version.ts'
-import { watchList } from './watch-list.ts'
 
 const changeTimeoutMs = 10_000
 const changePauseMs = 100
@@ -64,39 +39,36 @@ const answersPauseMs = 10
 const changeRetries: ReadonlySet<string> = new Set(['NotLeader', 'MembershipChangePending'])
 const replicasJoinAlone =
   'this cluster adds and replaces its members itself: start a replica with an empty data directory and the same discover and join secret'
-const votesAreAssigned =
-  'the leader assigns the votes while all members have the option discover: raise the option voters to get more voters'
+
+export interface AdminServiceOptions {
+  readonly replica: Replica
+  /** Has the cluster secret, which a snapshot may hold. */
+  readonly authority: Authority
+  /** Returns the token that proves to another member that this member has checked the caller. */
+  readonly memberToken: () => string | undefined
+  /** Returns the earliest expiry of the node's certificates. */
+  readonly certificateEndMs: () => number | undefined
+  readonly backupStatus: () => BackupStatus | undefined
+  /** Returns why TLS, logins or the initial settings are not ready yet, or an empty string. */
+  readonly trustWaitingFor: () => string
+}
+
+/** Carries out a call on the member that leads. */
+type LeaderHandler = (params: CallParams) => Promise<CallValue>
 
 export class AdminService {
   private readonly replica: Replica
-  private readonly memberToken: () => string | undefined
+  private readonly options: AdminServiceOptions
   /** Forwarded calls that are still pending. */
   private readonly pendingForwards = new Set<Promise<CallValue>>()
 
-  /** Redeems a member invite. Set by the node that owns this service. Throws `InviteInvalid`. */
-  admitted: UseInvite = () => Promise.reject(new NitroError('InviteInvalid', 'this node knows no invites'))
-
-  /** Returns the earliest expiry of the node's certificates. Set by the node. */
-  certificateEndMs: () => number | undefined = () => undefined
-
-  /** Returns the status of scheduled backups. Set by the node. */
-  backupStatus: () => BackupStatus | undefined = () => undefined
-
-  /** Adds the cluster secret to a snapshot. Set by the node. */
-  withSecret: (chunks: AsyncIterable<Uint8Array>, publicKeys: readonly string[]) => AsyncIterable<Uint8Array> = (
-    chunks,
-  ) => chunks
-
-  /** Returns why TLS, logins or the initial settings are not ready yet, or an empty string. Set by the node. */
-  trustWaitingFor: () => string = () => ''
-
-  /** `memberToken` gives the token that proves to another member that this member has checked the caller. */
-  constructor(replica: Replica, memberToken: () => string | undefined) {
-    this.replica = replica
-    this.memberToken = memberToken
+  constructor(options: AdminServiceOptions) {
+    this.replica = options.replica
+    this.options = options
   }
 
-  private get group(): Group {
+  /** Throws while this node belongs to no cluster. */
+  get group(): Group {
     const { group } = this.replica
     if (group === undefined) throw this.replica.noGroupError()
     return group
@@ -105,12 +77,12 @@ export class AdminService {
   /** What this node waits for before it is ready; empty when it is ready. */
   get waitingFor(): string {
     const { replica } = this
-    return replica.group?.health.reason ?? (replica.waitingFor || this.trustWaitingFor() || replica.lacking)
+    return replica.group?.health.reason ?? (replica.waitingFor || this.options.trustWaitingFor() || replica.lacking)
   }
 
   /** Whether this node can take requests, even if it is unhealthy or has not caught up. */
   get canServe(): boolean {
-    return this.replica.ready && this.trustWaitingFor() === ''
+    return this.replica.ready && this.options.trustWaitingFor() === ''
   }
 
   /** Address of the leader that this node follows; empty when the node knows no leader. */
@@ -119,63 +91,20 @@ export class AdminService {
     return group === undefined ? '' : group.peers.addressOf(group.leaderId)
   }
 
-  /** Runs a call by name, as clients send it. Throws NitroError. */
-  async call(method: string, params: CallParams): Promise<CallValue> {
-    switch (method) {
-      case 'status':
-        return statusValue(this.status())
-      case 'members':
-        return this.members().map((member) => ({ ...member }))
-      case 'hash':
-        return { ...(await this.hash()) }
-      case 'card':
-        return { ...this.card() }
-      case 'memberHistory':
-        return { proof: this.memberHistory() }
-      case 'watches': {
-        const list = this.watches()
-        return { ...list, watches: list.watches.map((one) => ({ ...one })) }
-      }
-      case 'chooseState': {
-        const { signed } = params
-        await this.group.divergence.choose(text(params, 'name'), isBytes(signed) ? signed : undefined)
-        return null
-      }
-      case 'skipCall':
-        return this.group.interruptions.approve({
-          index: wholeNumber(params, 'index'),
-          position: wholeNumber(params, 'position'),
-        })
-      case 'changeMembers':
-        return this.changeMembers(params)
-      case 'addMember':
-      case 'replaceMember':
-        if (this.replica.discovery !== undefined) throw new NitroError('InvalidArgument', replicasJoinAlone)
-        return this.onLeader(method, params)
-      case 'promoteMember':
-      case 'updateMember':
-      case 'removeMember':
-      case 'transferLeadership':
-      case 'newDrawKey':
-      case 'join':
-        return this.onLeader(method, params)
-      default:
-        throw new NitroError('UnknownMethod', `there is no call ${method}`)
-    }
-  }
-
   /**
    * Runs a call on the leader, retrying across leader changes until the deadline. A forwarded call is not forwarded
    * again.
    */
-  private async onLeader(method: string, requested: CallParams): Promise<CallValue> {
+  async onLeader(method: string, requested: CallParams, handle: LeaderHandler): Promise<CallValue> {
+    if (addsMember(method) && this.replica.discovery !== undefined)
+      throw new NitroError('InvalidArgument', replicasJoinAlone)
     const params = removesMember(method) ? this.withMemberId(requested) : requested
     const { clock, scheduler } = this.replica.ports
     const patienceMs = Math.min(count(params, 'timeoutMs') ?? changeTimeoutMs, changeTimeoutMs)
     const untilMs = clock.monotonicMs() + patienceMs
     for (;;) {
       try {
-        return await this.onLeaderOnce(method, params)
+        return await this.onLeaderOnce(method, params, handle)
       } catch (error) {
         const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
         if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
@@ -190,17 +119,17 @@ export class AdminService {
     return params['id'] !== undefined || member === undefined ? params : { ...params, id: member.id }
   }
 
-  private async onLeaderOnce(method: string, params: CallParams): Promise<CallValue> {
+  private async onLeaderOnce(method: string, params: CallParams, handle: LeaderHandler): Promise<CallValue> {
     const { group } = this
     if (group.isLeader) {
       const successor = await this.stepDownFirst(group, method, params)
-      if (successor === undefined) return this.change(group, method, params)
+      if (successor === undefined) return handle(params)
     }
     const address = this.leaderAddress()
     if (address === '') throw new NitroError('NotLeader', 'no leader is known: is a majority of members up?')
     if (params['forwarded'] === true) throw new NitroError('NotLeader', `${this.replica.options.name} does not lead`)
     const { ports, startId } = this.replica
-    const passed = { ...params, token: this.memberToken(), forwarded: true }
+    const passed = { ...params, token: this.options.memberToken(), forwarded: true }
     const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.checkCallee(other)
     const answer = callOnce({ ports, startId, address, timeoutMs: changeTimeoutMs, verify }, method, passed)
     this.pendingForwards.add(answer)
@@ -231,45 +160,8 @@ export class AdminService {
     return group.ordering.transfer(undefined)
   }
 
-  private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
-    const { ordering } = group
-    const isForLearner = method === 'promoteMember' || (method === 'addMember' && targetOf(params) === 'learner')
-    const operators = ordering.operators?.length ?? 0
-    // The code is that of every other change without a signature.
-    if (ordering.isBft && isForLearner) throw noLearners(operators > 0 ? 'PermissionDenied' : undefined)
-    const takeOut: typeof ordering.change = (plan) =>
-      group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
-    switch (method) {
-      case 'addMember':
-        await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
-        return null
-      case 'updateMember':
-        if (operators > 0) throw operators > 1 ? severalOperators(operators) : noAddressChanges()
-        await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
-        return null
-      case 'promoteMember':
-        if (group.autopilot?.isActive === true) throw new NitroError('InvalidArgument', votesAreAssigned)
-        await ordering.change((view) => planPromote(view, text(params, 'name')))
-        return null
-      case 'removeMember':
-        await takeOut((view) => planRemove(view, text(params, 'name'), count(params, 'id')))
-        return null
-      case 'replaceMember':
-        await takeOut((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
-        return null
-      case 'newDrawKey':
-        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.want }))
-        await group.draws.renew(isBytes(params['signed']) ? params['signed'] : undefined)
-        return null
-      case 'transferLeadership':
-        return ordering.transfer(optionalText(params, 'to'))
-      default:
-        return joinCluster(this.replica, group, params, this.admitted)
-    }
-  }
-
   /** Submits a membership change that the operator has signed (BFT only). Any member can propose it. */
-  private async changeMembers({ signed: bytes }: CallParams): Promise<CallValue> {
+  async changeMembers({ signed: bytes }: CallParams): Promise<CallValue> {
     const { signed } = this.group.ordering
     if (signed === undefined) {
       throw new NitroError('ProtocolMismatch', "this cluster runs Raft, whose members change without an operator's key")
@@ -319,7 +211,7 @@ export class AdminService {
   }
 
   /** The proof of the members of all epochs that this member knows. */
-  private memberHistory(): Uint8Array {
+  memberHistory(): Uint8Array {
     const { signed } = this.group.ordering
     if (signed !== undefined) return signed.proof
     throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT proves its members and gives receipts')
@@ -348,10 +240,10 @@ export class AdminService {
     const evidence = group?.ordering.evidence
     const quorum = group?.ordering.quorumStatus
     const operators = group?.ordering.operators?.map(({ name, key }) => ({ name, key: hex(key) }))
-    const certificateEndMs = this.certificateEndMs()
+    const certificateEndMs = this.options.certificateEndMs()
     const draws = group?.draws.status()
     const divergence = group?.divergence.status
-    const backupStatus = this.backupStatus()
+    const backupStatus = this.options.backupStatus()
     const methods = group?.methodCounts.list() ?? []
     return {
       name: options.name,
@@ -427,10 +319,6 @@ export class AdminService {
     }))
   }
 
-  watches(): WatchList {
-    return watchList(this.group.watches.list())
-  }
-
   /** The current state hash, taken between two entries. */
   async hash(): Promise<HashInfo> {
     const { group, replica } = this
@@ -456,7 +344,7 @@ export class AdminService {
    */
   async *snapshot(secretFor?: readonly string[]): AsyncGenerator<Uint8Array> {
     const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.group.damage)
-    yield* secretFor === undefined ? chunks : this.withSecret(chunks, secretFor)
+    yield* secretFor === undefined ? chunks : withSecret(chunks, this.options.authority, secretFor)
   }
 }
 
@@ -465,8 +353,7 @@ function removesMember(method: string): boolean {
   return method === 'removeMember' || method === 'replaceMember'
 }
 
-function statusValue(status: NodeStatus): CallValue {
-  const { active, offered, heldBack = [], evidence, ...facts } = status
-  const value = { ...facts, active: [...active], offered: [...offered], heldBack: [...heldBack] }
-  return evidence === undefined ? value : { ...value, evidence }
+/** Whether a call reserves a name for a new process. */
+function addsMember(method: string): boolean {
+  return method === 'addMember' || method === 'replaceMember'
 }

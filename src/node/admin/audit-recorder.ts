@@ -20,51 +20,9 @@ import { decodeChange } from '../../replica/index.ts'
 import type { Act, Actor, Deed } from '../../api/index.ts'
 import type { CallParams } from '../../wire/index.ts'
 
-/**
- * The audited calls, each with the parameters that identify its target. Other parameters may hold secrets and are not
- * recorded.
- */
-const fields = {
-  'auth.enable': [],
-  'auth.disable': [],
-  'auth.userAdd': ['name'],
-  'auth.userDelete': ['name'],
-  'auth.userChangePassword': ['name'],
-  'auth.userGrantRole': ['name', 'role'],
-  'auth.userRevokeRole': ['name', 'role'],
-  'auth.roleAdd': ['name'],
-  'auth.roleDelete': ['name'],
-  'auth.roleGrantPermission': ['name', 'access', 'key', 'rangeEnd'],
-  'auth.roleRevokePermission': ['name', 'key', 'rangeEnd'],
-  'trust.enter': ['number'],
-  'trust.certify': ['user'],
-  'trust.addKey': [],
-  'trust.invite': ['user', 'service', 'role'],
-  'trust.revoke': ['name', 'number'],
-  'trust.revokeDevice': ['name', 'device'],
-  'trust.require': ['required'],
-  'trust.replaceAuthority': [],
-  'trust.rotate': [],
-  'trust.switchAuthority': ['force'],
-  'trust.retireAuthority': [],
-  join: ['name', 'address'],
-  changeMembers: [],
-  addMember: ['name', 'address'],
-  promoteMember: ['name'],
-  updateMember: ['name', 'address'],
-  removeMember: ['name'],
-  replaceMember: ['name', 'address'],
-  transferLeadership: ['to'],
-  newDrawKey: [],
-  chooseState: ['name'],
-  skipCall: ['index', 'position'],
-} as const satisfies Record<string, readonly string[]>
-
-/** Describes a call for the audit log. Returns undefined if the call is not audited. */
-export function auditedCall(method: string, params: CallParams): Deed | undefined {
-  if (!Object.hasOwn(fields, method)) return undefined
+/** Describes a call for the audit log by the parameters `names`. The others may hold secrets. */
+export function auditedCall(method: string, params: CallParams, names: readonly string[]): Deed {
   if (method === 'changeMembers') return { act: method, object: describeChange(params['signed']) }
-  const names: readonly string[] = fields[method as keyof typeof fields]
   const words = names.flatMap((name) => {
     const value = params[name]
     if (value === undefined || value === null) return []
@@ -139,9 +97,6 @@ function programNamed(args: Uint8Array): string {
 
 /** Runs `work` for a fixed actor, and records the outcome if the operation is audited. */
 export type RunAudited = <T>(operation: Deed | undefined, work: () => Promise<T>) => Promise<T>
-
-/** Records nothing. For operations that are audited elsewhere. */
-export const runUnaudited: RunAudited = (_, work) => work()
 
 const ownProcess: Actor = { user: '', by: 'process', address: '' }
 

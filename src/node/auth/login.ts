@@ -1,6 +1,6 @@
 /**
  * The authentication state of one client connection on a node. Handles its login calls, and checks that its commands
- * and calls are allowed for its user.
+ * are allowed for its user.
  */
 import { ByteReader, NitroError, isBytes } from '../../../base/index.ts'
 import { CommandHeader, anonymous, builtinCommand, callerOf, decodeCommandHeader } from '../../../execution/index.ts'
@@ -8,25 +8,16 @@ import type { Caller, Principal } from '../../../execution/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Session } from '../../../net/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import type { Actor, Deed, Engine } from '../../api/index.ts'
+import type { Actor, Deed, RequestOptions } from '../../api/index.ts'
 import { auditedCommand } from '../admin/audit-recorder.ts'
-import { callAuth } from './auth-calls.ts'
-import { callDevice } from './device-calls.ts'
-import { privilegeFor } from './guarded-admin.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
 import type { LocalAuth } from './node-auth.ts'
-import { gatewayHolder, mustBeOpenTo, readOnly, publicAccessRefusal } from './proxied-pages.ts'
+import { gatewayHolder, readOnly, publicAccessRefusal } from './proxied-pages.ts'
 import type { ProxiedPage } from './proxied-pages.ts'
 
-const callPrefix = 'auth.'
 const addressLengthMax = 64
 /** The bit of a command's first byte that says that a caller follows. */
 const callerBit = 2
-
-/** Whether a call is about users and logging in. */
-export function isAuthCall(method: string): boolean {
-  return method.startsWith(callPrefix)
-}
 
 /** The user on whose behalf the gateway acts. */
 interface ImpersonatedUser {
@@ -55,7 +46,8 @@ export class ConnectionLogin {
   private readonly header = new CommandHeader()
 
   private readonly certified: CertifiedUser | undefined
-  private readonly passed: ProxiedPage | undefined
+  /** Set only if a gateway proxies the link. */
+  readonly passed: ProxiedPage | undefined
 
   /** `certified` is the user of the client certificate. */
   constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined, passed?: ProxiedPage) {
@@ -126,7 +118,7 @@ export class ConnectionLogin {
       : { user: certified.user, by: 'certificate', address }
   }
 
-  /** The caller of a call that has passed {@link check}. A stream has a connection of its own, and brings its token along. */
+  /** The caller of a call that has been allowed. A stream has a connection of its own, and brings its token along. */
   actorOf({ token }: CallParams): Actor {
     const { actor } = this
     if (typeof token !== 'string' || !this.auth.enabled || this.isOwner) return actor
@@ -139,7 +131,7 @@ export class ConnectionLogin {
     return forwarded === true && (!this.auth.enabled || (typeof token === 'string' && this.auth.isMember(token)))
   }
 
-  /** The caller of this connection's watches. */
+  /** The caller of this connection's watches and calls. */
   get caller(): Caller {
     return this.isOwner ? 'owner' : this.principal
   }
@@ -152,9 +144,9 @@ export class ConnectionLogin {
     return this.passed && publicAccessRefusal(this.passed, this.auth)
   }
 
-  /** Throws `PermissionDenied` for a call that this connection may not make, whoever its user is. */
-  mustBeOpenTo(method: string): void {
-    if (this.passed !== undefined) mustBeOpenTo(this.passed, method)
+  /** Is aborted when the connection has ended. */
+  get signal(): AbortSignal {
+    return this.connection.signal
   }
 
   /** Called when the connection has ended: nobody waits for answers any more. */
@@ -209,81 +201,55 @@ export class ConnectionLogin {
     return new NitroError('Unavailable', `this node has not reached auth revision ${caller.authRevision}`)
   }
 
-  /**
-   * Checks whether a call is allowed. It is checked for the user of the token in the call, or without a token for the client's user. A
-   * call that another member passes on is allowed. Throws `UserEmpty` or `PermissionDenied`.
-   */
-  check(method: string, { token }: CallParams): void {
-    const needed = privilegeFor(method)
-    if (!this.auth.mustCheck(needed) || this.isOwner) return
-    if (typeof token !== 'string') return this.auth.require(needed, this.principal)
-    if (!this.auth.isMember(token)) this.auth.require(needed, this.auth.principalNow(token))
-  }
-
   /** The caller of this connection's queries: its principal at the auth revision that this node knows, or the owner. */
   get current(): Caller {
     return this.isOwner ? 'owner' : this.user
-  }
-
-  /** An engine that acts as this connection's user. */
-  get engine(): Engine {
-    return this.isOwner ? this.auth.ownersEngine : this.auth.engineFor(this.principal)
   }
 
   private get user(): Principal {
     return this.auth.enabled ? this.auth.renewed(this.principal) : this.principal
   }
 
-  /** Answers a call about users, or logs in. Throws what {@link LocalAuth} throws. */
-  async call(method: string, params: CallParams): Promise<CallValue> {
-    const name = method.slice(callPrefix.length)
-    const { signal } = this.connection
-    const timeoutMs = typeof params['timeoutMs'] === 'number' ? params['timeoutMs'] : undefined
-    if (name === 'authenticate') {
-      const { user, password } = params
-      const address = this.addressGiven(params['address']) ?? this.address
-      if (typeof user !== 'string' || typeof password !== 'string') {
-        throw new NitroError('InvalidArgument', 'a user and a password are needed')
-      }
-      const { token } = await this.auth.authenticate(user, password, { signal, timeoutMs, address })
-      return { token }
+  /** Gives a token for a password. Throws what {@link LocalAuth.authenticate} throws. */
+  async authenticate(params: CallParams, options?: RequestOptions): Promise<CallValue> {
+    const { user, password } = params
+    const address = this.addressGiven(params['address']) ?? this.address
+    if (typeof user !== 'string' || typeof password !== 'string') {
+      throw new NitroError('InvalidArgument', 'a user and a password are needed')
     }
-    if (name.startsWith('device')) return callDevice(this.auth, name, params, { signal, timeoutMs })
-    if (name === 'login') {
-      const { token, atLeast } = params
-      const revision = typeof atLeast === 'number' ? atLeast : 0
-      const named = params['as'] === undefined ? undefined : await this.namedBy(params, revision)
-      this.tokenPrincipal = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
-      this.named = named
-      this.isOwner = false
-      // A client with a certificate may have been refused by a node that is ahead of this one.
-      if (typeof token !== 'string' && revision > 0) await this.auth.reach(revision)
-      const { principal } = this
-      this.hadUser = principal.user !== ''
-      return { ...principal }
-    }
-    if (name === 'challenge') {
-      this.challenge = this.auth.newChallenge()
-      return { challenge: this.challenge }
-    }
-    if (name === 'owner') return this.provenOwner(params)
-    if (name === 'namespaceKey' && this.isInsecure) {
-      throw new NitroError('EncryptionRequired', 'the key of a namespace travels only over an encrypted connection')
-    }
-    return callAuth(this.isOwner ? this.auth.forOwner : this.auth.for(this.principal), name, params, {
-      signal,
-      timeoutMs,
-    })
+    const { token } = await this.auth.authenticate(user, password, { ...options, address })
+    return { token }
+  }
+
+  /** A login takes effect at once, for every later request on this connection. Throws what {@link LocalAuth} throws. */
+  async logIn(params: CallParams): Promise<Principal> {
+    const { token, atLeast } = params
+    const revision = typeof atLeast === 'number' ? atLeast : 0
+    const named = params['as'] === undefined ? undefined : await this.namedBy(params, revision)
+    this.tokenPrincipal = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
+    this.named = named
+    this.isOwner = false
+    // A client with a certificate may have been refused by a node that is ahead of this one.
+    if (typeof token !== 'string' && revision > 0) await this.auth.reach(revision)
+    const { principal } = this
+    this.hadUser = principal.user !== ''
+    return principal
+  }
+
+  /** Returns the challenge that {@link logInOwner} must answer. */
+  newChallenge(): Uint8Array {
+    this.challenge = this.auth.newChallenge()
+    return this.challenge
   }
 
   /** Whether the connection is open to eavesdropping: unencrypted and not on loopback. */
-  private get isInsecure(): boolean {
+  get isInsecure(): boolean {
     const { otherEnd, remoteAddress } = this.session
     return otherEnd.security === undefined && !isLoopback(parseAddress(remoteAddress).host)
   }
 
   /** Throws `PermissionDenied`. */
-  private provenOwner({ member, signature }: CallParams): CallValue {
+  async logInOwner({ member, signature }: CallParams): Promise<CallValue> {
     const { challenge } = this
     this.challenge = undefined
     const { security } = this.session.otherEnd

@@ -6,36 +6,30 @@ import { NitroError, OptionRules, emptyBytes, equalBytes, flagNumbers } from '..
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
-import { checkLocalRequest, namespaceKeyRules, requestRules } from '../../api/codec.ts'
+import { requestRules } from '../../api/codec.ts'
 import type {
-  Access,
-  Auth,
   Engine,
-  Identified,
   LoginKey,
-  NamespaceKeyOptions,
   LoginOptions,
   NodeAuth,
   RequestOptions,
-  Shown,
   Store,
+  UserManagement,
 } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
 import { atMost } from '../../waiting/index.ts'
 import { ownerMessage } from '../../wire/index.ts'
-import type { OwnerChallenge } from '../../wire/index.ts'
+import type { OwnerChallenge, Privilege, RightsQueries } from '../../wire/index.ts'
 import type { OidcVerifier } from '../../identity/index.ts'
 import { OidcUsers } from './oidc-users.ts'
 import { LocalDevices } from './devices.ts'
 import type { LocalDevicesOptions } from './devices.ts'
-import type { Privilege } from './guarded-admin.ts'
 import type { RunAudited } from '../admin/audit-recorder.ts'
 import { TokenCache } from './token-cache.ts'
 import type { TokenIssuer } from './token-issuer.ts'
 import { Passwords } from './passwords.ts'
-import { PrincipalAuth } from './principal-auth.ts'
 import { Rights } from './rights.ts'
 import type { RightsOptions } from './rights.ts'
 import type { TokenClaims } from './tokens.ts'
@@ -77,13 +71,13 @@ const memberTokenMs = 60_000
 /** The name prefix of the product's own services. */
 const ownServices = 'nitro/'
 
-export class LocalAuth extends EngineAuth implements NodeAuth {
+export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof RightsQueries> {
+  readonly rights: Rights
   readonly devices: LocalDevices
   private readonly options: NodeAuthOptions
   private readonly owner: Engine
   private readonly passwords: Passwords
   private readonly credentials: CredentialMaker
-  private readonly rights: Rights
   private readonly oidc: OidcUsers | undefined
   private readonly known: TokenCache
   private readonly certifiedUsers = new Map<string, Principal>()
@@ -134,11 +128,6 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   ): Promise<void> {
     const operation = { act: `auth.${method}`, object: about }
     return this.options.runAudited(operation, () => super.send(method, about, args, options))
-  }
-
-  /** User management for a client that has logged in as the owner. */
-  get forOwner(): Auth {
-    return new PrincipalAuth(this.rights, () => 'owner', this.owner, this.credentials)
   }
 
   async authenticate(user: string, password: string, options?: LoginOptions): Promise<{ readonly token: string }> {
@@ -232,13 +221,14 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return known.principal
   }
 
-  /** Management on behalf of a principal. No password is hashed for a principal that may not manage users. */
-  for(principal: Principal): Auth {
+  /** Management on behalf of a caller. No password is hashed for a principal that may not manage users. */
+  for(caller: Caller): UserManagement {
     const { credentials } = this
-    return new PrincipalAuth(this.rights, () => this.renewed(principal), this.options.engineFor(principal), {
+    if (caller === 'owner') return new EngineAuth(this.owner, credentials)
+    return new EngineAuth(this.options.engineFor(caller), {
       ...credentials,
       credential: async (password, options) => {
-        await this.confirmRoot(principal, options)
+        await this.confirmRoot(caller, options)
         return credentials.credential(password, options)
       },
     })
@@ -292,22 +282,6 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
 
   engineFor(principal: Principal): Engine {
     return this.options.engineFor(principal)
-  }
-
-  async who(shown: Shown, options?: RequestOptions): Promise<Identified> {
-    checkLocalRequest(options, 'who')
-    return this.rights.who('owner', shown)
-  }
-
-  async allows(user: string, access: Access, key: string | Uint8Array, options?: RequestOptions): Promise<boolean> {
-    checkLocalRequest(options, 'allows')
-    return this.rights.allows('owner', user, access, key)
-  }
-
-  async namespaceKey(namespace: string, options?: NamespaceKeyOptions): Promise<Uint8Array> {
-    namespaceKeyRules.check(options, 'namespaceKey')
-    options?.signal?.throwIfAborted()
-    return this.rights.namespaceKey('owner', namespace, options?.earlier)
   }
 
   callerOf(connection: object): Principal {

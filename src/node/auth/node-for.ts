@@ -30,9 +30,8 @@ import {
 } from '../../store/index.ts'
 import type { DocumentsPorts } from '../../store/index.ts'
 import { createDeployments } from '../../store/deployments.ts'
-import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
-import type { ClusterAdmin } from '../admin/local-admin.ts'
-import { guardedAdmin } from './guarded-admin.ts'
+import { createClusterAdmin, createRightsQueries } from '../../wire/index.ts'
+import type { CallSender, CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { LocalAuth } from './node-auth.ts'
 
 /** The interfaces of a node for one user. */
@@ -57,7 +56,7 @@ export interface NodeForOptions<List extends readonly Program[]> {
   readonly watches: WatchSession
   readonly timing: DocumentsPorts
   readonly session: OpenSession
-  readonly admin: ClusterAdmin
+  readonly sender: CallSender
   readonly sync: (engine: Engine) => Sync
   readonly programs: List | undefined
 }
@@ -100,16 +99,17 @@ export class ActingNode<List extends readonly Program[]> implements NodeFor<List
   }
 
   get admin(): Admin {
-    const { admin, auth, principal, timing } = this.options
+    const { sender, timing } = this.options
     return this.part('admin', () => ({
-      ...guardedAdmin(admin, (needed) => auth.require(needed, principal)),
+      ...createClusterAdmin(sender),
       ...createDeployments(this.engine, timing),
       ...createSettingsAdmin(this.engine),
     }))
   }
 
   get auth(): Auth {
-    return this.part('auth', () => this.options.auth.for(this.options.principal))
+    const { auth, principal, sender } = this.options
+    return this.part('auth', () => Object.assign(auth.for(principal), createRightsQueries(sender)))
   }
 
   private part<K extends keyof typeof this.parts>(name: K, make: () => NodeFor<List>[K]): NodeFor<List>[K] {

@@ -16,31 +16,6 @@ export interface ProxiedPage extends Omit<Passed, 'from'> {
   readonly address: string | undefined
 }
 
-/** Calls that change nothing, and those that log in. A call that is not listed counts as a change. */
-const readingCalls: ReadonlySet<string> = new Set([
-  'status',
-  'members',
-  'card',
-  'memberHistory',
-  'hash',
-  'watches',
-  'trust.status',
-  'trust.invites',
-  'auth.status',
-  'auth.userGet',
-  'auth.userList',
-  'auth.roleGet',
-  'auth.roleList',
-  'auth.who',
-  'auth.allows',
-  'auth.namespaceKey',
-  'auth.authenticate',
-  'auth.login',
-  'auth.deviceChallenge',
-  'auth.deviceLogin',
-  'auth.deviceAdd',
-])
-
 /** `by` is the user of the proxy's certificate. */
 export function proxiedPage({ from, isReadOnly, isPublic }: Passed, by: CertifiedUser | undefined): ProxiedPage {
   return { address: by?.holder === gatewayHolder ? from : undefined, isReadOnly, isPublic }
@@ -57,12 +32,6 @@ export function publicAccessRefusal(
   if (!auth.hasState) return new NitroError('Unavailable', 'this node has no state at present')
   const message = 'the dashboard serves other machines only while authentication is enabled: "nitrostate auth enable"'
   return new NitroError('AuthNotEnabled', message)
-}
-
-/** Throws `PermissionDenied` for a call that a page may not make, whoever its user is. */
-export function mustBeOpenTo({ isReadOnly }: ProxiedPage, method: string): void {
-  if (method === 'join') throw new NitroError('PermissionDenied', 'no machine joins through the dashboard')
-  if (isReadOnly && !readingCalls.has(method)) throw readOnly()
 }
 
 export function readOnly(): NitroError {

@@ -4,7 +4,6 @@
  */
 import {
   NitroError,
-  isBytes,
   isNitroError,
   isReservedForServices,
   keyTags,
@@ -14,7 +13,7 @@ import {
   utf8,
 } from '../../../base/index.ts'
 import type { Machine, Principal } from '../../../execution/index.ts'
-import type { Access, Identified, Shown } from '../../api/index.ts'
+import type { Access, Identified } from '../../api/index.ts'
 import type { ClusterSecret } from '../trust/secret.ts'
 import { nameOf } from './user-name.ts'
 
@@ -35,9 +34,9 @@ export class Rights {
     this.options = options
   }
 
-  async who(caller: Principal | 'owner', shown: Shown): Promise<Identified> {
+  async who(caller: Principal | 'owner', shown: string | Uint8Array): Promise<Identified> {
     const { ofCertificate, ofToken, machine } = this.options
-    const user = typeof shown === 'string' ? (await ofToken(shown)).user : ofCertificate(certificateOf(shown))
+    const user = typeof shown === 'string' ? (await ofToken(shown)).user : ofCertificate(shown)
     const { auth } = machine()
     if (auth.enabled && !auth.users.has(nameOf(user))) {
       throw new NitroError('UserNotFound', `there is no user ${user} any more`, { details: { name: user } })
@@ -46,9 +45,9 @@ export class Rights {
     return { user }
   }
 
-  allows(caller: Principal | 'owner', user: string, access: Access, key: string | Uint8Array): boolean {
+  allows(caller: Principal | 'owner', user: string, access: Access, key: Uint8Array): boolean {
     this.mayAsk(caller, user)
-    const bytes = latin1(typeof key === 'string' ? utf8(key) : key)
+    const bytes = latin1(key)
     return (['read', 'write'] as const).every((mode) => access === opposite[mode] || this.may(user, mode, bytes))
   }
 
@@ -94,9 +93,3 @@ export class Rights {
 }
 
 const opposite = { read: 'write', write: 'read' } as const
-
-export function certificateOf(shown: Exclude<Shown, string>): Uint8Array {
-  const certificate = isBytes(shown) ? shown : shown.getPeerX509Certificate()?.raw
-  if (certificate !== undefined) return certificate
-  throw new NitroError('UserEmpty', 'the other end of this connection shows no certificate')
-}

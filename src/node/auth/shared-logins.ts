@@ -3,9 +3,9 @@
  * had its own connection, and is identified by a number that the client chooses. Once a connection is shared, its own
  * login applies only to control calls.
  */
-import { ByteReader, Fields, NitroError, latin1 } from '../../../base/index.ts'
+import { ByteReader, NitroError, latin1 } from '../../../base/index.ts'
 import { CommandHeader, decodeCommandHeader } from '../../../execution/index.ts'
-import type { Caller, Principal } from '../../../execution/index.ts'
+import type { Caller } from '../../../execution/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { ConnectionLogin } from './login.ts'
 import type { LocalAuth } from './node-auth.ts'
@@ -21,10 +21,6 @@ interface LoginEntry {
   /** Whether a token or name was given while authentication was disabled. */
   readonly isUnchecked?: boolean
   hasLapsed: boolean
-}
-
-export function isSharedCall(method: string): boolean {
-  return method === 'auth.enter' || method === 'auth.leave' || method === 'auth.lapsed'
 }
 
 export class SharedLogins {
@@ -78,22 +74,14 @@ export class SharedLogins {
   }
 
   /** Throws what a login throws, and `LimitExceeded`. */
-  async call(method: string, params: CallParams): Promise<CallValue> {
-    if (method === 'auth.lapsed') return this.lapsed()
-    const number = new Fields(params, `a call of ${method}`).count('login')
-    if (method === 'auth.enter') return this.enter(number, params)
-    this.leave(number)
-    return null
-  }
-
-  private async enter(number: number, params: CallParams): Promise<CallValue> {
+  async enter(number: number, params: CallParams): Promise<CallValue> {
     const before = this.entered.get(number) ?? this.reserve(number)
     // The certificate only authorizes acting for others. Its own user must never become the user of a shared login.
     const login = this.newLogin(params['as'] !== undefined)
-    const { user, authRevision } = (await login.call('auth.login', params).catch((error: unknown) => {
+    const { user, authRevision } = await login.logIn(params).catch((error: unknown) => {
       if (before.login === this.nobody && this.entered.get(number) === before) this.leave(number)
       throw error
-    })) as unknown as Principal
+    })
     if (this.entered.get(number) !== before) throw new NitroError('Unavailable', 'the login has changed meanwhile')
     const token = user !== '' && typeof params['token'] === 'string' ? params['token'] : undefined
     const isUnchecked = user === '' && Boolean(params['token'] ?? params['as'])
@@ -114,7 +102,7 @@ export class SharedLogins {
     return reserved
   }
 
-  private leave(number: number): void {
+  leave(number: number): void {
     const entered = this.entered.get(number)
     if (entered === undefined) return
     this.entered.delete(number)
@@ -125,7 +113,7 @@ export class SharedLogins {
   }
 
   /** Returns the numbers of the logins that may no longer be valid. */
-  private lapsed(): number[] {
+  lapsed(): number[] {
     const numbers: number[] = []
     for (const [number, one] of this.entered) {
       one.hasLapsed ||= !this.holds(one)

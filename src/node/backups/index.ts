@@ -9,7 +9,7 @@ import { BackupFolder } from './folder.ts'
 import { makeBackup } from './maker.ts'
 import type { MakerParts } from './maker.ts'
 import type { BackupPlan } from './options.ts'
-import { BackupRecords } from './records.ts'
+import type { BackupRecords } from './records.ts'
 import { BackupSchedule } from './schedule.ts'
 import { backupStatus, measureBackups } from './status.ts'
 
@@ -17,6 +17,7 @@ export interface BackupParts {
   /** Undefined on a member that makes no backups. */
   readonly plan: BackupPlan | undefined
   readonly replica: Replica
+  readonly records: BackupRecords
   readonly service: AdminService
   readonly store: Store
   readonly session: OpenSession
@@ -28,15 +29,15 @@ export interface BackupParts {
 export function startBackups({
   plan,
   replica,
+  records,
   service,
   store,
   session,
   files,
 }: BackupParts): BackupSchedule | undefined {
   const { ports } = replica
-  const records = new BackupRecords(replica)
-  service.backupStatus = () => backupStatus(replica, records, plan)
-  if (ports.metrics !== silentMetrics) measureBackups(service.backupStatus, ports, replica.stopped)
+  if (ports.metrics !== silentMetrics)
+    measureBackups(() => backupStatus(replica, records, plan), ports, replica.stopped)
   if (plan === undefined) return undefined
   const maker: MakerParts = {
     plan,

@@ -2,20 +2,15 @@
 import { NitroError } from '../../../base/index.ts'
 import { anonymous } from '../../../execution/index.ts'
 import type { Auth, Devices, NodeAuth, Principal } from '../../api/index.ts'
-import { certificateOf } from '../auth/rights.ts'
+import { certificateOf, methodNameOf, rightsCalls, userCalls } from '../../wire/index.ts'
 import type { MethodClient } from './method-client.ts'
 
-const plainMethods = [
-  ...(['enable', 'disable', 'status', 'allows', 'namespaceKey'] as const),
-  ...(['userAdd', 'userDelete', 'userChangePassword', 'userGrantRole', 'userRevokeRole'] as const),
-  ...(['userGet', 'userList', 'roleGet', 'roleList'] as const),
-  ...(['roleAdd', 'roleDelete', 'roleGrantPermission', 'roleRevokePermission'] as const),
-]
+const authMethods = Object.keys({ ...userCalls, ...rightsCalls }).map(methodNameOf)
 const principalsMax = 10_000
 
 export function authOver(client: MethodClient): Auth {
   return {
-    ...client.methods<Pick<Auth, (typeof plainMethods)[number]>>(['auth'], plainMethods),
+    ...client.methods<Auth>(['auth'], authMethods),
     async who(shown, options) {
       const isSocket = typeof shown === 'object' && shown !== null && 'getPeerX509Certificate' in shown
       return client.call(['auth', 'who'], [isSocket ? certificateOf(shown) : shown, options])

@@ -2,6 +2,7 @@
 import { receiveMessageOnPort } from 'node:worker_threads'
 import { NitroError } from '../../../base/index.ts'
 import type { Principal, RequestOptions } from '../../api/index.ts'
+import { callRow } from '../../wire/index.ts'
 import { copyOf, restoreError } from './copies.ts'
 import type { NodeThread } from './node-thread.ts'
 import { slots } from './protocol.ts'
@@ -18,9 +19,11 @@ export class MethodClient {
 
   /** Returns an object with these asynchronous methods of the interface at `path`. */
   methods<Methods>(path: readonly string[], names: readonly string[]): Methods {
-    return Object.fromEntries(
-      names.map((name) => [name, (...args: unknown[]) => this.call([...path, name], args)]),
-    ) as Methods
+    const methodOf = (name: string): ((...args: unknown[]) => unknown) => {
+      const whole = [...path, name]
+      return isStream(whole) ? (...args) => this.chunks(whole, args) : (...args) => this.call(whole, args)
+    }
+    return Object.fromEntries(names.map((name) => [name, methodOf(name)])) as Methods
   }
 
   /** Calls an asynchronous method. A `signal` among its options is passed on. */
@@ -41,13 +44,13 @@ export class MethodClient {
   }
 
   /** Calls a method that yields bytes, and fetches one chunk at a time. */
-  async *chunks(path: readonly string[], options: RequestOptions | undefined): AsyncGenerator<Uint8Array> {
+  private async *chunks(path: readonly string[], args: readonly unknown[]): AsyncGenerator<Uint8Array> {
     const { channel } = this.thread
-    const invocation = this.invocation(path, [options])
+    const invocation = this.invocation(path, args)
     try {
       for (;;) {
         const chunk = await channel.call('nextChunk', invocation)
-        signalOf(options)?.throwIfAborted()
+        signalOf(args[invocation.signalAt])?.throwIfAborted()
         if (chunk === undefined) return
         yield chunk
       }
@@ -81,6 +84,11 @@ export class MethodClient {
     const args = given.map((arg, at) => copyOf(at === signalAt ? { ...(arg as object), signal: undefined } : arg))
     return { id: this.thread.channel.newId(), principal: this.principal, path, args, signalAt }
   }
+}
+
+function isStream(path: readonly string[]): boolean {
+  // The names of the calls of `admin` have no prefix.
+  return callRow(path.join('.').replace(/^admin\./, '')).kind === 'stream'
 }
 
 function signalOf(options: unknown): AbortSignal | undefined {

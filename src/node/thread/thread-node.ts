@@ -115,10 +115,7 @@ class Interfaces {
       draws: createDraws(engine, timing),
       programs: createPrograms(engine, opened.programs as readonly Program[]),
       auth: authOver(client),
-      admin: {
-        ...client.methods<Admin>(['admin'], opened.adminMethods),
-        snapshot: (options) => client.chunks(['admin', 'snapshot'], options),
-      },
+      admin: client.methods<Admin>(['admin'], opened.adminMethods),
       // It is kept until the node stops, so it is made only for principals that use it.
       get sync() {
         sync ??= syncOver(engine, session, timing)

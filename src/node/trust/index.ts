@@ -14,6 +14,7 @@ import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
 import { TrustReconciler } from './reconciler.ts'
+import { RevocationLists } from './revocation-lists.ts'
 import { Rotation } from './rotation.ts'
 import { TrustService } from './service.ts'
 
@@ -39,6 +40,8 @@ interface ClosableConnection {
 export class NodeTrust {
   readonly service: TrustService
   readonly authority: Authority
+  readonly rotation: Rotation
+  readonly revocations: RevocationLists
   /** Returns the certified users of the clients' open links. */
   linkUsers: () => readonly CertifiedUser[] = () => []
   private readonly options: NodeTrustOptions
@@ -63,8 +66,9 @@ export class NodeTrust {
     const authority = new Authority({ replica, engine, keys, random, certificates, ttlMsMax, wallMs, trustedCaUser })
     this.authority = authority
     const connected = (): readonly CertifiedUser[] => [...this.connections.values(), ...this.linkUsers()]
-    const rotation = new Rotation({ authority, certificates, engine, wallMs, connected })
-    this.service = new TrustService({ replica, authority, certificates, rotation, encryption, engine, random, crypto })
+    this.revocations = new RevocationLists(authority, crypto)
+    this.rotation = new Rotation({ authority, certificates, engine, wallMs, connected })
+    this.service = new TrustService({ replica, authority, certificates, encryption, engine, random, crypto })
   }
 
   /**

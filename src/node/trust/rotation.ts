@@ -7,7 +7,7 @@
  *   none       One authority is trusted.
  */
 import { NitroError, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
-import type { Certificates, Fields } from '../../../base/index.ts'
+import type { Certificates } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'
 import type { Authority as StoredAuthority } from '../../../execution/index.ts'
 import type { Engine, RequestOptions } from '../../api/index.ts'
@@ -35,41 +35,12 @@ export class Rotation {
     this.options = options
   }
 
-  /** Throws `UnknownMethod` for a call that is not about rotation. */
-  async call(
-    method: string,
-    fields: Fields,
-    certified: CertifiedUser | undefined,
-    options: RequestOptions,
-  ): Promise<CallValue> {
-    switch (method) {
-      case 'trust.authorities':
-        if (certified !== undefined && fields.has('certificate'))
-          await this.noteRenewed(certified, fields.bytes('certificate'), options)
-        return this.ids
-      case 'trust.rotation':
-        await this.caughtUp(options)
-        return this.status()
-      case 'trust.rotate':
-        await this.begin(options)
-        return this.status()
-      case 'trust.switchAuthority':
-        await this.step('switch', fields.count('epoch'), fields.isTrue('force'), options)
-        return this.status()
-      case 'trust.retireAuthority':
-        await this.step('retire', fields.count('epoch'), false, options)
-        return this.status()
-      default:
-        throw new NitroError('UnknownMethod', `there is no call ${method}`)
-    }
-  }
-
   private get stored(): StoredAuthority | undefined {
     return this.options.authority.machine().trust.authority
   }
 
   /** Cached, because every client with an identity keeps asking. */
-  private get ids(): AuthorityIds {
+  get ids(): AuthorityIds {
     const { stored } = this
     if (this.known !== undefined && this.known.of === stored) return this.known.ids
     const { authority, certificates } = this.options
@@ -85,7 +56,7 @@ export class Rotation {
     return ids
   }
 
-  private status(): CallValue {
+  status(): CallValue {
     const { authority, connected, wallMs } = this.options
     const { epoch = 0, previous } = this.stored ?? {}
     const old = previous === undefined ? [] : connected().filter((one) => one.holder !== '' && one.epoch !== epoch)
@@ -99,7 +70,7 @@ export class Rotation {
   }
 
   /** Lets a connection outlive the rotation, and records the holder as renewed, if `certificate` is its new one. */
-  private async noteRenewed(certified: CertifiedUser, certificate: Uint8Array, options: RequestOptions): Promise<void> {
+  async noteRenewed(certified: CertifiedUser, certificate: Uint8Array, options: RequestOptions): Promise<void> {
     const { authority, engine } = this.options
     const { epoch, previous } = this.stored ?? {}
     const { holder } = certified
@@ -115,7 +86,7 @@ export class Rotation {
   }
 
   /** Removed members must not get a copy of the new secret, so this member first catches up with the log. */
-  private async begin(options: RequestOptions): Promise<void> {
+  async begin(options: RequestOptions): Promise<void> {
     const { authority } = this.options
     await this.caughtUp(options)
     if (this.stored === undefined) throw new NitroError('NotFound', 'the cluster has no authority to rotate')
@@ -127,11 +98,11 @@ export class Rotation {
     await explained(authority.rotate(options))
   }
 
-  private async step(method: string, epoch: number, force: boolean, options: RequestOptions): Promise<void> {
+  async step(method: string, epoch: number, force: boolean, options: RequestOptions): Promise<void> {
     await explained(this.options.engine.command('nitro trust', method, encodeTrustArgs({ epoch, force }), options))
   }
 
-  private caughtUp(options: RequestOptions): Promise<Uint8Array> {
+  caughtUp(options: RequestOptions): Promise<Uint8Array> {
     return this.options.engine.query('auth', 'status', emptyBytes, options)
   }
 }

@@ -3,7 +3,6 @@
  * the TLS requirement.
  */
 import {
-  Fields,
   NitroError,
   emptyBytes,
   equalBytes,
@@ -15,7 +14,7 @@ import {
   newSigningSecret,
   utf8,
 } from '../../../base/index.ts'
-import type { Certificates, Crypto, InviteKey, Random } from '../../../base/index.ts'
+import type { Certificates, Crypto, Fields, InviteKey, Random } from '../../../base/index.ts'
 import { decodeAdmitted, encodeTrustArgs, trustFields } from '../../../execution/index.ts'
 import type { Admitted, IssuedArgs } from '../../../execution/index.ts'
 import { encodeInvite } from '../../identity/index.ts'
@@ -24,8 +23,6 @@ import type { Engine, InviteInfo, InviteOptions, RequestOptions, TrustStatus } f
 import { isClaimed } from '../../replica/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { nodeSignatures } from '../../storage/index.ts'
-import { userDevices } from '../../store/index.ts'
-import type { CallParams, CallValue } from '../../wire/index.ts'
 import { noMachineInvites } from '../bft-refusals.ts'
 import { certificateInUse } from './authority.ts'
 import type { Authority, CertifiedUser } from './authority.ts'
@@ -33,14 +30,11 @@ import type { NodeEncryption } from './encryption.ts'
 import { clientEndpoints } from './endpoints.ts'
 import { addKeyOfHolder, certifyByKey } from './key-calls.ts'
 import type { KeyCallPorts } from './key-calls.ts'
-import { RevocationLists } from './revocation-lists.ts'
-import type { Rotation } from './rotation.ts'
 
 export interface TrustServiceOptions {
   readonly replica: Replica
   readonly authority: Authority
   readonly certificates: Certificates
-  readonly rotation: Rotation
   readonly encryption: NodeEncryption
   /** Commands as the owner, which members alone may send. */
   readonly engine: Engine
@@ -56,7 +50,7 @@ const takerBytes = 16
 const noAuthority = 'the cluster has no authority yet; the first "nitrostate invite" makes it'
 
 /** A new certificate, with everything else that its holder needs to connect. */
-export interface IssuedCertificate {
+export type IssuedCertificate = {
   readonly holder: string
   readonly certificate: Uint8Array
   readonly authority: Uint8Array
@@ -68,18 +62,11 @@ export interface IssuedCertificate {
   readonly previous?: Uint8Array
 }
 
-/** Whether a call is about invites, certificates and encryption. */
-export function isTrustCall(method: string): boolean {
-  return method.startsWith('trust.')
-}
-
 export class TrustService {
   private readonly options: TrustServiceOptions
-  private readonly revocations: RevocationLists
 
   constructor(options: TrustServiceOptions) {
     this.options = options
-    this.revocations = new RevocationLists(options.authority, options.crypto)
   }
 
   /** Creates an invite. `by` is the caller's engine, so the state machine checks the caller's permission. */
@@ -187,6 +174,14 @@ export class TrustService {
     }
   }
 
+  /** As {@link admitted}, for a node that joins. */
+  async admitMember(invite: Fields, taker: Uint8Array, check: () => void): Promise<Admitted> {
+    const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
+    const known = this.options.replica.group?.machine?.trust.invites.get(shown.number)
+    if (known === undefined || known.kind === 'member') return this.admitted({ ...shown, check }, taker)
+    throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
+  }
+
   /** Says what is wrong with an invite, and how to get another one. */
   private explained({ details }: NitroError, number: number): NitroError {
     const invite = this.options.authority.machine().trust.invites.get(number)
@@ -231,6 +226,19 @@ export class TrustService {
       throw new NitroError('CertificateInvalid', 'only the holder of a certificate of this cluster can renew it')
     }
     return this.issueTo(by.user, { basis: by.serial, device: by.device ?? by.serial }, publicKey, options)
+  }
+
+  /** Issues a certificate to the user whose signing key asks for it. Throws `AuthFailed`. */
+  certify(request: Fields, options: RequestOptions): Promise<IssuedCertificate> {
+    const ports = { ...this.keyCallPorts, signatures: nodeSignatures }
+    return certifyByKey(ports, request, options, (user, publicKey, key) =>
+      this.issueTo(user, { basis: 0, key }, publicKey, options),
+    )
+  }
+
+  /** Gives the holder of a certificate a signing key. Throws `CertificateInvalid`. */
+  addKey(by: CertifiedUser | undefined, key: Uint8Array, options: RequestOptions): Promise<void> {
+    return addKeyOfHolder(this.keyCallPorts, by, key, options)
   }
 
   /** `origin` names the certificate that the new one replaces, or the signing key that asks for it. */
@@ -332,61 +340,11 @@ export class TrustService {
     return authority.machine().trust.listInvites(replica.group?.ordering.now() ?? 0)
   }
 
-  /** Dispatches a `trust.*` call. `by` is the caller's engine. */
-  async call(method: string, params: CallParams, by: Engine, certified: CertifiedUser | undefined): Promise<CallValue> {
-    const fields = new Fields(params, `a call of ${method}`)
-    const options = fields.has('timeoutMs') ? { timeoutMs: fields.count('timeoutMs') } : {}
-    switch (method) {
-      case 'trust.enter':
-        return {
-          ...(await this.enter(fields.count('number'), fields.bytes('secret'), fields.bytes('publicKey'), options)),
-        }
-      case 'trust.renew':
-        return { ...(await this.renew(certified, fields.bytes('publicKey'), options)) }
-      case 'trust.certify':
-        return certifyByKey(
-          { ...this.keyCallPorts, signatures: nodeSignatures },
-          fields,
-          options,
-          async (user, publicKey, key) => ({
-            ...(await this.issueTo(user, { basis: 0, key }, publicKey, options)),
-          }),
-        )
-      case 'trust.addKey':
-        await addKeyOfHolder(this.keyCallPorts, certified, fields.bytes('key'), options)
-        return null
-      case 'trust.signing': {
-        const { authority, replica } = this.options
-        const { clusterId = emptyBytes } = replica.dataDirectory.identity
-        return { clusterId, isRequired: authority.machine().auth.unsignedRole !== undefined }
-      }
-      case 'trust.invite':
-        return { ...(await this.invite(by, { ...params, ...options })) }
-      case 'trust.revoke':
-        await this.revoke(by, fields.has('number') ? fields.count('number') : fields.text('name'), options)
-        return null
-      case 'trust.devices':
-        return (await userDevices(by).devices(fields.text('name'), options)).map((one) => ({ ...one }))
-      case 'trust.revokeDevice':
-        await userDevices(by).revokeDevice(fields.text('name'), fields.text('device'), options)
-        return null
-      case 'trust.revocations':
-        return this.revocations.call(fields, certified)
-      case 'trust.require':
-        await this.require(by, fields.isTrue('required'), options)
-        return null
-      case 'trust.replaceAuthority':
-        await this.replaceAuthority(options)
-        return null
-      case 'trust.invites':
-        return this.invites().map((one) => ({ ...one }))
-      case 'trust.status': {
-        const { members, ...status } = await this.status()
-        return { ...status, members: members.map((one) => ({ ...one })) }
-      }
-      default:
-        return this.options.rotation.call(method, fields, certified, options)
-    }
+  /** What a client must know before it signs: the cluster's id, and whether signatures are required. */
+  signing(): { readonly clusterId: Uint8Array; readonly isRequired: boolean } {
+    const { authority, replica } = this.options
+    const { clusterId = emptyBytes } = replica.dataDirectory.identity
+    return { clusterId, isRequired: authority.machine().auth.unsignedRole !== undefined }
   }
 }
 

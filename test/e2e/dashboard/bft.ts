@@ -9,10 +9,10 @@ import type { Fixture } from './fixture.ts'
 const honest = ['n1', 'n2', 'n3']
 
 const falseStatus: Patch = {
-  file: 'src/node/admin/admin-service.ts',
-  find: 'return statusValue(this.status())',
-  replace: `return statusValue({ ...this.status(), name: 'n2', commitIndex: 2 ** 30, term: 2 ** 30,
-    evidence: [{ member: 'n3', view: 1, votes: ['finalize', 'nullify'] }] });`,
+  file: 'src/node/calls/admin.ts',
+  find: 'statusValue(admin.status())',
+  replace: `statusValue({ ...admin.status(), name: 'n2', commitIndex: 2 ** 30, term: 2 ** 30,
+    evidence: [{ member: 'n3', view: 1, votes: ['finalize', 'nullify'] }] })`,
 }
 
 export async function bft(report: Report, fixture: Fixture): Promise<void> {

@@ -11,5 +11,5 @@ test('whoever was refused elsewhere for an old revision is logged in at one that
     certified: (user: string) => ({ user, authRevision: revision }),
   } as unknown as LocalAuth
   const login = new ConnectionLogin(auth, {} as Session, { user: 'ada', holder: 'user/ada', serial: 1, epoch: 1 })
-  expect(await login.call('auth.login', { token: null, atLeast: 29 })).toEqual({ user: 'ada', authRevision: 29 })
+  expect(await login.logIn({ token: null, atLeast: 29 })).toEqual({ user: 'ada', authRevision: 29 })
 })

@@ -19,7 +19,7 @@ test('a connection takes commands for its own user only, never for the owner, an
   expect([refused(), refused(anonymous), refused('owner'), refused({ user: 'ada', authRevision: 1 })]).toEqual([
     ...[undefined, undefined, 'InvalidAuthToken', 'InvalidAuthToken'],
   ])
-  await login.call('auth.login', { token: 't' })
+  await login.logIn({ token: 't' })
   expect([7, 6, 8].map((authRevision) => refused({ user: 'ada', authRevision }))).toEqual([
     ...[undefined, undefined, 'Unavailable'],
   ])

@@ -60,13 +60,21 @@ class KeysWorld extends BftWorld {
   /** Records all that members are told in calls about trust and devices. */
   overhear(): string[] {
     const heard: string[] = []
-    for (const { auth, nodeTrust } of this.members) {
-      const [add, call] = [auth.devices.add.bind(auth.devices), nodeTrust.service.call.bind(nodeTrust.service)]
+    for (const member of this.members) {
+      const { auth } = member
+      const add = auth.devices.add.bind(auth.devices)
       auth.devices.add = (invite, ...rest) => (heard.push(invite), add(invite, ...rest))
-      nodeTrust.service.call = (method, ...rest) => (heard.push(method), call(method, ...rest))
+      onTrustCalls(member, (answer, method) => (heard.push(method), answer()))
     }
     return heard
   }
+}
+
+/** Gives a member's calls about trust to `intercept`, with the function that answers them honestly. */
+function onTrustCalls({ calls }, intercept) {
+  const answer = calls.answer.bind(calls)
+  calls.answer = (call) =>
+    call.connection && call.method.startsWith('trust.') ? intercept(() => answer(call), call.method) : answer(call)
 }
 
 function newDevice(seed: number): DeviceKeys & { enrolment?: string } {
@@ -132,8 +140,8 @@ describe('an identity', () => {
     const [a, b, c] = world.members
     const { content: other } = await world.identity(a, { user: 'eve' })
     const { invite } = await admin.trust.invite({ user: 'ada' })
-    a.nodeTrust.service.call = () => Promise.reject(new NitroError('AuthFailed', 'no'))
-    for (const liar of [b, c]) liar.nodeTrust.service.call = async () => ({ ...other, signing: null })
+    onTrustCalls(a, () => Promise.reject(new NitroError('AuthFailed', 'no')))
+    for (const liar of [b, c]) onTrustCalls(liar, async () => ({ ...other, signing: null }))
     expect((await world.redeem(invite)).user).toBe('ada')
   })
 
@@ -142,10 +150,10 @@ describe('an identity', () => {
     const admin = await world.begin()
     const { invite } = await admin.trust.invite({ user: 'ada' })
     const backAtMs = world.time.wallMs() + 30_000
-    for (const { nodeTrust } of world.members) {
-      const call = nodeTrust.service.call.bind(nodeTrust.service)
-      nodeTrust.service.call = (...request) =>
-        world.time.wallMs() < backAtMs ? Promise.reject(new NitroError('Unavailable', 'away')) : call(...request)
+    for (const member of world.members) {
+      onTrustCalls(member, (answer) =>
+        world.time.wallMs() < backAtMs ? Promise.reject(new NitroError('Unavailable', 'away')) : answer(),
+      )
     }
     expect((await world.redeem(invite)).user).toBe('ada')
   })

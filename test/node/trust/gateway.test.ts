@@ -109,8 +109,8 @@ test('only the gateway can say where a password comes from', async () => {
   const session = { remoteAddress: '[2001:db8::1]:5' } as Session
   const loginOf = (holder: string) => new ConnectionLogin(auth, session, { user: '', holder, serial: 1, epoch: 1 })
   const login = { user: 'ada', password: 'lovelace' }
-  await loginOf('user/nitro/gateway').call('auth.authenticate', { ...login, address })
-  await loginOf('user/ada').call('auth.authenticate', login)
+  await loginOf('user/nitro/gateway').authenticate({ ...login, address })
+  await loginOf('user/ada').authenticate(login)
   expect(asked).toMatchObject([{ address }, { address: '2001:db8::1' }])
-  expect(await codeOf(loginOf('user/ada').call('auth.authenticate', { ...login, address }))).toBe('PermissionDenied')
+  expect(await codeOf(loginOf('user/ada').authenticate({ ...login, address }))).toBe('PermissionDenied')
 })

@@ -1,0 +1,54 @@
+/** Runs control calls as their rows say: it checks the caller, audits, forwards to the leader, and calls the handler. */
+import { NitroError } from '../../../base/index.ts'
+import { callRow, isControlCall } from '../../wire/index.ts'
+import type { CallRow, CallValue, ControlCalls } from '../../wire/index.ts'
+import { auditedCall } from '../admin/audit-recorder.ts'
+import { checkAccess } from './access.ts'
+import { adminHandlers } from './admin.ts'
+import { authHandlers } from './auth.ts'
+import type { CallParts, ControlCall, Handlers, ReplyHandler, StreamHandler } from './call.ts'
+import { internalHandlers } from './internal.ts'
+import { trustHandlers } from './trust.ts'
+
+const handlers: Handlers<ControlCalls> = { ...adminHandlers, ...authHandlers, ...trustHandlers, ...internalHandlers }
+
+export class CallDispatcher {
+  private readonly parts: CallParts
+
+  constructor(parts: CallParts) {
+    this.parts = parts
+  }
+
+  /** Runs a call that has one reply. A refusal is audited like any other outcome. */
+  answer(call: ControlCall): Promise<CallValue> {
+    const { method, params, caller, connection } = call
+    const { auditRecorder } = this.parts
+    const row = callRow(method)
+    const work = (): Promise<CallValue> => this.run(row, call)
+    if (row.audit === false || connection?.login.isForwarded(params) === true) return work()
+    const operation = auditedCall(method, params, row.audit)
+    if (connection !== undefined) return auditRecorder.during(connection.login.actor, operation, work)
+    // Only the code that uses `node.as` knows how its user was authenticated, so it audits by `node.act`.
+    return caller === 'owner' ? auditRecorder.ofProcess(operation, work) : work()
+  }
+
+  /** Checks the caller of a stream at once. The handler begins when the first chunk is asked for. */
+  stream(call: ControlCall): AsyncIterable<Uint8Array> {
+    checkAccess(callRow(call.method), call, this.parts.auth)
+    return (handlerOf(call) as StreamHandler)(call, this.parts)
+  }
+
+  private async run(row: CallRow, call: ControlCall): Promise<CallValue> {
+    const { parts } = this
+    checkAccess(row, call, parts.auth)
+    const handler = handlerOf(call) as ReplyHandler
+    const handle = async (params = call.params): Promise<CallValue> =>
+      (await handler({ ...call, params }, parts)) ?? null
+    return row.onLeader ? parts.admin.onLeader(call.method, call.params, handle) : handle()
+  }
+}
+
+function handlerOf({ method }: ControlCall): Handlers<ControlCalls>[keyof ControlCalls] {
+  if (isControlCall(method)) return handlers[method]
+  return () => Promise.reject(new NitroError('UnknownMethod', `there is no call ${method}`))
+}

@@ -1,0 +1,92 @@
+/** The rows of the calls of `trust`: invites, revocation and encryption. */
+import { durationOf } from '../../../base/index.ts'
+import { deviceInfoOf, inviteRules } from '../../api/codec.ts'
+import type { Trust } from '../../api/index.ts'
+import { fieldsOf, inviteOf, noResult, trustStatusOf } from './results.ts'
+import { byName, noParams } from './row.ts'
+import type { MethodRows } from './row.ts'
+
+export const trustCalls: MethodRows<Trust, 'trust.'> = {
+  'trust.status': {
+    kind: 'read',
+    privilege: 'user',
+    pages: 'all',
+    audit: false,
+    onLeader: false,
+    request: noParams,
+    result: (value) => trustStatusOf(fieldsOf(value)),
+  },
+  // Of all users, the state machine allows only root and the runner to invite.
+  'trust.invite': {
+    kind: 'change',
+    privilege: 'user',
+    pages: 'writable',
+    audit: ['user', 'service', 'role'],
+    onLeader: false,
+    request(options) {
+      inviteRules.check(options, 'invite')
+      const { user, service, role, learner, uses, signal, timeoutMs } = options
+      const wish = { user, service, role, learner, uses, ttlMs: durationOf(options, 'ttl') }
+      const given = Object.fromEntries(Object.entries(wish).filter(([, value]) => value !== undefined))
+      return [given, { signal, timeoutMs }]
+    },
+    result(value) {
+      const fields = fieldsOf(value)
+      return { invite: fields.text('invite'), number: fields.count('number') }
+    },
+  },
+  'trust.invites': {
+    kind: 'read',
+    privilege: 'root',
+    pages: 'all',
+    audit: false,
+    onLeader: false,
+    request: noParams,
+    result: (answer) => fieldsOf({ answer }).list('answer', (one) => inviteOf(fieldsOf(one))),
+  },
+  'trust.revoke': {
+    kind: 'change',
+    privilege: 'root',
+    pages: 'writable',
+    audit: ['name', 'number'],
+    onLeader: false,
+    request: (what, options) => [typeof what === 'number' ? { number: what } : { name: what }, options],
+    result: noResult,
+  },
+  'trust.devices': {
+    kind: 'read',
+    privilege: 'root',
+    pages: 'writable',
+    audit: false,
+    onLeader: false,
+    request: byName,
+    result: (answer) => fieldsOf({ answer }).list('answer', deviceInfoOf),
+  },
+  'trust.revokeDevice': {
+    kind: 'change',
+    privilege: 'root',
+    pages: 'writable',
+    audit: ['name', 'device'],
+    onLeader: false,
+    request: (name, device, options) => [{ name, device }, options],
+    result: noResult,
+  },
+  'trust.replaceAuthority': {
+    kind: 'change',
+    privilege: 'root',
+    pages: 'writable',
+    audit: [],
+    onLeader: false,
+    request: noParams,
+    result: noResult,
+  },
+  'trust.require': {
+    kind: 'change',
+    privilege: 'root',
+    pages: 'writable',
+    audit: ['required'],
+    onLeader: false,
+    request: (required, options) => [{ required }, options],
+    result: noResult,
+  },
+}
