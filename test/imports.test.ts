@@ -26,7 +26,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/draws': 'base @noble/curves @noble/hashes node:os node:worker_threads',
   'src/proofs': 'base consensus types:execution @noble/curves/ed25519.js',
   'src/wire': 'base src/proofs src/api net types:consensus types:execution msgpackr',
-  'src/store': 'base src/waiting src/tracing src/api src/documents types:execution',
+  'src/store': 'base src/waiting src/tracing src/api src/documents src/sync types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/client':
     'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +

@@ -1,5 +1,5 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
-import { Fields, NitroError, messageOf, systemAsyncContext, untraced } from '../../base/index.ts'
+import { Fields, NitroError, messageOf, untraced } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { requestRules } from '../api/codec.ts'
@@ -17,20 +17,9 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import {
-  EngineStore,
-  LazyDocuments,
-  Sessions,
-  createDraws,
-  createLeases,
-  createPrograms,
-  createSettingsAdmin,
-  createStreams,
-  tracedEngine,
-} from '../store/index.ts'
+import { LazyDocuments, Sessions, createInterfaces, createSettingsAdmin, tracedEngine } from '../store/index.ts'
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
-import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { inTime, atMost } from '../waiting/index.ts'
 import {
@@ -254,8 +243,22 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       lines: [relay, settings.mesh],
     }
     this.documents = new LazyDocuments(engine, documentsPorts, platform.loadDocuments)
-    this.store = new EngineStore(traced, common, this.documents)
-    this.leases = createLeases(this.engine, settings.ports.scheduler)
+    const interfaces = createInterfaces({
+      engine,
+      storeEngine: traced,
+      programs,
+      documents: this.documents,
+      session: (options) => this.sessions.open(options),
+      ports: { ...common, cronOf: platform.cronOf, doubtWatches: verifier && (() => verifier.doubtWatches()) },
+    })
+    this.store = interfaces.store
+    this.leases = interfaces.leases
+    this.streams = interfaces.streams
+    this.draws = interfaces.draws
+    this.session = interfaces.session
+    this.sync = interfaces.sync
+    this.programs = interfaces.programs
+    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
     const calls: CallSender = {
       read: (method, params, options) =>
         this.asUser('read', options, (given) => this.calls.read(method, params, given)),
@@ -278,19 +281,6 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       ...createSettingsAdmin(engine),
       ...createClusterAdmin(adminCalls),
     }
-    this.streams = createStreams(engine)
-    this.draws = createDraws(engine, common)
-    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
-    this.session = this.sessions.open
-    this.sync = createSync({
-      ...settings.ports,
-      engine,
-      session: this.session,
-      cronOf: platform.cronOf,
-      context: systemAsyncContext,
-      doubtWatches: verifier && (() => verifier.doubtWatches()),
-    })
-    this.programs = createPrograms<List>(engine, programs)
   }
 
   /** Runs a request as the logged-in user; without a login, runs the request as it is. */

@@ -2,7 +2,7 @@
  * Implements `openNode`, the composition root of a node. It connects a replica, the listening port, the local engine
  * and the user-facing interfaces (store, leases, admin and so on).
  */
-import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, checkTimeout, utf8 } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
@@ -31,21 +31,8 @@ import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.
 import { Replica } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
-import {
-  Sessions,
-  createDraws,
-  createLeases,
-  createPrograms,
-  createSettingsAdmin,
-  createStore,
-  createStreams,
-  holderMs,
-  tracedEngine,
-} from '../store/index.ts'
-import type { UpdatePorts } from '../store/index.ts'
+import { Sessions, createSettingsAdmin, holderMs, tracedEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
-import { cronOf } from '../sync/cron.ts'
-import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession, createRightsQueries, createTrust } from '../wire/index.ts'
@@ -54,7 +41,7 @@ import { AdminService } from './admin/admin-service.ts'
 import { AuditStream } from './admin/audit-stream.ts'
 import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
-import { ActingNode } from './auth/node-for.ts'
+import { nodeFor } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { startBackups } from './backups/index.ts'
 import { backupPlanOf } from './backups/options.ts'
@@ -67,6 +54,8 @@ import { localSender } from './calls/local.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
+import { nodeInterfaces } from './interfaces.ts'
+import type { SharedParts } from './interfaces.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './method-guard.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
@@ -248,9 +237,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly sessions: Sessions
   private readonly reader: QueryRetrier
   private readonly watches: WatchSession
-  private readonly list: List | undefined
   private readonly acting = new WeakMap<Principal, NodeFor<List>>()
-  private readonly timing: UpdatePorts
+  private readonly shared: SharedParts<List>
   private readonly syncs = new Set<EngineSync>()
   private readonly nodeTrust: NodeTrust
   private readonly initialSettings: InitialSettings
@@ -275,7 +263,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.address = nodeListener.address
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
-    this.timing = timing
     // While authentication is disabled, commands carry no caller. That makes them shorter, and older members can read
     // them.
     this.commands = new CommandSession({
@@ -292,15 +279,18 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     const rooms = new NodeRooms(replica)
     this.rooms = rooms
-    this.store = createStore(this.engine, { ...timing, lines: [rooms.localConnection(() => 'owner')] })
-    this.streams = createStreams(this.engine)
-    this.draws = createDraws(this.engine, timing)
-    this.leases = createLeases(this.engine, scheduler)
+    const { engine, syncs } = this
+    const session: OpenSession = (options) => this.sessions.open(options)
+    this.shared = { timing, session, programs, syncs }
+    const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => 'owner')], this.shared)
+    this.store = interfaces.store
+    this.leases = interfaces.leases
+    this.streams = interfaces.streams
+    this.draws = interfaces.draws
+    this.session = interfaces.session
+    this.sync = interfaces.sync
+    this.programs = interfaces.programs
     this.sessions = new Sessions({ leases: this.leases, clock, scheduler, holderMs })
-    this.session = this.sessions.open
-    const { engine, session } = this
-    this.sync = syncOver(engine, session, ports)
-    this.programs = createPrograms<List>(this.engine, programs)
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
     this.audit = new AuditStream({ ...ports, member: replica.options.name, streams: this.streams })
     this.auditRecorder = new AuditRecorder({
@@ -309,7 +299,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       wallMs: () => clock.wallMs(),
       appliedIndex,
     })
-    this.list = programs
     const asOwner: Engine = {
       ...engine,
       // Name the owner even while authentication is disabled, because setting a user's first password depends on the
@@ -423,22 +412,15 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private actingFor(principal: Principal): NodeFor<List> {
-    const { auth, commands, watches, session, list: programs, reader: queries } = this
-    const sync = (engine: Engine): Sync => {
-      const made = syncOver(engine, session, this.ports)
-      this.syncs.add(made)
-      return made
-    }
-    return new ActingNode({
+    const { auth, commands, watches, rooms, shared, reader: queries } = this
+    return nodeFor({
       principal,
       auth,
       commands,
       queries,
       watches,
-      session,
-      sync,
-      programs,
-      timing: { ...this.timing, lines: [this.rooms.localConnection(() => auth.renewed(principal))] },
+      rooms,
+      shared,
       sender: localSender(this.calls, principal),
     })
   }
@@ -497,7 +479,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     void this.backups?.close()
     this.audit.stop()
     this.rooms.close()
-    this.sync.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()
     this.commands.close(reason)
@@ -516,7 +497,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
     this.clients.sendLeaderHint(true)
-    const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
+    const withdrawals = [...this.syncs].map((sync) => sync.withdraw())
     await Promise.all([...withdrawals, this.audit.close(), this.backups?.close()])
     await this.replica.close(options)
     await this.stopped
@@ -525,13 +506,4 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
   }
-}
-
-export function syncOver(
-  engine: Engine,
-  session: OpenSession,
-  { clock, scheduler, random }: Pick<ReplicaPorts, 'clock' | 'scheduler' | 'random'>,
-): EngineSync {
-  const context = systemAsyncContext
-  return createSync({ engine, session, clock, scheduler, random, holderMs, cronOf, context })
 }

@@ -19,19 +19,13 @@ import type {
   Store,
   Sync,
 } from '../../api/index.ts'
-import {
-  createDraws,
-  createLeases,
-  createPrograms,
-  createSettingsAdmin,
-  createStore,
-  createStreams,
-  tracedEngine,
-} from '../../store/index.ts'
-import type { DocumentsPorts } from '../../store/index.ts'
+import { createSettingsAdmin, tracedEngine } from '../../store/index.ts'
 import { createDeployments } from '../../store/deployments.ts'
 import { createClusterAdmin, createRightsQueries } from '../../wire/index.ts'
 import type { CallSender, CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
+import { nodeInterfaces } from '../interfaces.ts'
+import type { SharedParts } from '../interfaces.ts'
+import type { NodeRooms } from '../rooms.ts'
 import type { LocalAuth } from './node-auth.ts'
 
 /** The interfaces of a node for one user. */
@@ -54,71 +48,27 @@ export interface NodeForOptions<List extends readonly Program[]> {
   readonly commands: CommandSession
   readonly queries: QueryRetrier
   readonly watches: WatchSession
-  readonly timing: DocumentsPorts
-  readonly session: OpenSession
+  readonly rooms: NodeRooms
   readonly sender: CallSender
-  readonly sync: (engine: Engine) => Sync
-  readonly programs: List | undefined
+  readonly shared: SharedParts<List>
 }
 
-/** Makes each interface when it is first used, because most callers that act for a user need only one. */
-export class ActingNode<List extends readonly Program[]> implements NodeFor<List> {
-  readonly engine: Engine
-  readonly session: OpenSession
-  private readonly options: NodeForOptions<List>
-  private parts: Partial<Omit<NodeFor<List>, 'engine' | 'session'>> = {}
-
-  constructor(options: NodeForOptions<List>) {
-    this.options = options
-    this.session = options.session
-    this.engine = tracedEngine(engineFor(options))
-  }
-
-  get store(): Store {
-    return this.part('store', () => createStore(this.engine, this.options.timing))
-  }
-
-  get leases(): Leases {
-    return this.part('leases', () => createLeases(this.engine, this.options.timing.scheduler))
-  }
-
-  get streams(): EventStreams {
-    return this.part('streams', () => createStreams(this.engine))
-  }
-
-  get draws(): Draws {
-    return this.part('draws', () => createDraws(this.engine, this.options.timing))
-  }
-
-  get sync(): Sync {
-    return this.part('sync', () => this.options.sync(this.engine))
-  }
-
-  get programs(): ProgramsOf<List> {
-    return this.part('programs', () => createPrograms<List>(this.engine, this.options.programs))
-  }
-
-  get admin(): Admin {
-    const { sender, timing } = this.options
-    return this.part('admin', () => ({
-      ...createClusterAdmin(sender),
-      ...createDeployments(this.engine, timing),
-      ...createSettingsAdmin(this.engine),
-    }))
-  }
-
-  get auth(): Auth {
-    const { auth, principal, sender } = this.options
-    return this.part('auth', () => Object.assign(auth.for(principal), createRightsQueries(sender)))
-  }
-
-  private part<K extends keyof typeof this.parts>(name: K, make: () => NodeFor<List>[K]): NodeFor<List>[K] {
-    const known = this.parts[name] as NodeFor<List>[K] | undefined
-    if (known !== undefined) return known
-    const made = make()
-    this.parts = { ...this.parts, [name]: made }
-    return made
-  }
+export function nodeFor<List extends readonly Program[]>(options: NodeForOptions<List>): NodeFor<List> {
+  const { auth, principal, rooms, sender, shared } = options
+  const engine = tracedEngine(engineFor(options))
+  const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => auth.renewed(principal))], shared)
+  const makeAdmin = (): Admin => ({
+    ...createClusterAdmin(sender),
+    ...createDeployments(engine, shared.timing),
+    ...createSettingsAdmin(engine),
+  })
+  const makeAuth = (): Auth => Object.assign(auth.for(principal), createRightsQueries(sender))
+  // Like the other interfaces, these two are made when they are first used.
+  const made: { admin?: Admin; auth?: Auth } = {}
+  return Object.defineProperties(interfaces, {
+    admin: { enumerable: true, get: () => (made.admin ??= makeAdmin()) },
+    auth: { enumerable: true, get: () => (made.auth ??= makeAuth()) },
+  }) as typeof interfaces & Required<typeof made>
 }
 
 function engineFor<List extends readonly Program[]>(options: NodeForOptions<List>): Engine {

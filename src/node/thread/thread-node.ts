@@ -6,21 +6,13 @@ import { isNitroError, systemClock, systemRandom, systemScheduler } from '../../
 import type { NitroError } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
-import {
-  Sessions,
-  createDraws,
-  createLeases,
-  createPrograms,
-  createStore,
-  createStreams,
-  holderMs,
-  tracedEngine,
-} from '../../store/index.ts'
+import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
 import type { EngineSync } from '../../sync/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
 import type { NodeFor } from '../auth/node-for.ts'
-import { closeRules, syncOver } from '../node.ts'
+import { nodeInterfaces } from '../interfaces.ts'
+import { closeRules } from '../node.ts'
 import type { Node } from '../node.ts'
 import type { NodeOptions, ThreadNodeOptions } from '../options.ts'
 import { authOver, nodeAuthOver } from './auth.ts'
@@ -104,25 +96,12 @@ class Interfaces {
 
   private over(engine: Engine, client: MethodClient, principal: Principal | undefined): NodeFor {
     const { timing, opened, syncs } = this
-    const session = this.sessions.open
-    let sync: EngineSync | undefined
-    return {
-      engine,
-      session,
-      store: createStore(engine, { ...timing, lines: [this.channels.relayConnection(principal)] }),
-      leases: createLeases(engine, timing.scheduler),
-      streams: createStreams(engine),
-      draws: createDraws(engine, timing),
-      programs: createPrograms(engine, opened.programs as readonly Program[]),
+    const shared = { timing, syncs, session: this.sessions.open, programs: opened.programs as readonly Program[] }
+    const interfaces = nodeInterfaces(engine, [this.channels.relayConnection(principal)], shared)
+    return Object.assign(interfaces, {
       auth: authOver(client),
       admin: client.methods<Admin>(['admin'], opened.adminMethods),
-      // It is kept until the node stops, so it is made only for principals that use it.
-      get sync() {
-        sync ??= syncOver(engine, session, timing)
-        syncs.add(sync)
-        return sync
-      },
-    }
+    })
   }
 
   /** A principal's requests go through the node's own `as`, which has the state to check them. */
