@@ -260,10 +260,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.programs = interfaces.programs
     this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
     const calls: CallSender = {
-      read: (method, params, options) =>
-        this.asUser('read', options, (given) => this.calls.read(method, params, given)),
-      change: (method, params, options) =>
-        this.asUser('change', options, (given) => this.calls.change(method, params, given)),
+      read: (...args) => this.read(...args),
+      change: (...args) => this.call(...args),
       stream: (...args) => this.stream(...args),
     }
     const byCalls = { auth: createAuth(calls), trust: createTrust(calls) }
@@ -271,15 +269,10 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.auth = (management ?? byCalls).auth
     this.trust = (management ?? byCalls).trust
     this.identity = settings.identity && clientIdentity(settings.identity)
-    const adminCalls: CallSender = {
-      ...calls,
-      read: (...args) => this.calls.read(...args),
-      change: (...args) => this.calls.change(...args),
-    }
     this.admin = {
       ...createDeployments(engine, common),
       ...createSettingsAdmin(engine),
-      ...createClusterAdmin(adminCalls),
+      ...createClusterAdmin(calls),
     }
   }
 
@@ -399,17 +392,42 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     })
   }
 
-  /** Makes a call of the control interface that has no method of its own here. */
+  /** Makes a control call that may change something. Calls without a public method are made this way too. */
   call(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
     return this.asUser('change', options, (given) => this.calls.change(method, params, given))
   }
 
+  private read(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
+    const { login, connector } = this
+    const run = (given: RequestOptions | undefined): Promise<CallValue> => this.calls.read(method, params, given)
+    return login === undefined ? run(options) : login.readCall(options, () => connector.current, run)
+  }
+
+  /** A node checks the login before it sends the first chunk, so only the beginning of a stream is ever repeated. */
   private async *stream(
     method: string,
     params: CallParams,
     options: RequestOptions = {},
   ): AsyncGenerator<Uint8Array, void, undefined> {
     requestRules.check(options, method)
+    const { chunks, first } = await this.asUser('read', options, async (remaining) => {
+      // The default time limit of requests does not apply to a stream.
+      const chunks = this.streamOnce(method, params, options.timeoutMs === undefined ? options : remaining)
+      return { chunks, first: await chunks.next() }
+    })
+    try {
+      if (first.done !== true) yield first.value
+      yield* chunks
+    } finally {
+      await chunks.return()
+    }
+  }
+
+  private async *streamOnce(
+    method: string,
+    params: CallParams,
+    options: RequestOptions = {},
+  ): AsyncGenerator<Uint8Array, void, undefined> {
     const { timeoutMs } = options
     const signal =
       options.signal === undefined ? this.streaming.signal : AbortSignal.any([options.signal, this.streaming.signal])

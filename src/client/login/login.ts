@@ -142,6 +142,25 @@ export class ClientLogin {
     return requestWithLogin(this.settings, kind, options, (refusal) => this.renewAfter(refusal, current()), run)
   }
 
+  /**
+   * As {@link request}, for a control call that reads. Some of those, such as `auth.allows`, refuse an anonymous caller with
+   * `PermissionDenied`. So a client that last saw authentication disabled tries one login after that error too.
+   */
+  readCall<T>(
+    options: RequestOptions | undefined,
+    current: () => Connection | undefined,
+    run: (options: RequestOptions | undefined) => Promise<T>,
+  ): Promise<T> {
+    let wasAnonymous = this.principal === undefined
+    return this.request('read', options, current, (given) =>
+      run(given).catch((error: unknown) => {
+        if (!wasAnonymous || !isNitroError(error, 'PermissionDenied')) throw error
+        wasAnonymous = false
+        throw new NitroError('UserEmpty', 'the client has not logged in yet', { cause: error })
+      }),
+    )
+  }
+
   /** Logs in anew, because a request was refused. */
   renewAfter(refusal: NitroError, connection: Connection | undefined): Promise<void> {
     if (refusal.code === 'AuthOldRevision')
