@@ -6,7 +6,7 @@ import { connect } from '../../../src/client/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import { CallsWorld, addUsers, methodSamples, outcomeOf, protocolSamples } from './samples.ts'
 
-const mistakes = [
+const mistakes: [string, object][] = [
   ['unknown', {}],
   ['auth.unknown', {}],
   ['trust.unknown', {}],
