@@ -1,5 +1,5 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
-import { NitroError, messageOf, systemAsyncContext, untraced } from '../../base/index.ts'
+import { Fields, NitroError, messageOf, untraced } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { requestRules } from '../api/codec.ts'
@@ -17,26 +17,21 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import {
-  EngineStore,
-  LazyDocuments,
-  Sessions,
-  createDraws,
-  createLeases,
-  createPrograms,
-  createStreams,
-  tracedEngine,
-} from '../store/index.ts'
+import { LazyDocuments, Sessions, createInterfaces, createSettingsAdmin, tracedEngine } from '../store/index.ts'
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
-import { createSync } from '../sync/index.ts'
+import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { inTime, atMost } from '../waiting/index.ts'
-import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
-import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
-import { createAdmin } from './admin.ts'
+import {
+  CommandSession,
+  QueryRetrier,
+  WatchSession,
+  createAuth,
+  createClusterAdmin,
+  createTrust,
+} from '../wire/index.ts'
+import type { CallParams, CallSender, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
 import type { Agreement } from './agree/agree.ts'
-import { createAuth } from './auth.ts'
-import type { UserCalls } from './auth.ts'
 import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
@@ -50,7 +45,6 @@ import { RotationPoller } from './login/rotation-poller.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream, silenceMs } from './stream.ts'
-import { authorityOf, createTrust } from './trust.ts'
 import type { Verifier } from './verify/verifier.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
@@ -249,35 +243,37 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       lines: [relay, settings.mesh],
     }
     this.documents = new LazyDocuments(engine, documentsPorts, platform.loadDocuments)
-    this.store = new EngineStore(traced, common, this.documents)
-    this.leases = createLeases(this.engine, settings.ports.scheduler)
-    const calls: UserCalls = {
-      read: (method, params, options) =>
-        this.asUser('read', options, (given) => this.calls.read(method, params, given)),
-      change: (method, params, options) =>
-        this.asUser('change', options, (given) => this.calls.change(method, params, given)),
+    const interfaces = createInterfaces({
+      engine,
+      storeEngine: traced,
+      programs,
+      documents: this.documents,
+      session: (options) => this.sessions.open(options),
+      ports: { ...common, cronOf: platform.cronOf, doubtWatches: verifier && (() => verifier.doubtWatches()) },
+    })
+    this.store = interfaces.store
+    this.leases = interfaces.leases
+    this.streams = interfaces.streams
+    this.draws = interfaces.draws
+    this.session = interfaces.session
+    this.sync = interfaces.sync
+    this.programs = interfaces.programs
+    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
+    const calls: CallSender = {
+      read: (...args) => this.read(...args),
+      change: (...args) => this.call(...args),
+      stream: (...args) => this.stream(...args),
     }
     const byCalls = { auth: createAuth(calls), trust: createTrust(calls) }
-    const management = verifier?.management(engine, byCalls, (options) =>
-      authorityOf(settings.identity, calls, options),
-    )
+    const management = verifier?.management(engine, byCalls, (options) => authorityOf(settings, calls, options))
     this.auth = (management ?? byCalls).auth
     this.trust = (management ?? byCalls).trust
     this.identity = settings.identity && clientIdentity(settings.identity)
-    this.admin = createAdmin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
-    this.streams = createStreams(engine)
-    this.draws = createDraws(engine, common)
-    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
-    this.session = this.sessions.open
-    this.sync = createSync({
-      ...settings.ports,
-      engine,
-      session: this.session,
-      cronOf: platform.cronOf,
-      context: systemAsyncContext,
-      doubtWatches: verifier && (() => verifier.doubtWatches()),
-    })
-    this.programs = createPrograms<List>(engine, programs)
+    this.admin = {
+      ...createDeployments(engine, common),
+      ...createSettingsAdmin(engine),
+      ...createClusterAdmin(calls),
+    }
   }
 
   /** Runs a request as the logged-in user; without a login, runs the request as it is. */
@@ -396,17 +392,42 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     })
   }
 
-  /** Makes a call of the control interface that has no method of its own here. */
+  /** Makes a control call that may change something. Calls without a public method are made this way too. */
   call(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
     return this.asUser('change', options, (given) => this.calls.change(method, params, given))
   }
 
+  private read(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
+    const { login, connector } = this
+    const run = (given: RequestOptions | undefined): Promise<CallValue> => this.calls.read(method, params, given)
+    return login === undefined ? run(options) : login.readCall(options, () => connector.current, run)
+  }
+
+  /** A node checks the login before it sends the first chunk, so only the beginning of a stream is ever repeated. */
   private async *stream(
     method: string,
     params: CallParams,
     options: RequestOptions = {},
   ): AsyncGenerator<Uint8Array, void, undefined> {
     requestRules.check(options, method)
+    const { chunks, first } = await this.asUser('read', options, async (remaining) => {
+      // The default time limit of requests does not apply to a stream.
+      const chunks = this.streamOnce(method, params, options.timeoutMs === undefined ? options : remaining)
+      return { chunks, first: await chunks.next() }
+    })
+    try {
+      if (first.done !== true) yield first.value
+      yield* chunks
+    } finally {
+      await chunks.return()
+    }
+  }
+
+  private async *streamOnce(
+    method: string,
+    params: CallParams,
+    options: RequestOptions = {},
+  ): AsyncGenerator<Uint8Array, void, undefined> {
     const { timeoutMs } = options
     const signal =
       options.signal === undefined ? this.streaming.signal : AbortSignal.any([options.signal, this.streaming.signal])
@@ -452,6 +473,13 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
+}
+
+/** The id of the cluster's authority, for an invite; empty if there is none. Only an identity knows it without asking. */
+async function authorityOf({ identity }: ClientSettings, calls: CallSender, options: RequestOptions): Promise<string> {
+  return (
+    identity?.trust ?? new Fields(await calls.read('trust.authorities', {}, options), "the node's answer").text('trust')
+  )
 }
 
 /** Sends requests over the current connection. Without one every request fails at once, and was certainly not executed. */

@@ -2,7 +2,7 @@
  * Implements `openNode`, the composition root of a node. It connects a replica, the listening port, the local engine
  * and the user-facing interfaces (store, leases, admin and so on).
  */
-import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, checkTimeout, utf8 } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
@@ -31,50 +31,41 @@ import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.
 import { Replica } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
-import {
-  Sessions,
-  createDraws,
-  createLeases,
-  createPrograms,
-  createSettingsAdmin,
-  createStore,
-  createStreams,
-  holderMs,
-  tracedEngine,
-} from '../store/index.ts'
-import type { UpdatePorts } from '../store/index.ts'
+import { Sessions, createSettingsAdmin, holderMs, tracedEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
-import { cronOf } from '../sync/cron.ts'
-import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
-import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
+import { CommandSession, QueryRetrier, WatchSession, createRightsQueries, createTrust } from '../wire/index.ts'
 import { AuditRecorder } from './admin/audit-recorder.ts'
 import { AdminService } from './admin/admin-service.ts'
 import { AuditStream } from './admin/audit-stream.ts'
 import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
-import { ActingNode } from './auth/node-for.ts'
+import { nodeFor } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { startBackups } from './backups/index.ts'
 import { backupPlanOf } from './backups/options.ts'
 import type { BackupPlan } from './backups/options.ts'
-import { withSecret } from './backups/with-secret.ts'
+import { BackupRecords } from './backups/records.ts'
+import { backupStatus } from './backups/status.ts'
 import { checkJoiningBft } from './bft-refusals.ts'
+import { CallDispatcher } from './calls/dispatcher.ts'
+import { localSender } from './calls/local.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
+import { nodeInterfaces } from './interfaces.ts'
+import type { SharedParts } from './interfaces.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './containment/index.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
-import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
+import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeRooms } from './rooms.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
-import { localTrust } from './trust/local-trust.ts'
 import { mayNeedWarnings, warnOfTrustOptions } from './trust/warnings.ts'
 
 /** A running node. */
@@ -221,7 +212,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly sync: EngineSync
   readonly programs: ProgramsOf<List>
   readonly admin: Admin
-  readonly auth: LocalAuth
+  readonly auth: LocalAuth & NodeAuth
   readonly trust: Trust
   readonly engine: Engine
   readonly address: string
@@ -230,15 +221,15 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly ports: ReplicaPorts
   private readonly nodeListener: NodeListener
   private readonly service: AdminService
+  private readonly calls: CallDispatcher
   private readonly clients: Clients
   readonly rooms: NodeRooms
   private readonly commands: CommandSession
   private readonly sessions: Sessions
   private readonly reader: QueryRetrier
   private readonly watches: WatchSession
-  private readonly list: List | undefined
   private readonly acting = new WeakMap<Principal, NodeFor<List>>()
-  private readonly timing: UpdatePorts
+  private readonly shared: SharedParts<List>
   private readonly syncs = new Set<EngineSync>()
   private readonly nodeTrust: NodeTrust
   private readonly initialSettings: InitialSettings
@@ -261,10 +252,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.ports = ports
     this.nodeListener = nodeListener
     this.address = nodeListener.address
-    this.service = new AdminService(replica, () => this.auth.memberToken())
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
-    this.timing = timing
     // While authentication is disabled, commands carry no caller. That makes them shorter, and older members can read
     // them.
     this.commands = new CommandSession({
@@ -281,15 +270,18 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     const rooms = new NodeRooms(replica)
     this.rooms = rooms
-    this.store = createStore(this.engine, { ...timing, lines: [rooms.localConnection(() => 'owner')] })
-    this.streams = createStreams(this.engine)
-    this.draws = createDraws(this.engine, timing)
-    this.leases = createLeases(this.engine, scheduler)
+    const { engine, syncs } = this
+    const session: OpenSession = (options) => this.sessions.open(options)
+    this.shared = { timing, session, programs, syncs }
+    const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => 'owner')], this.shared)
+    this.store = interfaces.store
+    this.leases = interfaces.leases
+    this.streams = interfaces.streams
+    this.draws = interfaces.draws
+    this.session = interfaces.session
+    this.sync = interfaces.sync
+    this.programs = interfaces.programs
     this.sessions = new Sessions({ leases: this.leases, clock, scheduler, holderMs })
-    this.session = this.sessions.open
-    const { engine, session } = this
-    this.sync = syncOver(engine, session, ports)
-    this.programs = createPrograms<List>(this.engine, programs)
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
     this.audit = new AuditStream({ ...ports, member: replica.options.name, streams: this.streams })
     this.auditRecorder = new AuditRecorder({
@@ -298,14 +290,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       wallMs: () => clock.wallMs(),
       appliedIndex,
     })
-    this.admin = createNodeAdmin(
-      this.service,
-      this.draws,
-      createDeployments(engine, timing),
-      createSettingsAdmin(engine),
-      this.auditRecorder.ofProcess,
-    )
-    this.list = programs
     const asOwner: Engine = {
       ...engine,
       // Name the owner even while authentication is disabled, because setting a user's first password depends on the
@@ -314,7 +298,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         this.commands.command(program, method, args, options, this.auth.knowsOwner ? 'owner' : undefined),
     }
     const secrets = ports.secrets ?? nodeSecrets
-    this.auth = new LocalAuth({
+    const auth = new LocalAuth({
       replica,
       random,
       clock,
@@ -345,7 +329,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       ofCertificate: (certificate) => this.nodeTrust.authority.userOfCertificate(certificate),
       secret: () => this.nodeTrust.authority.secret(),
     })
-    this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
     encryption.isUpgraded = () => {
@@ -369,34 +352,37 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
       trustedCaUser: options.trustedCaUser,
     })
-    this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
-    this.service.trustWaitingFor = () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor
-    this.trust = localTrust(this.nodeTrust.service, trustEngine, this.auditRecorder.ofProcess)
-    this.service.admitted = async (invite, taker, check) => {
-      const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
-      const known = replica.group?.machine?.trust.invites.get(shown.number)
-      if (known === undefined || known.kind === 'member')
-        return this.nodeTrust.service.admitted({ ...shown, check }, taker)
-      throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
-    }
-    this.clients = new Clients({
+    const records = new BackupRecords(replica)
+    this.service = new AdminService({
       replica,
-      ports,
-      encryption,
-      rooms,
-      admin: this.service,
-      auth: this.auth,
-      trust: this.nodeTrust,
-      auditRecorder: this.auditRecorder,
+      authority: this.nodeTrust.authority,
+      memberToken: () => auth.memberToken(),
+      certificateEndMs: () => encryption.endMs,
+      backupStatus: () => backupStatus(replica, records, backupPlan),
+      trustWaitingFor: () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor,
     })
+    const parts = { replica, admin: this.service, auth, trust: this.nodeTrust, auditRecorder: this.auditRecorder }
+    this.calls = new CallDispatcher({ ...parts, trustEngine })
+    const sender = localSender(this.calls, 'owner')
+    this.auth = Object.assign(auth, createRightsQueries(sender))
+    this.trust = createTrust(sender)
+    this.admin = createNodeAdmin(
+      sender,
+      this.service,
+      this.draws,
+      createDeployments(engine, timing),
+      createSettingsAdmin(engine),
+      this.auditRecorder.ofProcess,
+    )
+    this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
+    this.clients = new Clients({ ...parts, ports, encryption, rooms, calls: this.calls })
     this.nodeTrust.start(
       () => this.clients.review(),
       (address) => this.admin.updateMember(replica.options.name, address),
     )
     const { service, store } = this
-    service.withSecret = (chunks, publicKeys) => withSecret(chunks, this.nodeTrust.authority, publicKeys)
     const files = options.ports?.files ?? nodeFiles
-    this.backups = startBackups({ plan: backupPlan, replica, service, store, session, files })
+    this.backups = startBackups({ plan: backupPlan, replica, records, service, store, session, files })
     this.stopped = replica.stopped.then(async (reason) => {
       await this.shut(reason)
       return reason
@@ -417,23 +403,16 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private actingFor(principal: Principal): NodeFor<List> {
-    const { auth, commands, watches, session, service, list: programs, reader: queries } = this
-    const sync = (engine: Engine): Sync => {
-      const made = syncOver(engine, session, this.ports)
-      this.syncs.add(made)
-      return made
-    }
-    return new ActingNode({
+    const { auth, commands, watches, rooms, shared, reader: queries } = this
+    return nodeFor({
       principal,
       auth,
       commands,
       queries,
       watches,
-      session,
-      sync,
-      programs,
-      timing: { ...this.timing, lines: [this.rooms.localConnection(() => auth.renewed(principal))] },
-      admin: localAdmin(service),
+      rooms,
+      shared,
+      sender: localSender(this.calls, principal),
     })
   }
 
@@ -491,7 +470,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     void this.backups?.close()
     this.audit.stop()
     this.rooms.close()
-    this.sync.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()
     this.commands.close(reason)
@@ -510,7 +488,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
     this.clients.sendLeaderHint(true)
-    const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
+    const withdrawals = [...this.syncs].map((sync) => sync.withdraw())
     await Promise.all([...withdrawals, this.audit.close(), this.backups?.close()])
     await this.replica.close(options)
     await this.stopped
@@ -519,13 +497,4 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
   }
-}
-
-export function syncOver(
-  engine: Engine,
-  session: OpenSession,
-  { clock, scheduler, random }: Pick<ReplicaPorts, 'clock' | 'scheduler' | 'random'>,
-): EngineSync {
-  const context = systemAsyncContext
-  return createSync({ engine, session, clock, scheduler, random, holderMs, cronOf, context })
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { defineProgram } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
-import { writeSavedCalls } from '../../src/node/leftovers/saved-calls-file.ts'
+import { writeSavedCalls } from '../../src/node/containment/leftovers/saved-calls-file.ts'
 
 test.each(['lock/CURRENT', 'saved-calls'])('a flipped bit in %s does not stop a start', async (name) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'nitrostate-files-'))
