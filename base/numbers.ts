@@ -146,7 +146,7 @@ export const helloFields = {
 /** The values of the `role` field of a hello message. */
 export const helloRoles = { peer: 0, client: 1, service: 2, device: 3 } as const
 
-/** Optional features that a peer advertises in its hello message, in addition to its protocol version. */
+/** Optional features that a peer advertises in its hello message, in addition to its protocol version. Members advertise each new one. */
 export const capabilities = {
   ownerLogin: 1,
   bft: 2,

@@ -130,13 +130,11 @@ const memorySizes: Partial<ReplicaSizes> = { logSegmentBytes: 256 << 10 }
 export const closeRules: OptionRules<{ transfer: boolean }> = new OptionRules<{ transfer: boolean }>({
   transfer: 'boolean',
 })
-const defaultTickMs = 50
+const readyPollMs = 50
 /** The time that the last reply of a removed node gets to leave, because its process may exit as soon as it has ended. */
 const lastReplyMs = 20
 /** How long `ready` waits for a node that can serve to catch up as well. */
 const catchUpMs = 1_000
-export const defaultTimeoutMs = 10_000
-const defaultTokenTtlMs = 3_600_000
 
 /** Opens a node that runs on the calling thread. */
 export async function openLocalNode<const List extends readonly Program[] = readonly []>(
@@ -173,7 +171,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
     dataDir &&= `${dataDir}/${parseAddress(advertise).port}`
   }
   try {
-    const { tickMs, timeoutMs } = resolved
+    const { tickMs } = resolved
     const replica = await Replica.open(
       {
         ...resolved,
@@ -196,7 +194,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
       { ...ports, guard: guardOf({ ...options, dataDir }, ports.logger, ports.clock) },
     )
     operator?.reloadUntil(replica.stopped)
-    return new RunningNode<List>(replica, ports, nodeListener, options, timeoutMs, encryption, backupPlan)
+    return new RunningNode<List>(replica, ports, nodeListener, options, encryption, backupPlan)
   } catch (error) {
     await nodeListener.close()
     throw error
@@ -243,11 +241,11 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     ports: ReplicaPorts,
     nodeListener: NodeListener,
     options: NodeOptions<List>,
-    timeoutMs: number,
     encryption: NodeEncryption,
     backupPlan: BackupPlan | undefined,
   ) {
-    const { programs, authTokenTtlMs: tokenTtlMs = defaultTokenTtlMs } = options
+    const { programs } = options
+    const { authTokenTtlMs: tokenTtlMs, certificateTtlMs, timeoutMs } = replica.options
     this.replica = replica
     this.ports = ports
     this.nodeListener = nodeListener
@@ -349,7 +347,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       keys: ports.keys ?? nodeKeys,
       engine: trustEngine,
       certificates: ports.certificates ?? nodeCertificates,
-      certificateTtlMs: options.certificateTtlMs ?? Infinity,
+      certificateTtlMs,
       trustedCaUser: options.trustedCaUser,
     })
     const records = new BackupRecords(replica)
@@ -459,7 +457,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })
       await atMost(
         scheduler,
-        Math.min(leftMs, canServe ? defaultTickMs : 1_000),
+        Math.min(leftMs, canServe ? readyPollMs : 1_000),
         this.initialSettings.firstAttempt ?? this.nodeTrust.nextChange(),
         signal,
       )

@@ -28,7 +28,7 @@ export {
 } from './ports/option-table.ts'
 export type { Memory, MemoryMode, MemoryUsage } from './ports/memory.ts'
 export { type Interrupter, Interruption } from './ports/interrupter.ts'
-export { type Consensus, protocols } from './ports/protocols.ts'
+export type { Consensus } from './ports/protocols.ts'
 export { decodeOffer, offersOf } from './members/offers.ts'
 export {
   slotFor,

@@ -13,7 +13,11 @@ test.each(['lock/CURRENT', 'saved-calls'])('a flipped bit in %s does not stop a 
   const programs = [defineProgram({ name: 'p', version: 1, methods: { answer: () => 42 } })]
   const call = async () => {
     const node = await openNode({ dataDir, programs })
-    return node.programs.p.answer().finally(() => node.close())
+    try {
+      return await node.programs.p.answer()
+    } finally {
+      await node.close()
+    }
   }
   await call()
   writeSavedCalls(dataDir, [{ id: 'a call', index: 100, limitMs: 1, outcome: undefined }])

@@ -73,7 +73,7 @@ const bytesAt = (world, path) => world.member('n1').disk.image().get(path)?.slic
 
 function flipBit(world, path) {
   const head = bytesAt(world, path).subarray(0, 8)
-  world.member('n1').disk.overwrite(path, head, head.with(-1, head.at(-1) ^ 1))
+  world.member('n1').disk.overwrite(path, head, head.with(7, head[7] ^ 1))
 }
 
 async function withFile(name) {

@@ -147,22 +147,21 @@ export class Handshakes {
       flags: [own.machine],
       extra: encodeExtra(encodeFacts(this.facts()), this.directory, own.bytes),
       ...(keys === undefined ? {} : { keys }),
-      capabilities: [
-        capabilities.ownerLogin,
-        ...(settings.consensus === 'bft' ? [capabilities.bft] : []),
-        capabilities.rooms,
-        capabilities.errorMessages,
-        capabilities.healthReports,
-        capabilities.linkHeartbeats,
-        capabilities.interruptedCalls,
-        capabilities.divergence,
-        capabilities.space,
-        ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
-        ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
-        ...(this.options.announcesAddress?.() === true ? [capabilities.announcesAddress] : []),
-        ...(settings.flags?.includes(signedCommandsFlag) === true ? [capabilities.signedFrames] : []),
-      ],
+      capabilities: this.capabilities(),
     }
+  }
+
+  /** A member has every capability of its release, except for those that depend on a condition here. */
+  private capabilities(): number[] {
+    const { announcesAddress, proofs, settings } = this.options
+    const conditions = new Map<number, boolean>([
+      [capabilities.bft, settings.consensus === 'bft'],
+      [capabilities.discovery, settings.discovery !== undefined],
+      [capabilities.requiresTls, settings.consensus === 'bft' && proofs.mustEncrypt()],
+      [capabilities.announcesAddress, announcesAddress?.() === true],
+      [capabilities.signedFrames, settings.flags?.includes(signedCommandsFlag) === true],
+    ])
+    return Object.values(capabilities).filter((one) => conditions.get(one) ?? true)
   }
 
   /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
