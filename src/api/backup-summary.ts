@@ -1,5 +1,5 @@
 /** Combines what several members report about scheduled backups, for the command line and the dashboard. */
-import type { NodeStatus } from './admin.ts'
+import type { NodeStatus } from './status.ts'
 import type { BackupStatus } from './backups.ts'
 
 /** The report of a member that knows the newest backup, if possible of one that has a schedule. */

@@ -3,7 +3,7 @@
  * for that member only. A claim about the cluster or about another member needs f + 1 members, of which one is honest.
  */
 import { faultyOf } from '../../base/index.ts'
-import type { NodeStatus, ProvenLie } from './admin.ts'
+import type { NodeStatus, ProvenLie } from './status.ts'
 
 export interface BftSummary {
   readonly members: number

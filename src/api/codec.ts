@@ -14,6 +14,7 @@ export {
   summarizeBft,
   votesText,
 } from './bft-status.ts'
-export { checkedStatus, checkedWatches, clipped } from './report-shapes.ts'
+export { checkedWatches, clipped } from './report-shapes.ts'
+export { checkedStatus } from './status.ts'
 export { inviteRequestOf, isStandingInvite } from './invite-request.ts'
 export { deviceInfoOf } from './device-info.ts'

@@ -15,6 +15,19 @@ export type * from './presence.ts'
 export type * from './programs.ts'
 export type * from './schema.ts'
 export type * from './settings.ts'
+export type {
+  DiskStatus,
+  DivergenceStatus,
+  DrawsStatus,
+  MemoryStatus,
+  MethodStatus,
+  NodeStatus,
+  ProvenLie,
+  QuorumStatus,
+  Role,
+  ScrubStatus,
+  SpaceStatus,
+} from './status.ts'
 export type * from './store.ts'
 export type * from './streams.ts'
 export type * from './subscribable.ts'
