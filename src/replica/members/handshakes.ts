@@ -129,7 +129,7 @@ export class Handshakes {
   }
 
   private plainHello(channel: PeerChannel | 'client'): Hello {
-    const { own, settings, startId } = this.options
+    const { own, startId } = this.options
     const { clusterId, name, incarnation } = this.options.identity()
     const keys = channel === 'client' ? undefined : this.options.keys()
     return {
