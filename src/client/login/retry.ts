@@ -1,7 +1,7 @@
 /** Repeats a request that a node has refused because its login is out of date, for ordinary and for shared clients. */
-import { isNitroError } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
+import { inTime } from '../../waiting/index.ts'
 import type { ClientSettings } from '../options.ts'
 
 export type RequestKind = 'read' | 'change'
@@ -35,7 +35,7 @@ export async function retryWithNewLogin<T>(
 
 /** Runs a request, and continues as {@link retryWithNewLogin} does within the request's time limit. */
 export function requestWithLogin<T>(
-  { ports: { clock }, timeoutMs }: ClientSettings,
+  { ports: { clock, scheduler }, timeoutMs }: ClientSettings,
   kind: RequestKind,
   options: RequestOptions | undefined,
   renew: (refusal: NitroError) => Promise<void>,
@@ -46,7 +46,10 @@ export function requestWithLogin<T>(
   return run(options).catch((failure: unknown) => {
     const logIn = (refusal: NitroError, attempt: number): Promise<void> => {
       if (attempt === loginAttemptsMax || clock.monotonicMs() >= untilMs) throw refusal
-      return renew(refusal)
+      const late = (): Error =>
+        new NitroError('Timeout', 'the client could not log in again in time', { executed: 'no', cause: refusal })
+      // Only the wait ends: other requests may share the login.
+      return inTime(scheduler, untilMs - clock.monotonicMs(), renew(refusal), options?.signal ?? undefined, late)
     }
     return retryWithNewLogin(kind, failure, logIn, () =>
       run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }),

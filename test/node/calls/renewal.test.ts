@@ -81,3 +81,20 @@ test('after a new login, a stream has no time limit but the one that its caller 
   expect(await backup(client)).toBe('[bytes]')
   expect(await outcomeOf(client, 'snapshot', [{ timeoutMs: 1_000 }])).toMatch(/^Timeout/)
 })
+
+test('a request that waits for a new login keeps to its time limit and its signal', async () => {
+  using world = new CallsWorld()
+  await using node = await world.node()
+  await using client = await open(world)
+  await node.auth.enable()
+  vi.spyOn(node.auth, 'authenticate').mockReturnValue(new Promise(() => {}))
+  const startedMs = world.time.monotonicMs()
+  await expect(client.admin.removeMember('a', { timeoutMs: 300 })).rejects.toMatchObject({
+    code: 'Timeout',
+    executed: 'no',
+  })
+  const stop = new AbortController()
+  void world.pass(300).then(() => stop.abort(new Error('enough')))
+  await expect(client.admin.members({ signal: stop.signal })).rejects.toThrow('enough')
+  expect(world.time.monotonicMs() - startedMs).toBeLessThan(1_000)
+})
