@@ -93,6 +93,8 @@ export async function readFromDisk(
 ): Promise<Uint8Array | undefined> {
   let file: FileHandle | undefined
   try {
+    // `open` needs the permission to write, too.
+    if (length !== undefined && files.readUncached !== undefined) return await files.readUncached(path, offset, length)
     file = await files.open(path)
     const wanted = length ?? (await file.size()) - offset
     return await (files.readUncached?.(path, offset, wanted) ?? file.read(offset, wanted))

@@ -12,8 +12,6 @@ export class SmallFile {
   readonly files: Files
   readonly directory: string
   readonly name: string
-  /** Whether damage was found, and could not be repaired yet. */
-  isDamaged = false
   private readonly erases: boolean
   /** What the disk should hold; undefined if that is not known. */
   private content: Uint8Array | undefined
@@ -71,8 +69,7 @@ export class SmallFile {
       const { content } = this
       if (content === undefined) return false
       const found = await readFromDisk(this.files, this.path, 0, content.length + 1).catch(ifCode('DataCorrupt'))
-      this.isDamaged = found === undefined || !equalBytes(found, content)
-      if (!this.isDamaged) return false
+      if (found !== undefined && equalBytes(found, content)) return false
       await this.replace(content)
       return true
     })
@@ -93,7 +90,6 @@ export class SmallFile {
     const old = this.erases ? await this.files.open(this.path).catch(ifCode('NotFound')) : undefined
     try {
       await replaceFile(this.files, this.directory, this.name, bytes)
-      this.isDamaged = false
       await old?.write(0, new Uint8Array(Math.min(await old.size(), secretBytesMax)))
       await old?.sync()
     } finally {

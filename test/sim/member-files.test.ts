@@ -138,14 +138,17 @@ test('the files of a restore are those of the table, and those that are not scru
   expect(names().filter((name) => memberFiles[name].scrub === 'gone')).toEqual([])
 })
 
-test('a damaged file that cannot be written again is reported until it can', async () => {
+test('a damaged file that cannot be written again is reported until it can, and holds up no other repair', async () => {
   const { world } = await withFile('keys')
   const { keys } = world.node('n1').replica.dataDirectory.smallFiles
   const { files } = keys
   keys.files = { ...files, rename: () => Promise.reject(new Error('read-only')) }
+  const pointer = bytesAt(world, 'data/state/current')
   flipBit(world, 'data/keys')
+  flipBit(world, 'data/state/current')
   await world.run(2_000)
-  expect(world.node('n1').status().scrub.damage).toBe('a damaged file cannot be written again: keys.')
+  expect(bytesAt(world, 'data/state/current')).toEqual(pointer)
+  expect(world.node('n1').status().scrub.damage).toBe('a file cannot be checked or repaired: keys.')
   keys.files = files
   await world.run(2_000)
   expect(world.node('n1').status().scrub.damage).toBe('')

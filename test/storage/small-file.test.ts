@@ -28,7 +28,7 @@ test('a file that the disk cannot read is written again, but a lack of descripto
   expect(await file.mend()).toBe(true)
   fail('EMFILE')
   await expect(file.mend()).rejects.toThrow('EMFILE')
-  expect(file.isDamaged).toBe(false)
+  expect(await file.mend()).toBe(false)
 })
 
 test('a repair does not overwrite a write that begins while it reads', async () => {

@@ -33,7 +33,7 @@ const stepBytes = 512 << 10
 const itemBytesMin = 512
 /** A pass ends this early, so that the next one begins on time. */
 const spreadShare = 0.9
-/** After a pass that could not be finished. */
+/** After a pass that could not be finished, and after a small file has failed. */
 const retryMs = 60_000
 
 export class Scrubber implements MemberPart {
@@ -52,6 +52,7 @@ export class Scrubber implements MemberPart {
   private recheckedDamage: object | undefined
   private logDamage: string | undefined
   private fileDamage: string | undefined
+  private filesDueMs = Infinity
 
   constructor(options: ScrubberOptions) {
     this.options = options
@@ -85,6 +86,10 @@ export class Scrubber implements MemberPart {
     )
     if (this.stepping !== undefined || memberStatus.halted || !stored.flusher.isIntact) return
     const nowMs = ports.clock.monotonicMs()
+    if (nowMs >= this.filesDueMs && this.logDamage === undefined) {
+      this.stepping = this.mendSmallFiles().then(() => (this.stepping = undefined))
+      return
+    }
     if (this.pass !== undefined && this.pass.kv !== state.kv) this.end(nowMs)
     if (damage.found !== undefined && damage.found !== this.recheckedDamage) this.begin(nowMs, 0)
     else if (this.pass === undefined && nowMs >= this.dueMs) this.begin(nowMs, spreadShare * this.intervalMs)
@@ -134,19 +139,20 @@ export class Scrubber implements MemberPart {
     if (await state.mendPointer()) this.mended('state/current')
   }
 
-  /** Tries every file, and then throws the first error. */
+  /** A file that fails does not hold up the pass. It is reported, and tried again soon. */
   private async mendSmallFiles(): Promise<void> {
-    const errors: unknown[] = []
+    const { clock, logger } = this.options.ports
+    const failed: string[] = []
     for (const file of this.smallFiles) {
       try {
         if (await file.mend()) this.mended(file.name)
       } catch (error) {
-        errors.push(error)
+        failed.push(file.name)
+        logger.warn({ file: file.name, reason: messageOf(error) }, 'scrubbing cannot check or repair a file')
       }
     }
-    const names = this.smallFiles.filter(({ isDamaged }) => isDamaged).map(({ name }) => name)
-    this.fileDamage = names.length === 0 ? undefined : `a damaged file cannot be written again: ${names.join(', ')}.`
-    if (errors.length > 0) throw errors[0]
+    this.fileDamage = failed.length === 0 ? undefined : `a file cannot be checked or repaired: ${failed.join(', ')}.`
+    this.filesDueMs = failed.length === 0 ? Infinity : clock.monotonicMs() + retryMs
   }
 
   private async step(pass: Pass): Promise<void> {
@@ -172,7 +178,7 @@ export class Scrubber implements MemberPart {
     const { ports } = this.options
     this.end(startedMs + intervalMs)
     damage.gone()
-    if (this.logDamage !== undefined) return
+    if ((this.logDamage ?? this.fileDamage) !== undefined) return
     this.lastPassMs = Math.floor(ports.clock.wallMs())
     ports.metrics.set('nitrostate_scrub_last_pass_timestamp_seconds', this.lastPassMs / 1000)
     const seconds = Math.round((ports.clock.monotonicMs() - startedMs) / 1000)
