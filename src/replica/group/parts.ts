@@ -1,5 +1,5 @@
 /** Makes the parts of a member: the duties that run beside its core. A part that needs another takes it as an argument. */
-import { memberFrames } from '../../../base/index.ts'
+import { assert, memberFrames } from '../../../base/index.ts'
 import { cosigningOf } from '../cosigning/cosigning.ts'
 import type { AlarmFile } from '../divergence/alarm-file.ts'
 import { Divergence } from '../divergence/divergence.ts'
@@ -68,5 +68,10 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   // - divergence asks interruptions for the call that the member waits at;
   // - autopilot reports whether draws still waits for a share.
   const all = [space, replay, interruptions, ...independent, cosigning, folds, draws, autopilot, modules, divergence]
-  return { all, space, replay, interruptions, draws, autopilot, modules, divergence }
+  const named = { space, replay, interruptions, draws, autopilot, modules, divergence }
+  assert(
+    Object.values(named).every((part) => all.includes(part)),
+    'every part is in the list',
+  )
+  return { all, ...named }
 }
