@@ -33,7 +33,7 @@ export const stages: readonly Stage[] = [
     goalUs: 0.2,
     files: /^src\/storage\/log\/|^src\/replica\/raft\/log-writer\b/,
   },
-  { name: 'replicate: peer messages', goalUs: 0.1, files: /^src\/replica\/\w+\/(?:outbox|links|peer-messages)\b/ },
+  { name: 'replicate: peer messages', goalUs: 0.1, files: /^src\/replica\/\w+\/(?:outbox|links)\b/ },
   {
     name: 'flush: blocks, state directory',
     goalUs: 0.4,

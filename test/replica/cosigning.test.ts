@@ -169,7 +169,7 @@ describe('an asker', () => {
     const { cosigning, hear, submitted, time } = member()
     const outcome = cosigning.run('hold', holding.args, 60_000).catch(String)
     hear(2, { refusal: 'no' })
-    cosigning.linkLost(3)
+    cosigning.linkChanged(3, false)
     await time.pass(3_000)
     expect(await outcome).toContain('n2: no; n3: its link was lost; n4: no answer')
     expect(submitted).toEqual([])

@@ -9,6 +9,7 @@ import { PendingChange } from '../../src/replica/simplex/pending-change.ts'
 import { verifyAdmission } from '../../src/replica/simplex/verify-admission.ts'
 import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
 import { endOf, founded, member, operator, signed, withOperators } from '../proofs/history.ts'
+import { smallFilesIn } from '../../src/replica/data/small-files.ts'
 
 function command(program: string, method: string, args: Uint8Array): Uint8Array {
   const writer = new ByteWriter()
@@ -69,8 +70,9 @@ async function admit(epochs: Epochs, id: number, knownOperator: number): Promise
   const directory = {
     identity: member(id),
     keys: { pair: { publicKeys: member(id).keys } },
-    options: { operator: operator(knownOperator).key, dataDir: 'data' },
-    ports: { files, crypto: nodeCrypto },
+    options: { operator: operator(knownOperator).key },
+    smallFiles: smallFilesIn(files, 'data'),
+    ports: { crypto: nodeCrypto },
   }
   const { configuration } = await verifyAdmission({ id, proof: epochs.proof } as never, directory as never)
   return hex(configuration.clusterId)

@@ -33,15 +33,20 @@ test('clients and machines come in by invites, and members are linked encrypted'
 })
 
 test('a founder that lost power before the others formed the cluster still gets in', async () => {
-  const world = cluster(3, { seed: 1, tls: 'on' })
-  world.crashAtPoint('n1', 1, 'bootstrap:before-form')
-  world.startAll()
-  const areFormed = (): boolean => ['n2', 'n3'].every((name) => world.node(name)?.status().ready === true)
-  expect(await world.until(areFormed, 10_000)).toBe(true)
-  expect(world.isRunning('n1')).toBe(false)
-  world.start('n1')
-  expect(await world.until(() => world.converged(), 10_000)).toBe(true)
-  expect(world.violations.found).toEqual([])
+  let formedWithoutIt = 0
+  for (const seed of [1, 2, 3, 4]) {
+    const world = cluster(3, { seed, tls: 'on' })
+    world.crashAtPoint('n1', 1, 'bootstrap:before-form')
+    world.startAll()
+    // The others form only if the founder's agreement has reached them before it lost power.
+    const areFormed = (): boolean => ['n2', 'n3'].every((name) => world.node(name)?.status().ready === true)
+    if (await world.until(areFormed, 10_000)) formedWithoutIt++
+    expect(world.isRunning('n1')).toBe(false)
+    world.start('n1')
+    expect(await world.until(() => world.converged(), 10_000)).toBe(true)
+    expect(world.violations.found).toEqual([])
+  }
+  expect(formedWithoutIt).toBeGreaterThan(0)
 })
 
 test('nobody who is no member gets the secret of an invite for a machine, and the machine asks the next member', async () => {

@@ -32,9 +32,7 @@ export const bftDraws: readonly Mutant[] = [
     name: 'draws-settled-by-two',
     why: 'two signatures settle a draw, although two members may lie together',
     climate: 'forged draws of seven',
-    patches: [
-      { file: 'src/replica/cosigning/signatures.ts', find: 'faultyOf(members.length) + 1', replace: '2' },
-    ],
+    patches: [{ file: 'src/replica/cosigning/signatures.ts', find: 'faultyOf(members.length) + 1', replace: '2' }],
     breaks: ['draws are true'],
   },
   {
