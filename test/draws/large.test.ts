@@ -95,14 +95,14 @@ test('a process waits for its task and then ends by itself; on Linux signing has
 test('for a web page, nitrostate/draws holds nothing of Node, of the engine, or of how draws are made', async () => {
   const { metafile } = await build({
     absWorkingDir: root,
-    stdin: { contents: "export * from 'nitrostate/draws'", resolveDir: root },
+    entryPoints: ['src/draws/index.ts'],
     bundle: true,
     write: false,
     metafile: true,
     format: 'esm',
     logLevel: 'silent',
   })
-  const own = Object.keys(metafile.inputs).filter((path) => !/^(?:base\/|<stdin>)|node_modules\/@noble\//.test(path))
+  const own = Object.keys(metafile.inputs).filter((path) => !/^base\/|node_modules\/@noble\//.test(path))
   expect(own.toSorted()).toEqual(['beacon', 'encoding', 'index', 'verify'].map((name) => `src/draws/${name}.ts`))
 })
 

@@ -30,7 +30,7 @@ test.each(seeds(2))('seed %i: honest members go on, can start again, and can sav
   world.folding = inlineFolding(world.time, () => runFoldTask)
   world.sharing = inThreadSharing
   const [a, b, c] = await world.found(seed % 2 === 0 ? encrypted : {})
-  const liar = ticks.mock.contexts.map(({ options }) => options).find(({ parts }) => parts.raftId === 4)
+  const liar = ticks.mock.contexts.map(({ options }) => options).find(({ data }) => data.raftId === 4)
   await world.until(() => liar.memberStatus.machine.makers.areRequired)
   const halted = Promise.race([a, b, c].map(({ stopped }) => stopped))
   const hostile = new HostileCommands(new SeededRandom(seed))

@@ -146,7 +146,7 @@ test('a member that catches up in parts does not send again what a later part ha
   // From here on d receives nothing, and its batch reaches the others after more data than fits in one response.
   const { message } = SimplexOrdering.prototype
   const deaf = vi.spyOn(SimplexOrdering.prototype, 'message').mockImplementation(function (this: never, ...given) {
-    return this['options']['parts']['raftId'] === d.status().id || message.apply(this, given)
+    return this['options']['data']['raftId'] === d.status().id || message.apply(this, given)
   })
   const again = vi.spyOn(OwnBatches.prototype, 'resubmit')
   for (let at = 0; at < 10; at++) await a.store.put(`k${at}`, new Uint8Array(512 << 10))

@@ -1,5 +1,5 @@
 /** Tests scrubbing, and the repair that follows it, on whole members under virtual time. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { latin1, present, utf8 } from '../../base/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import type { Cluster, ClusterOptions } from '../../src/testing/index.ts'
@@ -143,10 +143,15 @@ test('a member that loses its peers in the middle of the repair goes on with its
   const others = world.names.filter((name) => name !== victim)
   rot(world, victim)
   await write(world, store, 20_000, () => logged(victim, 'is unhealthy'))
+  // The chunks of a small state can arrive together, so all but the first are lost with the links.
+  const { snapshots } = world.node(victim).replica.group
+  const take = snapshots.chunk.bind(snapshots)
+  const chunks = vi.spyOn(snapshots, 'chunk').mockReturnValue().mockImplementationOnce(take)
   expect(await world.until(() => lines.filter((one) => one.includes('receiving a snapshot')).length === 2, 5_000)).toBe(
     true,
   )
   world.partition(victim, others)
+  chunks.mockRestore()
   await world.run(2_000)
   const read = present(world.node(victim), victim).store.get('n3', { consistency: 'committed' })
   expect((await world.answer(read))?.text()).toBe(valueOf('n3'))
