@@ -42,7 +42,13 @@ const parts: Readonly<Record<string, readonly [Layout, Check, ...Filler[]]>> = {
   'small-heap': [{ members: [smallHeap, large, large] }, oneSmallMember, fillers.longKeys],
   'small-disk': [{ members: [smallDisk, large, large] }, oneSmallMember, fillers.values],
   container: [{ members: [contained] }, fillAndFree, fillers.longKeys, fillers.keys],
-  bft: [{ members: [small, small, small, small], consensus: 'bft' }, fillAndFree, fillers.longKeys, fillers.values],
+  // With the vote log, a small disk would be short before long keys have filled the heap.
+  bft: [
+    { members: [smallHeap, smallHeap, smallHeap, smallHeap], consensus: 'bft' },
+    fillAndFree,
+    fillers.longKeys,
+    fillers.values,
+  ],
 }
 
 const { chosen } = chosenParts('exhaustion', parts)
