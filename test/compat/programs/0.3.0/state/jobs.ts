@@ -66,6 +66,10 @@ async function consume(context: Context, group: string, count: number, failingKe
     },
   )
   await until(`${group} has handled ${count} events`, () => handled.length >= count)
+  // The offset passes an event that was handled earlier only afterwards, and closing does not wait for that.
+  const hasNoLag = async () =>
+    (await queueOf(context).status()).groups.some(({ name, lag }) => name === group && lag === 0)
+  if (failingKey === undefined) await until(`${group} has no lag`, hasNoLag)
   await consumer.close()
   return handled
 }
