@@ -22,6 +22,7 @@ export const flagNumbers = {
   signedCommands: 15,
   largeDocuments: 16,
   deviceRevocation: 17,
+  access: 18,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -61,6 +61,9 @@ export const largeDocumentsFlag = flagNumbers.largeDocuments
 /** The list of a person's devices, and revoking one of them. */
 export const deviceRevocationFlag = flagNumbers.deviceRevocation
 
+/** Stricter checks of credentials, of ranges that span the keys of the product, and of unsigned commands on BFT. */
+export const accessFlag = flagNumbers.access
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -120,6 +123,11 @@ export const knownFlags: readonly Flag[] = [
     summary: 'Documents can be larger than 1 MiB, are stored in parts, and hold any finite number.',
   },
   { number: deviceRevocationFlag, summary: 'The devices of a person are listed, and can be revoked one by one.' },
+  {
+    number: accessFlag,
+    summary:
+      'Credentials that have ended open nothing, ranges leave out the keys of the product, and what a BFT member may write unsigned is bounded.',
+  },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */
