@@ -80,12 +80,13 @@ export class Auth {
   }
 
   /** Disables authentication. Users and permissions are kept. Throws `InvalidAuthManagement`. */
-  disable(): void {
+  disable(endsLogins = false): void {
     if (!this.enabled) return
     if (this.unsignedRole !== undefined)
       throw lockout('authentication stays enabled while signatures are required; the operators can end that')
     this.enabled = false
     this.signingKey = emptyBytes
+    if (endsLogins) this.outdateLogins()
     this.changed()
   }
 
@@ -138,6 +139,21 @@ export class Auth {
     if (user === undefined) return
     this.putUser({ ...user, credentialRevision: this.revision + 1 })
     this.changed()
+  }
+
+  /** Invalidates the logins of all users. Passwords and certificates are kept. */
+  endAllLogins(): void {
+    this.outdateLogins()
+    this.changed()
+  }
+
+  private outdateLogins(): void {
+    for (const user of this.users.values()) this.putUser({ ...user, credentialRevision: this.revision + 1 })
+  }
+
+  /** Whether the credential with which a user logged in at this auth revision may have ended since. */
+  hasEnded(name: string, authRevision: number): boolean {
+    return (this.users.get(name)?.credentialRevision ?? this.revision) > authRevision
   }
 
   /**

@@ -30,7 +30,7 @@ export type AccessMode = 'read' | 'write'
 export class Gate {
   readonly auth: Auth
   protected readonly meter: Meter
-  private readonly state: State
+  protected readonly state: State
   private readonly leases: Leases
 
   constructor(auth: Auth, state: State, leases: Leases, meter: Meter) {
@@ -111,12 +111,21 @@ export class Gate {
   }
 
   /**
-   * Checks that the caller has the role root. As in etcd, an old auth revision is accepted. Throws `UserEmpty`,
-   * `PermissionDenied`.
+   * For checks that accept an old auth revision: throws `AuthOldRevision` if the caller's own login has ended since.
+   */
+  login({ isOwner, name, authRevision }: NormalizedCaller): void {
+    const { auth } = this
+    if (isOwner || !auth.enabled || name === '' || !this.state.hasAccessFlag()) return
+    if (auth.hasEnded(name, authRevision)) throw oldRevision(auth.revision)
+  }
+
+  /**
+   * Checks that the caller has the role root. As in etcd, changes of other users do not matter. Throws `UserEmpty`,
+   * `AuthOldRevision`, `PermissionDenied`.
    */
   root(caller: NormalizedCaller): void {
     const { enabled, users } = this.auth
-    if (!enabled || this.isRoot(caller)) return
+    if (!enabled || this.isRoot(caller)) return this.login(caller)
     if (caller.name === '') throw userEmpty()
     const details = { user: displayName(caller.name), known: users.has(caller.name) }
     throw new NitroError('PermissionDenied', 'only root may do this', { details })

@@ -31,12 +31,14 @@ import type { PermissionCheck, Table } from './row.ts'
 /** As in etcd, users may read their own record, even with an old auth revision. */
 const maySeeUser: PermissionCheck = (gate, caller, args) => {
   const isSelf = args.latin1() === caller.name && caller.name !== ''
-  if (!isSelf) gate.root(caller)
+  if (isSelf) gate.login(caller)
+  else gate.root(caller)
 }
 
 const maySeeRole: PermissionCheck = (gate, caller, args) => {
   const hasRole = gate.auth.users.get(caller.name)?.roles.includes(args.latin1()) === true
-  if (!hasRole) gate.root(caller)
+  if (hasRole) gate.login(caller)
+  else gate.root(caller)
 }
 
 export const authTable: Table<typeof authMethods> = {

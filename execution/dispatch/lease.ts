@@ -1,6 +1,6 @@
 /**
  * The dispatch table and permission checks of the lease program. The machine of release 0.1.0 checks only `revoke`, so
- * the other commands are checked before they are proposed, and in the machine only where members are not trusted with that.
+ * the other commands are checked before they are proposed, and in the machine only with flag 18 or a signature.
  */
 import type { leaseMethods } from '../format/command.ts'
 import { grantLease, keepAlive, listLeases, revokeLease, timeToLive } from '../programs/lease.ts'

@@ -22,6 +22,8 @@ export interface UserKeyArgs {
   readonly key: Uint8Array
   /** For trust.addKey with flag 17: the device with certificates that has the key. */
   readonly device?: number
+  /** For trust.addKey with flag 18: the auth revision at which a member has checked the user's credential. */
+  readonly authRevision?: number
 }
 
 /** Arguments of trust.redeem. */

@@ -69,7 +69,10 @@ export class MachineGate extends Gate implements LeaseRights {
       return this.key(caller, 'write', programPermissionKey(latin1(entry, header.nameAt, header.nameEnd)))
     const row = builtinCommand(header)
     row.permission(this, caller, argsOf(entry, header))
-    if (caller.kind !== undefined) row.proposalPermission?.(this, caller, argsOf(entry, header))
+    if (row.proposalPermission === undefined || (caller.kind === undefined && !this.state.hasAccessFlag())) return
+    // The member that proposed the command may lag. Changes of other users must not delay the renewal of a lease.
+    this.login(caller)
+    row.proposalPermission(this, { ...caller, authRevision: this.auth.revision }, argsOf(entry, header))
   }
 
   private checkUnsigned(caller: NormalizedCaller, entry: Uint8Array, header: CommandHeader, role: string): void {

@@ -192,6 +192,7 @@ export class Machine {
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
     this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
+    this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
     const { activation, auth, trust } = this

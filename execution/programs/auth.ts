@@ -7,7 +7,7 @@ import type { Auth } from '../auth/auth.ts'
 import { displayName, root } from '../auth/auth.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { readPermission, rootPermission, writePermissions } from '../format/permission.ts'
-import { productKeysFlag } from '../format/flags.ts'
+import { accessFlag, productKeysFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okResult, okStatus } from '../format/result.ts'
 import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec.ts'
@@ -32,9 +32,9 @@ export function enable({ auth }: AuthContext, args: ByteReader): Uint8Array {
   return revisionOf(auth)
 }
 
-export function disable({ auth }: AuthContext, args: ByteReader): Uint8Array {
+export function disable({ activation, auth }: AuthContext, args: ByteReader): Uint8Array {
   args.finish()
-  auth.disable()
+  auth.disable(activation.flagOn(accessFlag))
   return revisionOf(auth)
 }
 

@@ -8,7 +8,7 @@ import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
 import { authLimits } from '../format/auth-limits.ts'
-import { deviceRevocationFlag, signedBatchesFlag, signedCommandsFlag } from '../format/flags.ts'
+import { accessFlag, deviceRevocationFlag, signedBatchesFlag, signedCommandsFlag } from '../format/flags.ts'
 import { inviteArgsOf, isRoleOfMany, lineageOf, sealsOf, sharedRoleName, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
@@ -42,6 +42,8 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
     auth.enable(signingKey)
   }
   trust.found({ epoch, certificate, key, seals: sealsOf(fields), required, signingKey }, timesOf(context))
+  // The certificates and tokens of the replaced authority are void, also where a member does not know that yet.
+  if (isNext && epoch > 1 && auth.enabled && context.activation.flagOn(accessFlag)) auth.endAllLogins()
   return answer({ epoch: trust.authority?.epoch ?? 0 })
 }
 

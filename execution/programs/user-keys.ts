@@ -15,7 +15,7 @@ import {
 import type { Fields, Value } from '../../base/index.ts'
 import { root } from '../auth/auth.ts'
 import type { Auth } from '../auth/auth.ts'
-import { deviceRevocationFlag } from '../format/flags.ts'
+import { accessFlag, deviceRevocationFlag } from '../format/flags.ts'
 import { writePermissions } from '../format/permission.ts'
 import { okResult } from '../format/result.ts'
 import { trustFields } from '../format/trust-codec.ts'
@@ -43,6 +43,8 @@ export function addKey(context: KeysContext, args: ByteReader): Uint8Array {
   // A member adds the key for the holder of a certificate, whose device must not outlive its revocation by that key.
   const device = activation.flagOn(deviceRevocationFlag) && fields.has('device') ? fields.count('device') : undefined
   if (device !== undefined && trust.isDeviceRevoked(`user/${fields.text('user')}`, device)) throw deviceRevoked()
+  if (activation.flagOn(accessFlag) && fields.has('authRevision') && auth.hasEnded(name, fields.count('authRevision')))
+    throw new NitroError('AuthOldRevision', 'the login has ended', { details: { authRevision: auth.revision } })
   trust.addKey(name, keyIn(fields), 0, timesOf(context))
   if (device !== undefined) trust.bindKey(name, keyIn(fields), device)
   return answer({})

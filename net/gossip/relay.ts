@@ -18,6 +18,8 @@ import { decode, encode } from './shapes.ts'
 export interface Rights {
   user(): string
   may(access: 'read' | 'write', room: string): boolean
+  /** Whether the client may only go on with what it has open. Default false. */
+  hasExpired?(): boolean
   /** The number of users on this connection. The presence and rate quotas are multiplied by it. Default 1. */
   shares?(): number
 }
@@ -151,13 +153,15 @@ export class Relay {
     else if (!this.admits(client, message)) this.refuse(client, room)
     else if (message.type === 'enter') this.enter(client, room, seat)
     else if (message.type === 'show') this.show(client, { ...message, user: client.port.user() })
-    else if (!message.isChange || client.port.may('write', room)) this.tell(client, message)
+    else if (!message.isChange || (client.port.may('write', room) && client.port.hasExpired?.() !== true))
+      this.tell(client, message)
     return true
   }
 
   private admits(client: RelayClient, { type, room }: { readonly type: string; readonly room: string }): boolean {
     if (type !== 'tell' && (this.isFull || client.bytes > meshLimits.shownBytes * sharesOf(client))) return false
     if (client.busyUntilMs > this.parts.clock.monotonicMs() + burstMs) return false
+    if (type === 'enter' && client.port.hasExpired?.() === true) return false
     return client.port.hasRoom() && client.port.may('read', room)
   }
 

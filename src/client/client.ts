@@ -130,8 +130,6 @@ const renewalStepMs = 3_600_000
 const renewalPauseMs = 1_000
 /** With `verify`, how long `connect` waits for the connection that carries watches and calls. */
 const ownConnectionMs = 500
-/** The errors that certificate holders get while their node has not caught up with a change of users. */
-const certifiedErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'UserEmpty'])
 
 export class RemoteClient<List extends readonly Program[]> implements Client<List> {
   readonly store: Store
@@ -211,8 +209,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.watches = new WatchSession({
       ...settings.ports,
       channel,
-      // A certificate stays valid when its user changes. If it was revoked, the next attempt reports that.
-      isTransient: ({ code }) => certifiedErrors.has(code) && credentials !== undefined && 'identity' in credentials,
+      recover: (error) => login?.renewForWatch(error, this.connector.current),
     })
     this.calls = new Calls(channel, common)
     this.rotation = new RotationPoller(settings, this.calls)

@@ -6,7 +6,7 @@
  * client does not read its responses, the node applies backpressure: above a limit of unsent bytes it stops reading
  * requests, and defers the queries that have already arrived. So no queue grows without bound.
  */
-import { NitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
+import { NitroError, asNitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { decodeResult, isFrameCommand } from '../../execution/codec.ts'
 import type { RelayHandle } from '../../net/gossip/rooms.ts'
@@ -24,7 +24,7 @@ import {
   frameKinds,
   readsErrorMessages,
 } from '../wire/index.ts'
-import type { Call } from '../wire/index.ts'
+import type { Call, QueryRequest, Reply } from '../wire/index.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
 import { withFrameAudit } from './admin/frame-audit.ts'
 import type { Actor, Deed } from '../api/index.ts'
@@ -35,10 +35,10 @@ import type { ProxiedPage } from './auth/proxied-pages.ts'
 import { SharedLogins } from './auth/shared-logins.ts'
 import type { ControlCall } from './calls/call.ts'
 import type { CallDispatcher } from './calls/dispatcher.ts'
+import { ClientRenewal } from './client-renewal.ts'
 import { Results } from './client-results.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
-import type { NodeTrust } from './trust/index.ts'
 import { RemoteOutlet } from './watch-outlet.ts'
 
 const unsentBytesMax = 16 << 20
@@ -54,7 +54,6 @@ export interface ClientPortOptions {
   readonly admin: AdminService
   readonly calls: CallDispatcher
   readonly auth: LocalAuth
-  readonly trust: NodeTrust
   readonly auditRecorder: AuditRecorder
   readonly rooms: NodeRooms
   /** The user whom the client's certificate names; undefined without one. */
@@ -76,6 +75,7 @@ export class ClientPort {
   private readonly queries: Results
   private readonly watches: RemoteOutlet
   private readonly login: ConnectionLogin
+  private readonly renewal: ClientRenewal
   private shared: SharedLogins | undefined
   private seats: RelayHandle | undefined
   private flushing = false
@@ -90,6 +90,7 @@ export class ClientPort {
     this.session = session
     this.options = options
     this.login = new ConnectionLogin(options.auth, session, options.certified, options.passed)
+    this.renewal = new ClientRenewal(session, this.login, options.scheduler)
     const sendsMessages = readsErrorMessages(session.remote)
     this.commands = new Results(this, frameKinds.results, sendsMessages)
     this.queries = new Results(this, frameKinds.queryResults, sendsMessages)
@@ -97,6 +98,8 @@ export class ClientPort {
       hub: () => options.replica.group?.watches,
       scheduler: options.scheduler,
       caller: () => this.active.caller,
+      refusal: () => this.active.invalid,
+      told: (error) => this.renewal.forWatch(error, this.shared !== undefined),
       client: () => ({ name: session.remote.name, address: this.login.actor.address }),
       send: (kind, payload) => this.send(kind, payload),
       sendsMessages,
@@ -127,12 +130,12 @@ export class ClientPort {
     return this.options.certified
   }
 
-  /** Ends the connection if the client's certificate was revoked. */
+  /** Ends the connection if the client's certificate was revoked, or the member that it owns was removed. */
   review(): void {
-    const { certified, trust } = this.options
-    const refusal = certified && trust.refusal(certified)
+    const refusal = this.login.revoked
     if (refusal === undefined || this.isRevoked) return
     this.isRevoked = true
+    this.watches.drop()
     // A client that has revoked its own certificate should still get the response to that call.
     this.options.scheduler.after(lastAnswerMs, () => this.close(refusal))
   }
@@ -163,7 +166,8 @@ export class ClientPort {
   }
 
   private message(kind: number, payload: Uint8Array): void {
-    const { replica, rooms, passed } = this.options
+    // The machine cannot tell whose directory an owner has shown, so it would not notice that this member lags.
+    const needsBarrier = this.login.owns === 'another member'
     const unguarded = this.login.publicAccessRefusal
     if (unguarded !== undefined) return this.close(unguarded)
     if (kind !== frameKinds.call) this.usesState = true
@@ -171,19 +175,16 @@ export class ClientPort {
       switch (kind) {
         case frameKinds.commands:
           forEachCommand(payload, (tag, bytes, start, end) => {
-            const command = bytes.subarray(start, end)
-            const login = this.shared?.of(command) ?? this.login
-            const refusal = login.refusal(command)
-            if (refusal !== undefined) this.commands.failed(tag, refusal)
-            else if (isFrameCommand(command)) this.submitFrame(command, tag)
-            else if (login.operation === undefined) replica.submit(command, this.commands, tag)
-            else this.submitAudited(command, tag, login.actor, login.operation)
+            if (!needsBarrier) return this.submit(bytes.subarray(start, end), tag)
+            const command = Uint8Array.from(bytes.subarray(start, end))
+            this.afterBarrier(this.commands, tag, () => this.submit(command, tag))
           })
           return
         case frameKinds.queries:
           forEachQuery(payload, (query) => {
-            const { program, method, args, consistency, timeoutMs, tag } = query
-            replica.query(program, method, args, consistency, timeoutMs, this.queries, tag, this.active.current)
+            if (!needsBarrier || query.consistency === 'committed') return this.query(query)
+            const copy = { ...query, args: Uint8Array.from(query.args) }
+            this.afterBarrier(this.queries, query.tag, () => this.query(copy))
           })
           return
         case frameKinds.watch:
@@ -196,11 +197,7 @@ export class ClientPort {
           this.share().actFor(payload)
           return
         case frameKinds.gossip:
-          this.seats ??= rooms.addClient(
-            this.session,
-            this.shared ?? (() => this.login.current),
-            passed?.isReadOnly === true,
-          )
+          this.seats ??= this.options.rooms.addClient(this.session, this.login, this.shared)
           this.seats.send(payload)
           return
         default:
@@ -212,6 +209,28 @@ export class ClientPort {
       this.options.logger.warn({ client: name, code: reason.code, stack: stackOf(error) }, 'bad message from a client')
       this.close(reason)
     }
+  }
+
+  private afterBarrier(results: Results, tag: number, run: () => void): void {
+    this.options.auth
+      .catchUp({ signal: this.login.signal })
+      .then(run)
+      .catch((error: unknown) => results.failed(tag, asNitroError(error)))
+  }
+
+  private submit(command: Uint8Array, tag: number): void {
+    const login = this.shared?.of(command) ?? this.login
+    const refusal = login.refusal(command)
+    if (refusal !== undefined) this.commands.failed(tag, this.renewal.forRequest(refusal))
+    else if (isFrameCommand(command)) this.submitFrame(command, tag)
+    else if (login.operation === undefined) this.options.replica.submit(command, this.commands, tag)
+    else this.submitAudited(command, tag, login.actor, login.operation)
+  }
+
+  private query({ program, method, args, consistency, timeoutMs, tag }: QueryRequest): void {
+    const { current, invalid } = this.active
+    if (invalid !== undefined) this.queries.failed(tag, this.renewal.forRequest(invalid))
+    else this.options.replica.query(program, method, args, consistency, timeoutMs, this.queries, tag, current)
   }
 
   /** A signed frame names its own user, so the login of this connection does not matter. */
@@ -247,12 +266,16 @@ export class ClientPort {
       )
       return
     }
+    const { id, method } = call
+    const reply = (outcome: Reply): void => {
+      this.renewal.openCalls--
+      this.send(frameKinds.reply, encodeReply(outcome))
+    }
+    this.renewal.openCalls++
     this.options.calls.answer(this.withCaller(call)).then(
-      (value) => this.send(frameKinds.reply, encodeReply({ id: call.id, ok: true, value })),
-      (thrown: unknown) => {
-        const error = this.unavailable(call, thrown)
-        this.send(frameKinds.reply, encodeReply({ id: call.id, ok: false, error }))
-      },
+      (value) => reply({ id, ok: true, value }),
+      (thrown: unknown) =>
+        reply({ id, ok: false, error: this.renewal.forCall(method, this.unavailable(call, thrown)) }),
     )
   }
 

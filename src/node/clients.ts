@@ -177,7 +177,7 @@ export class Clients {
     this.options.ports.metrics.set('nitrostate_server_connections', this.all.size)
   }
 
-  /** Ends the connections of clients whose certificates were revoked. */
+  /** Ends the connections of clients whose certificate or proof of ownership has ended. */
   review(): void {
     for (const client of this.all) client.review()
   }

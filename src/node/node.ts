@@ -324,6 +324,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       engineFor: (principal) => this.as(principal).engine,
       runAudited: this.auditRecorder.ofProcess,
       userAt: (connection) => this.nodeTrust.userAt(connection)?.user,
+      certificateRefusal: (certified) => this.nodeTrust.refusal(certified),
       ofCertificate: (certificate) => this.nodeTrust.authority.userOfCertificate(certificate),
       secret: () => this.nodeTrust.authority.secret(),
     })
@@ -374,10 +375,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     )
     this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
     this.clients = new Clients({ ...parts, ports, encryption, rooms, calls: this.calls })
-    this.nodeTrust.start(
-      () => this.clients.review(),
-      (address) => this.admin.updateMember(replica.options.name, address),
-    )
+    this.nodeTrust.start((address) => this.admin.updateMember(replica.options.name, address))
     const { service, store } = this
     const files = options.ports?.files ?? nodeFiles
     this.backups = startBackups({ plan: backupPlan, replica, records, service, store, session, files })
@@ -386,7 +384,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       return reason
     })
     nodeListener.serve((link) => this.clients.accept(link))
-    void this.followLeader()
+    void this.followChanges()
     const warn = (): void => warnOfTrustOptions(options, encryption, replica)
     if (mayNeedWarnings(options)) this.ready().then(warn, () => undefined)
   }
@@ -414,9 +412,10 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
   }
 
-  private async followLeader(): Promise<void> {
+  private async followChanges(): Promise<void> {
     while (!this.replica.ended) {
       await this.replica.nextChange()
+      this.clients.review()
       const address = this.service.leaderAddress()
       if (address === this.leaderAddress) continue
       this.leaderAddress = address

@@ -11,7 +11,8 @@ import type { RelayConnection, RelayHandle } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { frameKinds } from '../wire/index.ts'
-import { ownRights, sharedRights } from './auth/room-rights.ts'
+import type { ConnectionLogin } from './auth/login.ts'
+import { loginRights, ownRights, sharedRights } from './auth/room-rights.ts'
 import type { SharedLogins } from './auth/shared-logins.ts'
 
 /**
@@ -72,16 +73,19 @@ export class NodeRooms {
   }
 
   /** Adds a client session to the relay. */
-  addClient(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): RelayHandle {
+  addClient(session: Session, login: ConnectionLogin, shared: SharedLogins | undefined): RelayHandle {
     return this.relay.addClient({
-      ...(typeof who === 'function' ? ownRights(this.gate, who, isReadOnly) : sharedRights(this.gate, who)),
+      ...(shared === undefined ? loginRights(this.gate, login) : sharedRights(this.gate, shared)),
       hasRoom: () => session.bufferedBytes < unsentBytesMax,
       send: (frame) => void session.send(frameKinds.gossip, frame),
       close: (error) => session.close(error),
     })
   }
 
-  private readonly gate = (): Machine['gate'] | undefined => this.replica.group?.machine?.gate
+  private readonly gate = (): Machine['gate'] | undefined => {
+    const { group } = this.replica
+    return group?.applier.joiningRefusal === undefined ? group?.machine?.gate : undefined
+  }
 
   private linkChanged(name: string): void {
     if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {

@@ -23,6 +23,10 @@ export interface RemoteOutletOptions {
   readonly scheduler: Scheduler
   /** The principal of the client. */
   readonly caller: () => Caller
+  /** Why the client may open no watch at present. */
+  readonly refusal?: () => NitroError | undefined
+  /** Turns the error that has ended a watch into the one that the client is told. */
+  readonly told?: (error: NitroError) => NitroError
   readonly client?: () => WatchOutlet['client']
   /** Sends one message without checking any bound: the outlet does that. */
   readonly send: (kind: number, payload: Uint8Array) => void
@@ -53,7 +57,7 @@ export class RemoteOutlet implements WatchOutlet, WatchRequestHandler {
   open(id: number, request: WireWatchRequest): void {
     const hub = this.options.hub()
     if (hub?.has(this, id) === true) throw new NitroError('MalformedFrame', `watch ${id} is open already`)
-    const spec = specOf(request)
+    const spec = this.options.refusal?.() ?? specOf(request)
     if (hub === undefined) {
       this.ended(id, new NitroError('NotBootstrapped', 'this node has no configuration yet'))
       this.flush()
@@ -120,7 +124,7 @@ export class RemoteOutlet implements WatchOutlet, WatchRequestHandler {
 
   ended(id: number, error: NitroError): void {
     this.endEvents()
-    this.updates.ended(id, error, this.options.sendsMessages)
+    this.updates.ended(id, this.options.told?.(error) ?? error, this.options.sendsMessages)
   }
 
   flush(): void {

@@ -413,7 +413,9 @@ export class Replica {
     tag: number,
     caller: Caller = 'owner',
   ): void {
-    if (this.group === undefined) owner.failed(tag, this.noGroupError())
+    if (this.group === undefined) return owner.failed(tag, this.noGroupError())
+    const refusal = consistency === 'committed' && caller !== 'owner' ? this.group.applier.joiningRefusal : undefined
+    if (refusal !== undefined) owner.failed(tag, refusal)
     else this.group.intake.query(program, method, args, consistency, timeoutMs, owner, tag, caller)
   }
 

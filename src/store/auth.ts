@@ -36,6 +36,8 @@ export interface CredentialMaker {
    * it had been applied on this node.
    */
   applied(authRevision: number, options: RequestOptions | undefined): Promise<void>
+  /** Runs the deletion of a user, and ends what the state machine does not know of. */
+  deleting?(user: string, options: RequestOptions | undefined, remove: () => Promise<void>): Promise<void>
 }
 
 type Names = readonly (string | Uint8Array)[]
@@ -73,7 +75,8 @@ export class EngineAuth implements UserManagement {
   }
 
   userDelete(name: string, options?: RequestOptions): Promise<void> {
-    return this.change('userDelete', [name], options)
+    const remove = (): Promise<void> => this.change('userDelete', [name], options)
+    return this.maker.deleting?.(name, options, remove) ?? remove()
   }
 
   async userChangePassword(name: string, password: string, options?: RequestOptions): Promise<void> {

@@ -10,7 +10,7 @@ export {
   type QueryRequest,
   type TaggedVisitor,
 } from './batches.ts'
-export type { adminCalls } from './calls/admin.ts'
+export { adminCalls } from './calls/admin.ts'
 export { type ControlCalls, callRow, isControlCall } from './calls/all.ts'
 export { type RightsQueries, certificateOf, rightsCalls, userCalls } from './calls/auth.ts'
 export type { internalCalls } from './calls/internal.ts'
@@ -22,7 +22,7 @@ export {
   createTrust,
   methodNameOf,
 } from './calls/methods.ts'
-export type { CallRow, Privilege } from './calls/row.ts'
+export type { CallRow } from './calls/row.ts'
 export type { trustCalls } from './calls/trust.ts'
 export type { CommandChannel, CommandOwner, QueryChannel } from './channel.ts'
 export { CommandSession, type CommandSessionOptions } from './command-session.ts'

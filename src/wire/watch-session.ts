@@ -27,23 +27,23 @@ export interface WatchSessionOptions {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly channel: WatchChannel
-  /** Further errors after which a watch is opened again. Default: none. */
-  readonly isTransient?: (error: NitroError) => boolean
+  /** Tries to remove the cause of an error that would end a watch. The watch is opened again if that succeeds. */
+  readonly recover?: (error: NitroError) => Promise<void> | undefined
 }
 
 /** All watches of one client or node. */
 export class WatchSession {
   readonly scheduler: Scheduler
   readonly channel: WatchChannel
-  private readonly isTransient: (error: NitroError) => boolean
+  private readonly recover: WatchSessionOptions['recover']
   private readonly backoff: Backoff
   private readonly live = new Set<ResumingWatch>()
   private waiting: ResumingWatch[] = []
   private retryTimer: Timer | undefined
   private closedWith: NitroError | undefined
 
-  constructor({ scheduler, random, channel, isTransient = () => false }: WatchSessionOptions) {
-    this.isTransient = isTransient
+  constructor({ scheduler, random, channel, recover }: WatchSessionOptions) {
+    this.recover = recover
     this.scheduler = scheduler
     this.channel = channel
     this.backoff = requestBackoff(random)
@@ -64,13 +64,18 @@ export class WatchSession {
     return watch
   }
 
-  /** For {@link ResumingWatch} only: whether another attempt makes sense. */
-  mayRepeat(error: NitroError): boolean {
-    return isRetryable(error) || this.isTransient(error)
+  /** For {@link ResumingWatch} only: makes another attempt after a while, or fails the watch. */
+  attemptEnded(watch: ResumingWatch, error: NitroError): void {
+    if (isRetryable(error)) return this.retry(watch)
+    const recovered = this.recover?.(error)
+    if (recovered === undefined) return watch.fail(error)
+    recovered.then(
+      () => this.live.has(watch) && this.retry(watch),
+      () => watch.fail(error),
+    )
   }
 
-  /** For {@link ResumingWatch} only: another attempt after a while. */
-  retry(watch: ResumingWatch): void {
+  private retry(watch: ResumingWatch): void {
     this.waiting.push(watch)
     this.retryTimer ??= this.scheduler.after(this.backoff.nextMs(), () => this.attemptAll())
   }
@@ -217,8 +222,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
     this.port = undefined
     this.held = []
     this.heldBytes = 0
-    if (this.session.mayRepeat(error)) this.session.retry(this)
-    else this.fail(error)
+    this.session.attemptEnded(this, error)
   }
 
   consumed(bytes: number): void {

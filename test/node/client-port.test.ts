@@ -6,7 +6,6 @@ import type { Session, SessionHandlers } from '../../net/index.ts'
 import type { AdminService } from '../../src/node/admin/admin-service.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import type { NodeRooms } from '../../src/node/rooms.ts'
-import type { NodeTrust } from '../../src/node/trust/index.ts'
 import type { AuditRecorder } from '../../src/node/admin/audit-recorder.ts'
 import { CallDispatcher } from '../../src/node/calls/dispatcher.ts'
 import { ClientPort } from '../../src/node/client-port.ts'
@@ -68,13 +67,12 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
     query: (...[, , , , , owner]: Parameters<Replica['query']>) => void asked.push(owner),
     submit: (bytes: Uint8Array, owner: CommandOwner, tag: number) => void submitted.push({ bytes, owner, tag }),
   }
-  const auth = { enabled: false, mustCheck: () => false } as unknown as LocalAuth
+  const auth = { enabled: false, mustCheck: () => false, require: () => undefined } as unknown as LocalAuth
   const port = new ClientPort(session as unknown as Session, {
     replica: replica as unknown as Replica,
     admin: admin as unknown as AdminService,
     auth,
-    calls: new CallDispatcher({ admin, auth }),
-    trust: {} as unknown as NodeTrust,
+    calls: new CallDispatcher({ admin, auth, replica }),
     rooms: {} as unknown as NodeRooms,
     auditRecorder: {} as unknown as AuditRecorder,
     certified: undefined,

@@ -116,6 +116,7 @@ describe('a login of the owner', () => {
   const auth = {
     newChallenge: () => challenge,
     isOwner: (_member: string, _challenge: Uint8Array, signature: Uint8Array) => signature[0] === 1,
+    credentials: { owner: () => ({}) },
     whyNotOwner: () => 'other keys',
     ownerToken: () => '',
   } as unknown as LocalAuth

@@ -37,6 +37,7 @@ const finalErrors: ReadonlySet<string> = new Set([
 ])
 /** The delay before a failed renewal of a device's token is retried. */
 const replaceAgainMs = 60_000
+const replaceMsMin = 100
 
 /** Whether a login failed because of its credentials. */
 export function isRefusedLogin(error: NitroError): boolean {
@@ -53,6 +54,8 @@ export class ClientLogin {
   private renewing: Promise<void> | undefined
   private readonly device: DeviceLogin | undefined
   private renewal: Timer | undefined
+  /** Whether the next login is to get a new token. The old one stays in use until then. */
+  private isTokenOld = false
   private isClosed = false
   /** The connection of the last login. */
   private latest: Connection | undefined
@@ -80,7 +83,8 @@ export class ClientLogin {
     if ('token' in this.credentials) return this.logInWith(connection, this.credentials.token)
     for (let fetched = 0; ;) {
       try {
-        if (this.token === undefined) {
+        if (this.token === undefined || this.isTokenOld) {
+          this.isTokenOld = false
           fetched++
           this.token = await this.newToken(connection, this.credentials)
         }
@@ -116,8 +120,9 @@ export class ClientLogin {
     this.renewal?.cancel()
     if (this.isClosed) return
     this.renewal = this.settings.ports.scheduler.after(Math.min(delayMs, timerMsMax), () => {
-      this.token = undefined
-      this.replaceLater(replaceAgainMs)
+      this.isTokenOld = true
+      // A password that has become wrong must not be tried again and again.
+      if (this.device !== undefined) this.replaceLater(replaceAgainMs)
       // If this fails, the next request reports the error to its caller.
       this.renew(this.latest).catch(() => undefined)
     })
@@ -159,6 +164,14 @@ export class ClientLogin {
         throw new NitroError('UserEmpty', 'the client has not logged in yet', { cause: error })
       }),
     )
+  }
+
+  /** Resolves when a watch that has ended with this error can be opened again. Undefined if no login could help. */
+  renewForWatch(error: NitroError, connection: Connection | undefined): Promise<void> | undefined {
+    const hasEnded = error.code === 'AuthOldRevision' || error.code === 'InvalidAuthToken'
+    // The gateway's watches for a user end with that user's logins. An empty token never names a user.
+    if ('as' in this.credentials || (!hasEnded && (error.code !== 'UserEmpty' || this.token === ''))) return undefined
+    return this.renewAfter(error, connection)
   }
 
   /** Logs in anew, because a request was refused. */
@@ -219,11 +232,15 @@ export class ClientLogin {
 
   /** Logs in with a token or, without one, as the user of the client certificate. */
   private async logInWith(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
-    const { user, authRevision } = Object(
-      await this.call(connection, 'auth.login', { token, atLeast: this.minAuthRevision, ...more }),
+    const { user, authRevision, expiresInMs } = Object(
+      await this.call(connection, 'auth.login', { token, atLeast: this.minAuthRevision, renews: true, ...more }),
     ) as CallParams
     if (typeof user !== 'string' || typeof authRevision !== 'number') throw malformed()
     this.principal = user === '' ? undefined : { user, authRevision }
+    if (!('password' in this.credentials)) return
+    // The token was issued on another connection. Showing the password on this one in time spares requests a refusal.
+    if (typeof expiresInMs === 'number') this.replaceLater(Math.max(replaceMsMin, expiresInMs / 2))
+    else this.renewal?.cancel()
   }
 
   private call(connection: Connection, method: string, params: CallParams): Promise<CallValue> {

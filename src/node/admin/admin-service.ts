@@ -44,7 +44,7 @@ export interface AdminServiceOptions {
   readonly replica: Replica
   /** Has the cluster secret, which a snapshot may hold. */
   readonly authority: Authority
-  /** Returns the token that proves to another member that this member has checked the caller. */
+  /** Returns the token that proves to another member that a call comes from this one. */
   readonly memberToken: () => string | undefined
   /** Returns the earliest expiry of the node's certificates. */
   readonly certificateEndMs: () => number | undefined
@@ -53,8 +53,12 @@ export interface AdminServiceOptions {
   readonly trustWaitingFor: () => string
 }
 
-/** Carries out a call on the member that leads. */
-type LeaderHandler = (params: CallParams) => Promise<CallValue>
+interface LeaderCall {
+  /** Carries the call out, on the member that leads. */
+  readonly handle: (params: CallParams) => Promise<CallValue>
+  /** Throws unless the caller may still make the call, and returns the user for whom it is forwarded. */
+  readonly confirm: (isLeader: boolean) => Promise<CallValue>
+}
 
 export class AdminService {
   private readonly replica: Replica
@@ -95,7 +99,7 @@ export class AdminService {
    * Runs a call on the leader, retrying across leader changes until the deadline. A forwarded call is not forwarded
    * again.
    */
-  async onLeader(method: string, requested: CallParams, handle: LeaderHandler): Promise<CallValue> {
+  async onLeader(method: string, requested: CallParams, call: LeaderCall): Promise<CallValue> {
     if (addsMember(method) && this.replica.discovery !== undefined)
       throw new NitroError('InvalidArgument', replicasJoinAlone)
     const params = removesMember(method) ? this.withMemberId(requested) : requested
@@ -104,7 +108,7 @@ export class AdminService {
     const untilMs = clock.monotonicMs() + patienceMs
     for (;;) {
       try {
-        return await this.onLeaderOnce(method, params, handle)
+        return await this.onLeaderOnce(method, params, call)
       } catch (error) {
         const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
         if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
@@ -119,17 +123,20 @@ export class AdminService {
     return params['id'] !== undefined || member === undefined ? params : { ...params, id: member.id }
   }
 
-  private async onLeaderOnce(method: string, params: CallParams, handle: LeaderHandler): Promise<CallValue> {
+  private async onLeaderOnce(method: string, params: CallParams, call: LeaderCall): Promise<CallValue> {
     const { group } = this
-    if (group.isLeader) {
+    if (group.leaderId === 0) throw noLeader()
+    const { isLeader } = group
+    const forUser = await call.confirm(isLeader)
+    if (isLeader && group.isLeader) {
       const successor = await this.stepDownFirst(group, method, params)
-      if (successor === undefined) return handle(params)
+      if (successor === undefined) return call.handle(params)
     }
     const address = this.leaderAddress()
-    if (address === '') throw new NitroError('NotLeader', 'no leader is known: is a majority of members up?')
+    if (address === '') throw noLeader()
     if (params['forwarded'] === true) throw new NitroError('NotLeader', `${this.replica.options.name} does not lead`)
     const { ports, startId } = this.replica
-    const passed = { ...params, token: this.options.memberToken(), forwarded: true }
+    const passed = { ...params, token: this.options.memberToken(), forUser, forwarded: true }
     const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.checkCallee(other)
     const answer = callOnce({ ports, startId, address, timeoutMs: changeTimeoutMs, verify }, method, passed)
     this.pendingForwards.add(answer)
@@ -344,6 +351,10 @@ export class AdminService {
     const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.group.damage)
     yield* secretFor === undefined ? chunks : withSecret(chunks, this.options.authority, secretFor)
   }
+}
+
+function noLeader(): NitroError {
+  return new NitroError('NotLeader', 'no leader is known: is a majority of members up?')
 }
 
 /** Whether a call removes a member's process from the cluster. */

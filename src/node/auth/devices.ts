@@ -46,6 +46,8 @@ export interface LocalDevicesOptions {
   readonly admitted: TrustService['admitted']
   readonly machine: () => Machine
   readonly logTime: () => number
+  /** Tries to catch up with the cluster, and returns whether that has succeeded. */
+  readonly catchUpForRenewal: (options: RequestOptions | undefined) => Promise<boolean>
   readonly tokenOf: (user: string) => string
   readonly tokenTtlMs: number
 }
@@ -73,6 +75,7 @@ export class LocalDevices implements Devices {
     const id = crypto.sha256(publicKey).slice(0, idBytes)
     const { name: user } = await admitted({ number, secret }, id, { endMs: 0, device: publicKey }, options)
     await this.caughtUp(options)
+    this.mustKnow(id)
     return { device: base64url(id), user, token: tokenOf(user) }
   }
 
@@ -96,11 +99,13 @@ export class LocalDevices implements Devices {
     return base64url(concatBytes([body, this.macOf(device, body)]))
   }
 
+  /** `loggedIn` is the user of a token that the caller has also shown, and that has not ended. */
   async login(
     device: string,
     challenge: string,
     signature: Uint8Array,
     options?: RequestOptions,
+    loggedIn?: string,
   ): Promise<DeviceLogin> {
     requestRules.check(options, 'login')
     const { engine, logTime, signatures, tokenOf } = this.options
@@ -112,18 +117,21 @@ export class LocalDevices implements Devices {
         )
     }
     mustBeOpen()
+    const id = Buffer.from(device, 'base64url')
+    let isCurrent = true
     // The device may have been enrolled or revoked just now.
-    await this.caughtUp(options)
+    if (loggedIn === undefined || loggedIn !== this.known(id)?.user) await this.caughtUp(options)
+    else isCurrent = await this.options.catchUpForRenewal(options)
     // A copy of this answer may have come first.
     mustBeOpen()
-    const id = Buffer.from(device, 'base64url')
-    const known = this.known(id)
-    if (known === undefined) throw refused('the device is not known, or not any more: it needs an invite')
+    const known = this.mustKnow(id)
     if (!signatures.verify(known.key, utf8(challenge), signature)) throw refused('the device has not signed this')
     this.noteAnswered(challenge, endMs)
     // Update the device's last-used time at most once a day.
-    if (known.usedMs + dayMs <= logTime())
+    if (isCurrent && known.usedMs + dayMs <= logTime())
       await engine.command('nitro trust', 'device', encodeTrustArgs({ id }), options)
+    // A revocation that came meanwhile would not cover the new token.
+    this.mustKnow(id)
     return { device, user: known.user, token: tokenOf(known.user) }
   }
 
@@ -134,6 +142,12 @@ export class LocalDevices implements Devices {
     if (known?.user !== user) throw refused('the device is not known any more: it needs an invite')
     await addKeyFor(this.options, user, known.key, options)
     return user
+  }
+
+  private mustKnow(id: Uint8Array): Device {
+    const known = this.known(id)
+    if (known === undefined) throw refused('the device is not known, or not any more: it needs an invite')
+    return known
   }
 
   private known(id: Uint8Array): Device | undefined {

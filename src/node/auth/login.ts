@@ -11,6 +11,7 @@ import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { Actor, Deed, RequestOptions } from '../../api/index.ts'
 import { auditedCommand } from '../admin/audit-recorder.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
+import type { Credential, OwnerCredential, TokenCredential } from './credentials.ts'
 import type { LocalAuth } from './node-auth.ts'
 import { gatewayHolder, readOnly, publicAccessRefusal } from './proxied-pages.ts'
 import type { ProxiedPage } from './proxied-pages.ts'
@@ -30,7 +31,16 @@ export class ConnectionLogin {
    * The principal of the client's token. Without a token, the user of the client certificate applies, if there is one.
    */
   private tokenPrincipal: Principal | undefined
-  private isOwner = false
+  private token: TokenCredential | undefined
+  private owner: OwnerCredential | undefined
+  private certificate: Credential | undefined
+  /** The token of the last attempt to log in, and the last one that was issued on this connection. */
+  private shownToken: string | undefined
+  private issuedToken: string | undefined
+  /** Whether the client has shown the password or device behind its token on this connection. Those do not expire. */
+  private isProven = false
+  /** Whether the client logs in again after any refusal. Those up to release 0.3.0 do not for `admin` and watches. */
+  private renews = false
   /** Whether the last login yielded a user, which means that authentication was enabled then. */
   private hadUser = false
   /** The user that the gateway claims to act for. */
@@ -55,6 +65,56 @@ export class ConnectionLogin {
     this.auth = auth
     this.certified = certified
     this.session = session
+  }
+
+  private get isOwner(): boolean {
+    return this.owner !== undefined
+  }
+
+  /** Whether the client has proved that it owns this member, or another one; undefined if neither. */
+  get owns(): 'this member' | 'another member' | undefined {
+    return this.owner && (this.owner.isOwn ? 'this member' : 'another member')
+  }
+
+  /** Why the connection must be closed: no new login on it could replace the credential that has ended. */
+  get revoked(): NitroError | undefined {
+    this.certificate ??= this.certified && this.auth.credentials.certificate(this.certified)
+    return this.certificate?.ended() ?? this.owner?.ended()
+  }
+
+  /** Why not even what is open may go on; undefined if no credential of this login has ended. */
+  get ended(): NitroError | undefined {
+    return this.revoked ?? this.token?.ended()
+  }
+
+  /** Why new requests are refused; undefined if no credential of this login has ended or expired. */
+  get invalid(): NitroError | undefined {
+    return this.ended ?? this.certificate?.expired() ?? (this.isProven ? undefined : this.token?.expired())
+  }
+
+  /** Tells a client that renews its token when that is due. */
+  get expiry(): { readonly expiresInMs?: number } {
+    return this.token === undefined || this.isProven ? {} : { expiresInMs: this.token.leftMs() }
+  }
+
+  /** Whether the client may be able to get a new token, but would not try that for `admin` or a watch. */
+  get renewsOnlyByReconnecting(): boolean {
+    return !this.renews && this.token?.hasSamePassword() === true
+  }
+
+  /** Whether the token was ended together with others, so that nothing suggests that this client was meant. */
+  get isBystander(): boolean {
+    return this.isProven || this.token?.hasOtherKey() === true
+  }
+
+  /** The user of the token that the client has shown last, unless it has ended. */
+  get renewingUser(): string | undefined {
+    return this.shownToken && this.auth.holderOf(this.shownToken)
+  }
+
+  /** Notes a token for which the client has shown a password or a device. */
+  issued(token: string): void {
+    this.issuedToken = token
   }
 
   private get principal(): Principal {
@@ -171,12 +231,19 @@ export class ConnectionLogin {
     }
     this.operation = auditedCommand(command, header)
     if (isNamed) {
-      const refusal = this.wrongCaller(command, header)
+      const refusal = this.invalidForCommand() ?? this.wrongCaller(command, header)
       if (refusal !== undefined) return refusal
     }
     if (header.program === 0 || !this.auth.enabled) return undefined
     const args = new ByteReader(command, header.argsAt, header.argsEnd)
     return this.auth.proposalRefusal(this.current, builtinCommand(header), args)
+  }
+
+  /** Only the machine's refusal tells the client that no earlier attempt has run, so it is preferred where it is certain. */
+  private invalidForCommand(): NitroError | undefined {
+    const { invalid, tokenPrincipal } = this
+    if (invalid === undefined || tokenPrincipal === undefined || this.isOwner) return invalid
+    return this.auth.isRefusedByMachine(tokenPrincipal) ? undefined : invalid
   }
 
   /** Whether authentication may be enabled without this node knowing it, because it lags or is repairing its state. */
@@ -217,7 +284,8 @@ export class ConnectionLogin {
     if (typeof user !== 'string' || typeof password !== 'string') {
       throw new NitroError('InvalidArgument', 'a user and a password are needed')
     }
-    const { token } = await this.auth.authenticate(user, password, { ...options, address })
+    const { token } = await this.auth.authenticate(user, password, { ...options, address }, user === this.renewingUser)
+    this.issued(token)
     return { token }
   }
 
@@ -226,9 +294,15 @@ export class ConnectionLogin {
     const { token, atLeast } = params
     const revision = typeof atLeast === 'number' ? atLeast : 0
     const named = params['as'] === undefined ? undefined : await this.namedBy(params, revision)
-    this.tokenPrincipal = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
+    const shown = typeof token === 'string' ? token : undefined
+    this.shownToken = shown
+    const ofToken = shown === undefined ? undefined : await this.auth.principalOf(shown, revision)
+    this.token = shown && ofToken?.user ? this.auth.credentials.token(shown, ofToken) : undefined
+    this.tokenPrincipal = ofToken
+    this.isProven = shown !== undefined && shown === this.issuedToken
+    this.renews = params['renews'] === true
     this.named = named
-    this.isOwner = false
+    this.owner = undefined
     // A client with a certificate may have been refused by a node that is ahead of this one.
     if (typeof token !== 'string' && revision > 0) await this.auth.reach(revision)
     const { principal } = this
@@ -264,7 +338,7 @@ export class ConnectionLogin {
     if (!this.auth.isOwner(member, { challenge, binding: security?.binding }, signature)) {
       throw notOwner(this.auth.whyNotOwner(member))
     }
-    this.isOwner = true
+    this.owner = this.auth.credentials.owner(member)
     return { token: this.auth.ownerToken() }
   }
 }

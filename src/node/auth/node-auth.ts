@@ -2,7 +2,7 @@
  * Implements `node.auth`. It manages users and roles through the log, and authenticates callers by password, token,
  * certificate or owner proof, which only a node can do.
  */
-import { NitroError, OptionRules, emptyBytes, equalBytes, flagNumbers } from '../../../base/index.ts'
+import { NitroError, OptionRules, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
@@ -21,12 +21,14 @@ import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
 import { atMost } from '../../waiting/index.ts'
 import { ownerMessage } from '../../wire/index.ts'
-import type { OwnerChallenge, Privilege, RightsQueries } from '../../wire/index.ts'
+import type { CallRow, OwnerChallenge, RightsQueries } from '../../wire/index.ts'
 import type { OidcVerifier } from '../../identity/index.ts'
 import { OidcUsers } from './oidc-users.ts'
 import { LocalDevices } from './devices.ts'
 import type { LocalDevicesOptions } from './devices.ts'
 import type { RunAudited } from '../admin/audit-recorder.ts'
+import { Credentials, invalidToken, isSame } from './credentials.ts'
+import type { CredentialsOptions } from './credentials.ts'
 import { TokenCache } from './token-cache.ts'
 import type { TokenIssuer } from './token-issuer.ts'
 import { Passwords } from './passwords.ts'
@@ -57,6 +59,7 @@ export interface NodeAuthOptions {
   readonly runAudited: RunAudited
   /** The user whose certificate a connection shows; undefined for none. */
   readonly userAt: (connection: object) => string | undefined
+  readonly certificateRefusal: CredentialsOptions['certificateRefusal']
   readonly ofCertificate: RightsOptions['ofCertificate']
   readonly secret: RightsOptions['secret']
 }
@@ -64,6 +67,7 @@ export interface NodeAuthOptions {
 const signingKeyBytes = 32
 const challengeBytes = 32
 const authorityWaitMs = 5_000
+const renewalWaitMs = 1_000
 /** The capacity of the cache of principals of certificate holders. */
 const certifiedUsersMax = 10_000
 /** The lifetime of the token with which a member forwards calls that it has authorized. */
@@ -73,11 +77,12 @@ const ownServices = 'nitro/'
 
 export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof RightsQueries> {
   readonly rights: Rights
+  readonly credentials: Credentials
   readonly devices: LocalDevices
   private readonly options: NodeAuthOptions
   private readonly owner: Engine
   private readonly passwords: Passwords
-  private readonly credentials: CredentialMaker
+  private readonly makerOfOwner: CredentialMaker
   private readonly oidc: OidcUsers | undefined
   private readonly known: TokenCache
   private readonly certifiedUsers = new Map<string, Principal>()
@@ -89,16 +94,22 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       signingKey: () => options.random.bytes(signingKeyBytes),
       // The leader has answered. This follower may be a little behind, and the next request may come here.
       applied: (revision, given) => this.reach(revision, given),
+      deleting: (user, given, remove) => this.shutOut(user, given, remove),
     }
     super(options.engine, maker)
     this.options = options
     this.known = new TokenCache(options.tokenIssuer)
     this.owner = options.engine
     this.passwords = passwords
-    this.credentials = maker
+    this.makerOfOwner = maker
+    this.credentials = new Credentials({
+      ...options,
+      verify: (token) => this.principalNow(token, true),
+      timerOf: (token) => this.timerOf(token),
+    })
     const { ofCertificate, secret } = options
     const ofToken = (token: string): Promise<Principal> => this.principalOf(token)
-    this.rights = new Rights({ machine: () => this.machine(), ofToken, ofCertificate, secret })
+    this.rights = new Rights({ machine: () => this.decidingMachine(), ofToken, ofCertificate, secret })
     const { secrets, random, engine, devices, oidc: tokens, clock } = options
     const around = {
       engine,
@@ -115,6 +126,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       ...devices,
       machine: () => this.machine(),
       logTime: () => this.logTime(),
+      catchUpForRenewal: (given) => this.catchUpForLogin(given, true),
       tokenOf: (user) => this.tokenOf(user),
     })
   }
@@ -130,24 +142,46 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     return this.options.runAudited(operation, () => super.send(method, about, args, options))
   }
 
-  async authenticate(user: string, password: string, options?: LoginOptions): Promise<{ readonly token: string }> {
+  /** `isRenewal`: the caller has also shown a token of this user that has not ended. */
+  async authenticate(
+    user: string,
+    password: string,
+    options?: LoginOptions,
+    isRenewal = false,
+  ): Promise<{ readonly token: string }> {
     loginRules.check(options, 'authenticate')
     const { clock } = this.options
     const untilMs = options?.timeoutMs === undefined ? undefined : clock.monotonicMs() + options.timeoutMs
     const left = (): LoginOptions =>
       untilMs === undefined ? { ...options } : { ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }
     for (;;) {
-      await this.catchUp(left())
+      const isCurrent = await this.catchUpForLogin(left(), isRenewal)
       if (this.options.tokenIssuer.awaitsAuthority(this.machine())) await this.authorityFounded(left())
       const credential = this.credentialOf(user)
       const isRight = await this.passwords.matches(user, credential, password, left())
       // The credential has changed meanwhile, so the result of the comparison means nothing.
       if (!isSame(credential, this.credentialOf(user))) continue
+      if (!isRight && !isCurrent) return this.authenticate(user, password, left())
       if (!isRight) {
         this.options.replica.ports.metrics.add('nitrostate_trust_login_failures_total')
         throw wrongLogin()
       }
       return { token: this.tokenOf(user) }
+    }
+  }
+
+  /**
+   * Returns whether this member has caught up. A client that is logged in must not lose what works without a majority
+   * merely because its token expires. Its new token has this member's auth revision, so it ends wherever the old one has.
+   */
+  private async catchUpForLogin(options: RequestOptions | undefined, isRenewal: boolean): Promise<boolean> {
+    if (isRenewal && this.options.replica.group?.leaderId === 0) return false
+    try {
+      await this.catchUp(isRenewal ? { ...options, timeoutMs: renewalWaitMs } : options)
+      return true
+    } catch (error) {
+      if (isRenewal && isNitroError(error, 'Timeout')) return false
+      throw error
     }
   }
 
@@ -187,7 +221,9 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     const machine = this.machine()
     const { auth } = machine
     if (auth.enabled && !this.known.has(token) && this.oidc?.isFor(token) === true) {
-      return this.certified(await this.oidc.userOf(token, mayBeExpired))
+      if (atLeast > auth.revision) await this.catchUp(undefined)
+      await this.oidc.verify(token, mayBeExpired)
+      return this.principalNow(token, mayBeExpired)
     }
     // The token may come from a node that is ahead, so wait for a read barrier. A token also implies that
     // authentication has been enabled.
@@ -221,9 +257,25 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     return known.principal
   }
 
+  /** The user of a token that is valid or has merely expired, or else undefined. */
+  holderOf(token: string | undefined): string | undefined {
+    try {
+      return this.principalNow(token, true).user || undefined
+    } catch {
+      return undefined
+    }
+  }
+
+  private timerOf(token: string): () => number {
+    const wallEndMs = this.oidc?.endOf(token)
+    if (wallEndMs !== undefined) return () => wallEndMs - this.options.clock.wallMs()
+    const endMs = this.claimsOf(token)?.endMs ?? 0
+    return () => endMs - this.logTime()
+  }
+
   /** Management on behalf of a caller. No password is hashed for a principal that may not manage users. */
   for(caller: Caller): UserManagement {
-    const { credentials } = this
+    const { makerOfOwner: credentials } = this
     if (caller === 'owner') return new EngineAuth(this.owner, credentials)
     return new EngineAuth(this.options.engineFor(caller), {
       ...credentials,
@@ -231,7 +283,21 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
         await this.confirmRoot(caller, options)
         return credentials.credential(password, options)
       },
+      deleting: (user, options, remove) => this.shutOut(user, options, remove, caller),
     })
+  }
+
+  /** Runs `end`, which revokes or deletes a user, and also ends the tokens that an OIDC provider has given that user. */
+  async shutOut(
+    user: string,
+    options: RequestOptions | undefined,
+    end: () => Promise<void>,
+    by: Caller = 'owner',
+  ): Promise<void> {
+    if (this.oidc === undefined) return end()
+    await this.catchUp(options)
+    if (by !== 'owner') this.requireRoot(by)
+    await this.oidc.endTokens(user, options).finally(end)
   }
 
   /** As {@link requireRoot}, but before it refuses, this node catches up with the latest changes and checks again. */
@@ -244,15 +310,26 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     }
   }
 
-  requireRoot({ user, authRevision }: Principal): void {
-    const { gate } = this.machine()
-    gate.root({ isOwner: false, name: nameOf(user), authRevision })
+  requireRoot(principal: Principal): void {
+    this.require('root', principal)
   }
 
-  /** Throws `UserEmpty`, `AuthOldRevision` or `PermissionDenied` if the principal does not have what is needed. */
-  require(needed: Privilege, principal: Principal): void {
-    if (needed === 'root') this.requireRoot(principal)
-    else if (needed === 'user') this.machine().gate.user(knownCaller(this.renewed(principal)))
+  /** Throws `UserEmpty`, `AuthOldRevision` or `PermissionDenied` if the principal has ended, or lacks what is needed. */
+  require(needed: CallRow['privilege'], principal: Principal): void {
+    if (needed === 'nobody' || (needed === 'delegated' && principal.user === '')) return
+    const { gate } = this.decidingMachine()
+    if (needed === 'root') gate.root(knownCaller(principal))
+    gate.user(knownCaller(this.renewed(principal)))
+  }
+
+  /** Whether the machine would refuse every command of this principal. */
+  isRefusedByMachine({ user, authRevision }: Principal): boolean {
+    return this.hasAccessFlag && this.machine().auth.hasEnded(nameOf(user), authRevision)
+  }
+
+  /** Whether flag 18 is on. All members then check the user of a forwarded call, and the machine refuses ended logins. */
+  get hasAccessFlag(): boolean {
+    return this.options.replica.group?.machine?.activation.flagOn(flagNumbers.access) === true
   }
 
   /** The error if this member may not propose a built-in command for the caller, else undefined. */
@@ -329,7 +406,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
    * Whether a call with this privilege has to be checked. A member without a state goes by its last one, and cannot pass
    * the check. If it has had none, it only tells of its members, which an operator needs to repair it.
    */
-  mustCheck(needed: Privilege): boolean {
+  mustCheck(needed: CallRow['privilege']): boolean {
     const applier = this.options.replica.group?.applier
     if (needed === 'nobody' || applier === undefined) return false
     return applier.machine?.auth.enabled ?? applier.hadAuth ?? needed === 'root'
@@ -403,10 +480,18 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     if (auth === undefined || !auth.enabled || auth.revision < authRevision) await this.catchUp(options)
   }
 
-  private async catchUp(options: RequestOptions | undefined): Promise<void> {
+  /** Waits until this member's state is at least as new as the call of this method. */
+  async catchUp(options: RequestOptions | undefined): Promise<void> {
     // No read barrier passes then, and the operator must be able to log in to skip the call.
     if (this.options.replica.group?.parts.interruptions.blocksCluster === true) return
     await this.owner.query('auth', 'status', emptyBytes, options)
+  }
+
+  /** The machine, for a decision on rights. Throws `Unavailable` at a member that has only just joined. */
+  private decidingMachine(): Machine {
+    const refusal = this.options.replica.group?.applier.joiningRefusal
+    if (refusal !== undefined) throw refusal
+    return this.machine()
   }
 
   private machine(): Machine {
@@ -423,14 +508,6 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 }
 
-function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
-  return a === b || (a !== undefined && b !== undefined && equalBytes(a, b))
-}
-
 function wrongLogin(): NitroError {
   return new NitroError('AuthFailed', 'unknown user or wrong password')
-}
-
-function invalidToken(): NitroError {
-  return new NitroError('InvalidAuthToken', 'the token is invalid or has expired')
 }

@@ -3,9 +3,10 @@
  * member's copy of the permissions on the document's key.
  */
 import { isNitroError } from '../../../base/index.ts'
-import { knownCaller } from '../../../execution/index.ts'
+import { anonymous, knownCaller } from '../../../execution/index.ts'
 import type { Caller, Machine } from '../../../execution/index.ts'
 import type { Rights } from '../../../net/gossip/rooms.ts'
+import type { ConnectionLogin } from './login.ts'
 import type { SharedLogins } from './shared-logins.ts'
 
 type Gate = Machine['gate']
@@ -18,6 +19,15 @@ export function ownRights(gate: () => Gate | undefined, caller: () => Caller, is
   return {
     user: () => knownCaller(caller()).name,
     may: (mode, room) => !(isReadOnly && mode === 'write') && may(gate(), caller, mode, room),
+  }
+}
+
+/** A login that has expired stays in its rooms, but enters no more and passes no changes on. */
+export function loginRights(gate: () => Gate | undefined, login: ConnectionLogin): Rights {
+  const caller = (): Caller => (login.ended === undefined ? login.current : anonymous)
+  return {
+    ...ownRights(gate, caller, login.passed?.isReadOnly === true),
+    hasExpired: () => login.invalid !== undefined,
   }
 }
 

@@ -62,7 +62,8 @@ export class SharedLogins {
   }
 
   private ofUser(user: string): ConnectionLogin {
-    return this.byUser.get(user)?.at(-1)?.login ?? this.nobody
+    const entries = this.byUser.get(user) ?? []
+    return (entries.findLast(({ login }) => login.invalid === undefined) ?? entries.at(-1))?.login ?? this.nobody
   }
 
   get users(): ReadonlyMap<string, unknown> {

@@ -3,7 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 import { callRow, isControlCall } from '../../wire/index.ts'
 import type { CallRow, CallValue, ControlCalls } from '../../wire/index.ts'
 import { auditedCall } from '../admin/audit-recorder.ts'
-import { checkAccess } from './access.ts'
+import { CallAccess } from './access.ts'
 import { adminHandlers } from './admin.ts'
 import { authHandlers } from './auth.ts'
 import type { CallParts, ControlCall, Handlers, ReplyHandler, StreamHandler } from './call.ts'
@@ -32,19 +32,35 @@ export class CallDispatcher {
     return caller === 'owner' ? auditRecorder.ofProcess(operation, work) : work()
   }
 
-  /** Checks the caller of a stream at once. The handler begins when the first chunk is asked for. */
-  stream(call: ControlCall): AsyncIterable<Uint8Array> {
-    checkAccess(callRow(call.method), call, this.parts.auth)
-    return (handlerOf(call) as StreamHandler)(call, this.parts)
+  /** Runs a call that answers in chunks. It begins when the first chunk is asked for. */
+  async *stream(call: ControlCall): AsyncGenerator<Uint8Array> {
+    const access = new CallAccess(callRow(call.method), call, this.parts)
+    if (!access.isFree) await access.check()
+    const checkAgain = access.forChunks()
+    for await (const chunk of (handlerOf(call) as StreamHandler)(call, this.parts)) {
+      checkAgain()
+      yield chunk
+    }
   }
 
   private async run(row: CallRow, call: ControlCall): Promise<CallValue> {
     const { parts } = this
-    checkAccess(row, call, parts.auth)
+    const access = new CallAccess(row, call, parts)
+    const options = access.isFree ? call.options : await this.afterCheck(access, call.options)
     const handler = handlerOf(call) as ReplyHandler
     const handle = async (params = call.params): Promise<CallValue> =>
-      (await handler({ ...call, params }, parts)) ?? null
-    return row.onLeader ? parts.admin.onLeader(call.method, call.params, handle) : handle()
+      (await handler({ ...call, params, options }, parts)) ?? null
+    if (!row.onLeader) return handle()
+    return parts.admin.onLeader(call.method, call.params, { handle, confirm: (isLeader) => access.confirm(isLeader) })
+  }
+
+  /** Checks the caller, and returns the options with the time that is left. */
+  private async afterCheck(access: CallAccess, options: ControlCall['options']): Promise<ControlCall['options']> {
+    if (options.timeoutMs === undefined) return access.check().then(() => options)
+    const { clock } = this.parts.replica.ports
+    const untilMs = clock.monotonicMs() + options.timeoutMs
+    await access.check()
+    return { ...options, timeoutMs: Math.max(1, Math.floor(untilMs - clock.monotonicMs())) }
   }
 }
 

@@ -18,6 +18,6 @@ export function paramsOf<Params>(call: ControlCall, read: (fields: Fields) => Pa
 /** The options for work that goes on when the caller's connection ends, as the steps of a change of trust do. */
 export function lastingOptions(call: ControlCall): RequestOptions {
   if (call.connection === undefined) return call.options
-  const fields = fieldsOf(call)
-  return fields.has('timeoutMs') ? { timeoutMs: fields.count('timeoutMs') } : {}
+  const { timeoutMs } = call.options
+  return timeoutMs === undefined ? {} : { timeoutMs }
 }

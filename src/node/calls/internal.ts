@@ -12,25 +12,28 @@ export const internalHandlers: Handlers<typeof internalCalls> = {
   memberHistory: (_, { admin }) => ({ proof: admin.memberHistory() }),
 
   'auth.authenticate': ({ connection, params, options }) => connection.login.authenticate(params, options),
-  'auth.login': async ({ connection, params }) => ({ ...(await connection.login.logIn(params)) }),
+  'auth.login': async ({ connection: { login }, params }) => ({ ...(await login.logIn(params)), ...login.expiry }),
   'auth.challenge': ({ connection }) => ({ challenge: connection.login.newChallenge() }),
   'auth.owner': ({ connection, params }) => connection.login.logInOwner(params),
 
   'auth.deviceChallenge': ({ params }, { auth: { devices } }) => ({
     challenge: devices.challenge(deviceOf(params, devices).id),
   }),
-  async 'auth.deviceLogin'({ params, options }, { auth: { devices } }) {
+  async 'auth.deviceLogin'({ connection, params, options }, { auth: { devices } }) {
     const { fields, id } = deviceOf(params, devices)
-    const login = await devices.login(id, fields.text('challenge'), fields.bytes('signature'), options)
+    const { renewingUser } = connection.login
+    const login = await devices.login(id, fields.text('challenge'), fields.bytes('signature'), options, renewingUser)
+    connection.login.issued(login.token)
     return { ...login, ttlMs: devices.tokenTtlMs }
   },
   async 'auth.deviceSigns'({ params, options }, { auth: { devices } }) {
     const { fields, id } = deviceOf(params, devices)
     return { user: await devices.letSign(id, fields.text('challenge'), fields.bytes('signature'), options) }
   },
-  async 'auth.deviceAdd'({ params, options }, { auth: { devices } }) {
+  async 'auth.deviceAdd'({ connection, params, options }, { auth: { devices } }) {
     const { fields } = deviceOf(params, devices)
     const login = await devices.add(fields.text('invite'), fields.bytes('publicKey'), options)
+    connection.login.issued(login.token)
     return { ...login, ttlMs: devices.tokenTtlMs }
   },
 

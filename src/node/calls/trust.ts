@@ -17,7 +17,9 @@ export const trustHandlers: Handlers<typeof trustCalls> = {
     const { name, number } = paramsOf(call, (fields) =>
       fields.has('number') ? { number: fields.count('number') } : { name: fields.text('name') },
     )
-    return parts.trust.service.revoke(engineOf(call, parts), number ?? name, lastingOptions(call))
+    const options = lastingOptions(call)
+    const revoke = (): Promise<void> => parts.trust.service.revoke(engineOf(call, parts), number ?? name, options)
+    return name === undefined ? revoke() : parts.auth.shutOut(name, options, revoke, call.caller)
   },
   async 'trust.devices'(call, parts) {
     const { name } = paramsOf(call, (fields) => ({ name: fields.text('name') }))

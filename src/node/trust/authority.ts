@@ -51,6 +51,8 @@ export interface CertifiedUser {
   /** `user/NAME`; empty if a foreign authority has issued the certificate. */
   readonly holder: string
   readonly serial: number
+  /** The wall-clock time at which the certificate expires. It rises when the holder renews it over this connection. */
+  endMs: number
   /** The number of the holder's device, unless it is `serial`. */
   readonly device?: number | undefined
   /**
@@ -322,7 +324,7 @@ export class Authority {
       if (serial > (trust?.serial ?? 0) && machine?.auth.users.has(user) !== true) {
         throw new NitroError('Unavailable', `this member has not heard of ${user} yet`, { executed: 'no' })
       }
-      return { user, holder, serial, device, epoch: issuerEpoch }
+      return { user, holder, serial, device, epoch: issuerEpoch, endMs: facts.endMs }
     }
     if (!isIssued && this.mayBeAhead(facts)) {
       throw new NitroError('Unavailable', 'this member has not heard of the new authority yet', { executed: 'no' })
@@ -330,10 +332,10 @@ export class Authority {
     if (!isIssued) throw invalid('another authority than that of this cluster has issued the certificate')
     // The handshake may have been made under an authority of this cluster that was replaced since.
     if (trustedCaUser !== undefined && facts.holder === undefined)
-      return { user: trustedCaUser, holder: '', serial: 0, epoch }
+      return { user: trustedCaUser, holder: '', serial: 0, epoch, endMs: facts.endMs }
     const user = facts.commonName
     if (user === 'root' || user.includes('/')) throw invalid(`only the authority of this cluster can certify ${user}`)
-    return user === '' ? undefined : { user, holder: '', serial: 0, epoch }
+    return user === '' ? undefined : { user, holder: '', serial: 0, epoch, endMs: facts.endMs }
   }
 
   /** The epoch of the trusted authority that has issued a certificate, if any. Throws `CertificateInvalid` if a retired one has. */

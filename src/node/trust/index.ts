@@ -72,16 +72,11 @@ export class NodeTrust {
   }
 
   /**
-   * Starts background maintenance, which runs until the replica stops. `review` closes links whose certificate was
-   * revoked; `move` changes this member's address.
+   * Starts background maintenance, which runs until the replica stops. `move` changes this member's address.
    */
-  start(review: () => void, move: (address: string) => Promise<void>): void {
+  start(move: (address: string) => Promise<void>): void {
     const { replica, ports, certificates, encryption } = this.options
     const { clock, scheduler, files, logger, metrics } = ports
-    const both = (): void => {
-      review()
-      this.review()
-    }
     const wallMs = (): number => clock.wallMs()
     const reconciler = new TrustReconciler({
       replica,
@@ -92,7 +87,7 @@ export class NodeTrust {
       files,
       logger,
       wallMs,
-      review: both,
+      review: () => this.review(),
       move,
     })
     void reconciler.run()
@@ -149,7 +144,10 @@ export class NodeTrust {
       this.seen.set(security, user)
       if (user !== 'nobody') this.follow(connection as ClosableConnection, user)
     }
-    return user === 'nobody' ? undefined : user
+    if (user === 'nobody') return undefined
+    const refusal = this.refusal(user)
+    if (refusal !== undefined) throw refusal
+    return user
   }
 
   private follow(connection: ClosableConnection, user: CertifiedUser): void {

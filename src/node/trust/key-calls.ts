@@ -70,7 +70,7 @@ export async function addKeyFor(
   await engine.command(
     'nitro trust',
     'addKey',
-    encodeKeyArgs({ user, key, ...(device !== undefined && { device }) }),
+    encodeKeyArgs({ user, key, authRevision: auth.revision, ...(device !== undefined && { device }) }),
     options,
   )
 }

@@ -225,7 +225,9 @@ export class TrustService {
     if (by === undefined || by.holder === '') {
       throw new NitroError('CertificateInvalid', 'only the holder of a certificate of this cluster can renew it')
     }
-    return this.issueTo(by.user, { basis: by.serial, device: by.device ?? by.serial }, publicKey, options)
+    const issued = await this.issueTo(by.user, { basis: by.serial, device: by.device ?? by.serial }, publicKey, options)
+    by.endMs = this.options.certificates.read(issued.certificate).endMs
+    return issued
   }
 
   /** Issues a certificate to the user whose signing key asks for it. Throws `AuthFailed`. */

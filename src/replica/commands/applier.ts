@@ -80,6 +80,8 @@ export class Applier {
   private lastTrust: Trust | undefined
   /** Whether the last machine had authentication enabled; undefined if there has been none. */
   hadAuth: boolean | undefined
+  /** The applied index of the last machine; undefined if there has been none. */
+  private hadIndex: number | undefined
   /** The applied index at the last tick. */
   private tickedIndex = 0
   private readonly sink = (position: number, stored: Answer): void => {
@@ -174,7 +176,17 @@ export class Applier {
     assert(this.open === undefined, 'the machine is exchanged between entries')
     this.lastTrust = machine === undefined ? this.trust : undefined
     this.hadAuth = this.machine?.auth.enabled ?? this.hadAuth
+    this.hadIndex = this.machine?.appliedIndex ?? this.hadIndex
     this.machine = machine
+  }
+
+  /**
+   * The error for requests that could need a right, until a member that joins has got its first state. In its empty
+   * machine authentication is disabled, whatever holds in the cluster.
+   */
+  get joiningRefusal(): NitroError | undefined {
+    if ((this.machine?.appliedIndex ?? this.hadIndex) !== 0) return undefined
+    return new NitroError('Unavailable', 'this member waits for its first state, and does not know yet who may do what')
   }
 
   /**

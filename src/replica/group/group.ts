@@ -251,7 +251,8 @@ export class Group implements MemberStatus {
       source: () => this.machine,
       documents: () => documentsOf(this.machine),
       gate: () => this.machine?.gate,
-      refusal: () => this.parts.divergence.refusal,
+      refusal: (caller) =>
+        this.parts.divergence.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })

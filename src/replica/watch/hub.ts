@@ -87,7 +87,7 @@ export class WatchHub implements PassEvents, Watching {
     caller: Caller = 'owner',
   ): void {
     this.touch(outlet)
-    const refusal = this.stopped ?? this.options.refusal?.()
+    const refusal = this.stopped ?? this.options.refusal?.(caller)
     if (refusal !== undefined) return outlet.ended(id, refusal)
     if (this.watchers >= watchesMax) {
       const details = { name: 'watches', limit: watchesMax }

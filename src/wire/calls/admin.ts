@@ -12,6 +12,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   status: {
     kind: 'read',
     privilege: 'nobody',
+    checkedBy: 'handler',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -21,6 +22,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   members: {
     kind: 'read',
     privilege: 'user',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -33,6 +35,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   card: {
     kind: 'read',
     privilege: 'user',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -42,6 +45,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   hash: {
     kind: 'read',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -51,6 +55,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   watches: {
     kind: 'read',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -60,6 +65,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   snapshot: {
     kind: 'stream',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'writable',
     audit: false,
     onLeader: false,
@@ -72,6 +78,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   changeMembers: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: [],
     onLeader: false,
@@ -81,6 +88,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   addMember: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'address'],
     onLeader: true,
@@ -93,6 +101,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   promoteMember: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: true,
@@ -102,6 +111,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   updateMember: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'address'],
     onLeader: true,
@@ -111,6 +121,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   removeMember: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: true,
@@ -120,6 +131,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   replaceMember: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'address'],
     onLeader: true,
@@ -129,6 +141,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   transferLeadership: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['to'],
     onLeader: true,
@@ -141,6 +154,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   newDrawKey: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: [],
     onLeader: true,
@@ -154,6 +168,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   chooseState: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -167,6 +182,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
   skipCall: {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'writable',
     audit: ['index', 'position'],
     onLeader: false,

@@ -28,5 +28,5 @@ export function callRow(method: string): CallRow {
   if (isControlCall(method)) return controlCalls[method]
   // A newer client must be able to learn, before it has logged in, that this member lacks a way to log in.
   const privilege = method.startsWith('auth.') ? 'nobody' : 'root'
-  return { kind: 'change', privilege, pages: 'writable', audit: false, onLeader: false }
+  return { kind: 'change', privilege, checkedBy: 'member', pages: 'writable', audit: false, onLeader: false }
 }

@@ -12,6 +12,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.enable': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: [],
     onLeader: false,
@@ -21,6 +22,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.disable': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: [],
     onLeader: false,
@@ -30,6 +32,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.status': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -43,6 +46,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userAdd': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -56,6 +60,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userDelete': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -65,6 +70,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userChangePassword': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -74,6 +80,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userGrantRole': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'role'],
     onLeader: false,
@@ -83,6 +90,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userRevokeRole': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'role'],
     onLeader: false,
@@ -92,6 +100,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userGet': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -105,6 +114,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.userList': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -114,6 +124,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleAdd': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -123,6 +134,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleDelete': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name'],
     onLeader: false,
@@ -132,6 +144,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleGet': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -145,6 +158,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleList': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -154,6 +168,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleGrantPermission': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'access', 'key', 'rangeEnd'],
     onLeader: false,
@@ -167,6 +182,7 @@ export const userCalls: MethodRows<UserManagement, 'auth.'> = {
   'auth.roleRevokePermission': {
     kind: 'change',
     privilege: 'delegated',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'key', 'rangeEnd'],
     onLeader: false,
@@ -182,6 +198,7 @@ export const rightsCalls: MethodRows<RightsQueries, 'auth.'> = {
   'auth.who': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -194,6 +211,7 @@ export const rightsCalls: MethodRows<RightsQueries, 'auth.'> = {
   'auth.allows': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -203,6 +221,7 @@ export const rightsCalls: MethodRows<RightsQueries, 'auth.'> = {
   'auth.namespaceKey': {
     kind: 'read',
     privilege: 'delegated',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,

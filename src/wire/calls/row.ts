@@ -3,7 +3,7 @@ import type { RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../envelopes.ts'
 
 /** Who must be logged in while authentication is enabled: nobody, any user, or root. */
-export type Privilege = 'nobody' | 'user' | 'root'
+type Privilege = 'nobody' | 'user' | 'root'
 
 /** What a member needs to know about a call before it runs the handler. */
 export interface CallRow {
@@ -11,6 +11,11 @@ export interface CallRow {
   readonly kind: 'read' | 'change' | 'stream'
   /** With `delegated`, the handler acts as the caller, and the permissions in the state machine decide. */
   readonly privilege: Privilege | 'delegated'
+  /**
+   * Whose state decides on the caller. With `cluster` it is at least as new as the call, which takes a majority. With
+   * `member` the call works without one. With `handler` there is no login yet, or none is needed.
+   */
+  readonly checkedBy: 'cluster' | 'member' | 'handler'
   /** The web pages behind a gateway that may make the call: all, those of a dashboard that is not read-only, or none. */
   readonly pages: 'all' | 'writable' | 'none'
   /** The parameters that the audit event names, or false for no event. Never list one that may hold a secret. */

@@ -10,6 +10,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.status': {
     kind: 'read',
     privilege: 'user',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -20,6 +21,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.invite': {
     kind: 'change',
     privilege: 'user',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['user', 'service', 'role'],
     onLeader: false,
@@ -38,6 +40,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.invites': {
     kind: 'read',
     privilege: 'root',
+    checkedBy: 'member',
     pages: 'all',
     audit: false,
     onLeader: false,
@@ -47,6 +50,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.revoke': {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'number'],
     onLeader: false,
@@ -56,6 +60,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.devices': {
     kind: 'read',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: false,
     onLeader: false,
@@ -65,6 +70,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.revokeDevice': {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['name', 'device'],
     onLeader: false,
@@ -74,6 +80,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.replaceAuthority': {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: [],
     onLeader: false,
@@ -83,6 +90,7 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
   'trust.require': {
     kind: 'change',
     privilege: 'root',
+    checkedBy: 'cluster',
     pages: 'writable',
     audit: ['required'],
     onLeader: false,

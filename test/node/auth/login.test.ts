@@ -13,7 +13,11 @@ const put = (caller?: Caller): Uint8Array => {
 }
 
 test('a connection takes commands for its own user only, never for the owner, and never from the future', async () => {
-  const auth = { enabled: false, principalOf: async () => ({ user: 'ada', authRevision: 7 }) }
+  const auth = {
+    enabled: false,
+    credentials: { token: () => undefined },
+    principalOf: async () => ({ user: 'ada', authRevision: 7 }),
+  }
   const login = new ConnectionLogin(auth as unknown as LocalAuth, {} as Session, undefined)
   const refused = (caller?: Caller) => login.refusal(put(caller))?.code
   expect([refused(), refused(anonymous), refused('owner'), refused({ user: 'ada', authRevision: 1 })]).toEqual([

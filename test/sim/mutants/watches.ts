@@ -10,8 +10,8 @@ export const watches: readonly Mutant[] = [
     patches: [
       {
         file: 'src/wire/watch-session.ts',
-        find: '    if (this.session.mayRepeat(error)) this.session.retry(this)',
-        replace: '    if (this.next > 0) this.next++\n    if (this.session.mayRepeat(error)) this.session.retry(this)',
+        find: '    this.session.attemptEnded(this, error)',
+        replace: '    if (this.next > 0) this.next++\n    this.session.attemptEnded(this, error)',
       },
     ],
     breaks: ['watch guarantees'],

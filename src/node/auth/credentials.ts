@@ -1,0 +1,122 @@
+/**
+ * Follows the credentials that open connections have shown: tokens, certificates and the proof of the owner. A password
+ * or a device is exchanged for a token first.
+ *
+ * A credential *ends* when it is revoked, and all that it has opened ends with it. When it *expires*, only new requests
+ * are refused. Both are judged by this member's state. Requests that go through the log or wait for a read barrier name
+ * the auth revision of that state, so the machine refuses them if the member lagged.
+ */
+import { NitroError, asNitroError, emptyBytes, equalBytes } from '../../../base/index.ts'
+import type { Machine, Principal } from '../../../execution/index.ts'
+import { memberByName } from '../../replica/index.ts'
+import type { Replica } from '../../replica/index.ts'
+import type { CertifiedUser } from '../trust/authority.ts'
+import { nameOf } from './user-name.ts'
+
+export interface Credential {
+  ended(): NitroError | undefined
+  expired(): NitroError | undefined
+}
+
+export interface TokenCredential extends Credential {
+  /** The time until the token expires. */
+  leftMs(): number
+  /** Whether its user still has the same password, so that a new login may succeed. */
+  hasSamePassword(): boolean
+  /** Whether all tokens of the cluster have ended since the login. */
+  hasOtherKey(): boolean
+}
+
+export interface OwnerCredential extends Credential {
+  /** Whether the proof was that of this member's directory, which no entry in the log can end. */
+  readonly isOwn: boolean
+}
+
+export interface CredentialsOptions {
+  readonly replica: Replica
+  /** Throws unless a token is valid or has merely expired. */
+  readonly verify: (token: string) => void
+  /** Returns a function that tells how long a verified token will last. */
+  readonly timerOf: (token: string) => () => number
+  readonly certificateRefusal: (certified: CertifiedUser) => NitroError | undefined
+}
+
+export class Credentials {
+  private readonly options: CredentialsOptions
+
+  constructor(options: CredentialsOptions) {
+    this.options = options
+  }
+
+  /** Undefined while authentication is disabled, and while there is no state, which could answer nothing. */
+  private get guarded(): Machine | undefined {
+    const machine = this.options.replica.group?.machine
+    return machine?.auth.enabled === true ? machine : undefined
+  }
+
+  /** A token that has just been verified, and has given this principal. */
+  token(token: string, { user, authRevision }: Principal): TokenCredential {
+    const name = nameOf(user)
+    const leftMs = this.options.timerOf(token)
+    const passwordNow = (): Uint8Array | undefined => this.guarded?.auth.users.get(name)?.credential
+    const password = passwordNow()
+    const key = this.guarded?.auth.signingKey
+    let verifiedAt = authRevision
+    let verifiedUnder = this.guarded?.trust.authority
+    const ended = (): NitroError | undefined => {
+      const machine = this.guarded
+      if (machine === undefined) return undefined
+      const { auth, trust } = machine
+      if (auth.revision === verifiedAt && trust.authority === verifiedUnder) return undefined
+      if (auth.hasEnded(name, authRevision)) return invalidToken()
+      try {
+        this.options.verify(token)
+      } catch (error) {
+        return asNitroError(error)
+      }
+      verifiedAt = auth.revision
+      verifiedUnder = trust.authority
+      return undefined
+    }
+    return {
+      ended,
+      expired: () => (this.guarded !== undefined && leftMs() <= 0 ? invalidToken() : undefined),
+      leftMs,
+      hasSamePassword: () => isSame(password, passwordNow()),
+      hasOtherKey: () => !isSame(key, this.guarded?.auth.signingKey),
+    }
+  }
+
+  certificate(certified: CertifiedUser): Credential {
+    const { certificateRefusal, replica } = this.options
+    return {
+      ended: () => certificateRefusal(certified),
+      expired: () =>
+        replica.ports.clock.wallMs() > certified.endMs
+          ? new NitroError('CertificateInvalid', 'the certificate of this connection has expired')
+          : undefined,
+    }
+  }
+
+  /** The proof of a member's data directory. It ends when that member is removed or replaced. */
+  owner(member: string): OwnerCredential {
+    const { replica } = this.options
+    const isOwn = member === replica.options.name
+    const keysNow = (): Uint8Array =>
+      (replica.group && memberByName(replica.group.configuration, member)?.keys) ?? emptyBytes
+    const keys = keysNow()
+    const ended = (): NitroError | undefined =>
+      isOwn || equalBytes(keys, keysNow())
+        ? undefined
+        : new NitroError('PermissionDenied', `the data directory of ${member} no longer belongs to a member`)
+    return { isOwn, ended, expired: () => undefined }
+  }
+}
+
+export function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && equalBytes(a, b))
+}
+
+export function invalidToken(): NitroError {
+  return new NitroError('InvalidAuthToken', 'the token is invalid or has expired')
+}

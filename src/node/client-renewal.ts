@@ -1,0 +1,74 @@
+/**
+ * Decides what a client is told when its credential has ended or expired. Most requests simply get the error, and the
+ * client logs in again. But a renewed certificate can only be shown on a new connection, and clients up to release 0.3.0
+ * do not log in again for `admin` or a watch. In these cases the client is asked to connect anew, and to repeat the request.
+ */
+import { NitroError } from '../../base/index.ts'
+import type { Scheduler } from '../../base/index.ts'
+import type { Session } from '../../net/index.ts'
+import { adminCalls, encodeLeaderHint, frameKinds } from '../wire/index.ts'
+import type { ConnectionLogin } from './auth/login.ts'
+
+/** A client that verifies answers follows no hints, so its connection is closed after this time. */
+const closeAfterMs = 1_000
+
+export class ClientRenewal {
+  /** The calls that wait for their reply. The connection stays open for them, since their outcome would be unknown. */
+  openCalls = 0
+  private readonly session: Session
+  private readonly login: ConnectionLogin
+  private readonly scheduler: Scheduler
+  private isLeaving = false
+
+  constructor(session: Session, login: ConnectionLogin, scheduler: Scheduler) {
+    this.session = session
+    this.login = login
+    this.scheduler = scheduler
+  }
+
+  /** The answer to a command or query that the login has refused. */
+  forRequest(refusal: NitroError): NitroError {
+    const isCertificate = refusal.code === 'CertificateInvalid' || refusal.code === 'CertificateRevoked'
+    return isCertificate ? this.reconnect(refusal) : refusal
+  }
+
+  /** The answer to a call that has failed for any reason. */
+  forCall(method: string, error: NitroError): NitroError {
+    if (error.executed !== 'no' || error.code !== this.login.invalid?.code) return error
+    const mustReconnect = Object.hasOwn(adminCalls, method) && this.login.renewsOnlyByReconnecting
+    return mustReconnect ? this.reconnect(error) : this.forRequest(error)
+  }
+
+  /**
+   * The end of a watch that has failed for any reason. If the client cannot log in again, a new connection would leave
+   * its watch waiting without an error. So a token that was probably meant to end gets the error.
+   */
+  forWatch(error: NitroError, isShared: boolean): NitroError {
+    const { login } = this
+    if (error.code !== 'AuthOldRevision' && error.code !== 'InvalidAuthToken') return this.forRequest(error)
+    if (login.renewsOnlyByReconnecting && (login.isBystander || login.ended === undefined)) return this.reconnect(error)
+    // A certificate outlasts the end of its user's tokens. If it was revoked too, the next attempt reports that.
+    return !isShared && login.actor.by === 'certificate' ? new NitroError('Unavailable', error.message) : error
+  }
+
+  private reconnect({ message }: NitroError): NitroError {
+    const error = new NitroError('Unavailable', `the client must connect anew: ${message}`, { executed: 'no' })
+    if (this.isLeaving) return error
+    this.isLeaving = true
+    this.session.send(frameKinds.leaderHint, encodeLeaderHint({ leader: '', leaving: true }))
+    this.closeWhenAnswered(error)
+    return error
+  }
+
+  private closeWhenAnswered(reason: NitroError): void {
+    const { signal } = this.login
+    if (signal.aborted) return
+    const cancel = (): void => timer.cancel()
+    const timer = this.scheduler.after(closeAfterMs, () => {
+      signal.removeEventListener('abort', cancel)
+      if (this.openCalls > 0) this.closeWhenAnswered(reason)
+      else this.session.close(reason)
+    })
+    signal.addEventListener('abort', cancel)
+  }
+}
