@@ -117,6 +117,7 @@ describe('a login of the owner', () => {
     newChallenge: () => challenge,
     isOwner: (_member: string, _challenge: Uint8Array, signature: Uint8Array) => signature[0] === 1,
     credentials: { owner: () => ({}) },
+    mustCheck: () => false,
     whyNotOwner: () => 'other keys',
     ownerToken: () => '',
   } as unknown as LocalAuth
@@ -151,9 +152,10 @@ describe('a login of the owner', () => {
     const call = {
       method: 'auth.namespaceKey',
       params: { namespace: 'shop' },
+      options: {},
       caller: login.caller,
       connection: { login },
     }
-    expect(await codeOf(new CallDispatcher({ auth }).answer(call))).toMatch(/^EncryptionRequired: .*key/)
+    expect(await codeOf(new CallDispatcher({ auth, replica: {} }).answer(call))).toMatch(/^EncryptionRequired: .*key/)
   })
 })

@@ -30,7 +30,7 @@ export const slow = [
   'test/node/{audit-recorder,ending,large-answers,leases,modules,modules-hardship,modules-setup}.test.ts',
   'test/node/{owner,refusals,restore-programs,restored-clients,settings,store,streams}.test.ts',
   'test/node/watch.test.ts',
-  'test/node/auth/{auth,client,compliance,oidc}.test.ts',
+  'test/node/auth/{auth,client,compliance,lagging,oidc,open-connections}.test.ts',
   'test/node/backups/schedule.test.ts',
   'test/node/calls/*.test.ts',
   'test/node/health/{catch-up,stalls}.test.ts',

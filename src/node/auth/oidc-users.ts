@@ -79,7 +79,9 @@ export class OidcUsers {
 
   /** Refuses the user's present tokens from the next end of its logins on, when members verify them again. */
   async endTokens(user: string, options: RequestOptions | undefined): Promise<void> {
-    if (typeof user !== 'string' || isReservedForServices(user) || !this.exists(user)) return
+    if (typeof user !== 'string' || isReservedForServices(user)) return
+    // With a roles claim, a token would create its user.
+    if (this.roles === undefined && !this.exists(user)) return
     const { store, wallMs } = this.options
     try {
       await store.update(keyOf(user), (entry) => String(Math.max(wallMs(), Number(entry?.text() ?? 0))), options)

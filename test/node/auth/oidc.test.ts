@@ -188,3 +188,22 @@ test('a service that was never reached is told as that', async () => {
     expect(() => new OidcVerifier({ ...service, issuer: wrong }, now), wrong).toThrow('begins with https://')
   }
 })
+
+test.each([
+  ['revoking', (root) => root.trust.revoke('eve')],
+  ['deleting', (root) => root.auth.userDelete('eve')],
+])('%s a user ends its tokens, also those that no member has seen, but not later ones', async (_, end) => {
+  const node = await open({ roles: 'groups' })
+  await node.auth.userChangePassword('root', 'secret')
+  await using root = await connect({ endpoints: [node.address], user: 'root', password: 'secret' })
+  const claims = { groups: ['app'] }
+  const [token, unseen] = [await issuer.token('eve', { claims }), await issuer.token('eve', { claims })]
+  await using eve = await connect({ endpoints: [node.address], token })
+  expect(await codeOf(end(eve))).toBe('PermissionDenied')
+  await node.auth.userChangePassword('eve', 'unused')
+  expect(await codeOf(eve.store.put('app/x', '1'))).toBe('ok')
+  await end(root)
+  expect(await codeOf(eve.store.put('app/x', '1'))).toBe('InvalidAuthToken')
+  expect(await codeOf(node.auth.principalOf(unseen))).toBe('InvalidAuthToken')
+  expect(await codeOf(logIn(node, { ...claims, iat: 2 ** 32 }))).toBe('ok')
+})

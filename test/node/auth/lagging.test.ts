@@ -1,0 +1,165 @@
+/** What a member allows while it is cut off from the others, or has no state yet. */
+import { describe, expect, test } from 'vitest'
+import { flagNumbers } from '../../../base/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import { controlCalls } from '../../../src/wire/calls/all.ts'
+import { CallsWorld, addUsers, methodSamples, outcomeOf, protocolSamples } from '../calls/samples.ts'
+import { codeOf } from './users.ts'
+
+const authTokenTtlMs = 60_000
+const samples = { ...protocolSamples, ...methodSamples }
+const rows = (checkedBy) =>
+  Object.keys(samples).filter(
+    (name) => controlCalls[name].checkedBy === checkedBy && controlCalls[name].privilege !== 'nobody',
+  )
+
+/** Three members with the users root and ada, who is root too. Authentication is still disabled. */
+async function cluster(options = {}) {
+  const world = new CallsWorld()
+  world.usual = { consensus: 'raft', authTokenTtlMs, ...options }
+  const nodes = await world.form('a', 'b', 'c')
+  const leader = nodes.find((node) => node.status().role === 'leader')
+  const follower = nodes.find((node) => node !== leader).status().name
+  await addUsers(leader)
+  await leader.auth.userGrantRole('ada', 'root')
+  const clients = []
+  const others = (name) => ['a', 'b', 'c'].filter((one) => one !== name)
+  return {
+    world,
+    nodes,
+    leader,
+    follower,
+    async open(more, name = follower) {
+      clients.push(await connect({ endpoints: [`${name}:1`], followLeader: false, ports: world.clientPorts, ...more }))
+      return clients.at(-1)
+    },
+    cut: (name = follower) => others(name).forEach((other) => world.network.partition(name, other)),
+    heal: (name = follower) => others(name).forEach((other) => world.network.heal(name, other)),
+    async [Symbol.asyncDispose]() {
+      await Promise.all(clients.map((client) => client.close()))
+      await Promise.all(nodes.map((node) => node.close({ transfer: false })))
+      world.stop()
+    },
+  }
+}
+
+const ada = { user: 'ada', password: 'secret' }
+const refused = /^(?:InvalidAuthToken|PermissionDenied|UserEmpty)/
+const endings = {
+  'a changed password': ({ auth }) => auth.userChangePassword('ada', 'another'),
+  'a revocation': ({ trust }) => trust.revoke('ada'),
+  'a new user of the same name': async ({ auth }) => {
+    await auth.userDelete('ada')
+    await auth.userAdd('ada', { password: 'another' })
+    await auth.userGrantRole('ada', 'root')
+  },
+  'the end of all tokens': ({ auth }) => auth.disable().then(() => auth.enable()),
+  'a new authority': ({ trust }) => trust.replaceAuthority(),
+}
+
+/** Makes every call that needs a majority at the member that is cut off, lets it catch up, and returns those not refused. */
+async function callsAllowed({ world, heal }, client) {
+  const names = rows('cluster')
+  const asked = Promise.all(names.map((name) => outcomeOf(client, name, samples[name])))
+  await world.pass(300)
+  heal()
+  return (await asked).flatMap((outcome, at) => (refused.test(outcome) ? [] : `${names[at]}: ${outcome}`))
+}
+
+describe('a member that has missed', () => {
+  test.each(Object.keys(endings))('%s runs no call or command for the token', async (ending) => {
+    await using three = await cluster()
+    const { leader } = three
+    await leader.auth.enable()
+    const client = await three.open(await leader.auth.authenticate('ada', 'secret'))
+    const { id } = await client.leases.grant({ ttlMs: 60_000 })
+    three.cut()
+    await endings[ending](leader)
+    const { admin, leases, store } = client
+    const commands = [
+      admin.configure({ quotaKeys: 500 }),
+      store.put('a', '1'),
+      store.get('a'),
+      leases.grant({ ttlMs: 5_000 }),
+    ]
+    const codes = Promise.all([...commands, leases.keepAlive(id), leases.revoke(id)].map(codeOf))
+    expect(await callsAllowed(three, client)).toEqual([])
+    expect(await codes).toEqual(Array(6).fill('InvalidAuthToken'))
+  })
+
+  test.each([flagNumbers.access, flagNumbers.access - 1])(
+    'a lost role runs no call of root, with flags up to %i',
+    async (flagsUpTo) => {
+      await using three = await cluster({ flagsUpTo })
+      await three.leader.auth.enable()
+      const client = await three.open(ada)
+      three.cut()
+      await three.leader.auth.userRevokeRole('ada', 'root')
+      expect(await callsAllowed(three, client)).toEqual(['auth.userGet: { name, noPassword, roles }'])
+    },
+  )
+
+  test('that authentication was enabled runs no call without a login', async () => {
+    await using three = await cluster()
+    const client = await three.open()
+    three.cut()
+    await three.leader.auth.enable()
+    expect(await callsAllowed(three, client)).toEqual([])
+  })
+})
+
+test('the leader checks the user for whom a member forwards a call', async () => {
+  await using three = await cluster()
+  const { auth } = three.leader
+  await auth.enable()
+  const forUser = { user: 'ada', authRevision: (await auth.status()).authRevision }
+  const member = await three.open({}, three.leader.status().name)
+  const forward = () =>
+    codeOf(member.call('removeMember', { name: 'z', token: auth.memberToken(), forUser, forwarded: true }))
+  expect(await forward()).toBe('MemberUnknown')
+  await auth.userChangePassword('ada', 'another')
+  expect(await forward()).toBe('AuthOldRevision')
+})
+
+test('without a majority, a client with a password goes on when its token expires, and one with a token does not', async () => {
+  await using three = await cluster()
+  const { world, leader, follower } = three
+  await leader.auth.enable()
+  const client = await three.open(ada)
+  const byToken = await three.open({ token: client.token })
+  const outcomes = () => Promise.all(rows('member').map((name) => outcomeOf(client, name, samples[name])))
+  const before = await outcomes()
+  three.cut()
+  await world.pass(authTokenTtlMs + 5_000)
+  expect(await codeOf(byToken.store.get('a', { consistency: 'committed' }))).toBe('InvalidAuthToken')
+  world.network.cut('client', follower)
+  expect(await codeOf(client.store.get('a', { consistency: 'committed' }))).toBe('ok')
+  expect(await outcomes()).toEqual(before)
+  expect(await codeOf(three.open({ ...ada, connectTimeoutMs: 3_000 }))).toBe('Unavailable')
+})
+
+test('a member that waits for its first state answers nothing that could need a right', async () => {
+  await using three = await cluster()
+  const { world, leader, nodes } = three
+  await leader.auth.enable()
+  await leader.admin.addMember('d', 'd:1', { learner: true })
+  for (const name of ['a', 'b', 'c']) world.network.delay(name, 'd', 100)
+  const joiner = await world.open('d', { join: [leader.address] })
+  nodes.push(joiner)
+  await world.until(() => joiner.status().role === 'learner')
+  three.cut('d')
+  expect(joiner.status().appliedIndex).toBe(0)
+  const client = await three.open({}, 'd')
+  const local = Promise.all(rows('member').map((name) => outcomeOf(client, name, samples[name])))
+  const reads = [
+    client.store.get('a', { consistency: 'committed' }),
+    client.store.watch({ key: 'a', fromRevision: 1 }).opened,
+  ]
+  const codes = Promise.all(reads.map(codeOf))
+  expect(await codeOf(joiner.auth.allows('', 'read', 'a'))).toBe('Unavailable')
+  expect(await callsAllowed({ world, heal: () => three.heal('d') }, client)).toEqual([])
+  expect(await codes).toEqual(['UserEmpty', 'UserEmpty'])
+  expect((await local).filter((outcome) => !refused.test(outcome))).toEqual([
+    expect.stringMatching(/^EncryptionRequired: the key of a namespace/),
+  ])
+})
