@@ -25,6 +25,7 @@ import type {
   UserManagement,
 } from '../api/index.ts'
 import { owned } from './entry.ts'
+import { unlessSecret } from './secret-names.ts'
 
 /** Turns passwords into credentials, and makes signing keys. */
 export interface CredentialMaker {
@@ -123,7 +124,7 @@ export class EngineAuth implements UserManagement {
     checkPermission(permission)
     const { access, key, rangeEnd = '' } = permission
     const args = encodeGrantPermissionArgs(role, { access, key: bytesOf(key), rangeEnd: bytesOf(rangeEnd) })
-    await this.send('roleGrantPermission', `${role} ${access}`, args, options)
+    await unlessSecret(this.engine, [role], () => this.send('roleGrantPermission', `${role} ${access}`, args, options))
   }
 
   roleRevokePermission(
@@ -139,7 +140,7 @@ export class EngineAuth implements UserManagement {
     for (const arg of args) if (!isBytes(arg)) checkName(arg)
     // Names are strings; credentials and keys are bytes.
     const about = args.filter((arg) => typeof arg === 'string').join(' ')
-    await this.send(method, about, encodeAuthArgs(args), options)
+    await unlessSecret(this.engine, args, () => this.send(method, about, encodeAuthArgs(args), options))
   }
 
   /** Submits a change. `about` names the affected users and roles. */
@@ -155,7 +156,7 @@ export class EngineAuth implements UserManagement {
 
   private async query(method: string, name: string, options: ReadOptions | undefined): Promise<Uint8Array> {
     checkName(name)
-    return this.engine.query('auth', method, encodeAuthArgs([name]), options)
+    return unlessSecret(this.engine, [name], () => this.engine.query('auth', method, encodeAuthArgs([name]), options))
   }
 }
 

@@ -3,13 +3,16 @@ import { NitroError, isNitroError } from '../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../execution/codec.ts'
 import { deviceInfoOf } from '../api/codec.ts'
 import type { DeviceInfo, Engine, RequestOptions, Trust } from '../api/index.ts'
+import { unlessSecret } from './secret-names.ts'
 
 const program = 'nitro trust'
 
 export function userDevices(engine: Engine): Pick<Trust, 'devices' | 'revokeDevice'> {
   const devices = async (user: string, options?: RequestOptions): Promise<readonly DeviceInfo[]> => {
     checkText(user, 'the name of a user')
-    const answer = await engine.query(program, 'devices', encodeTrustArgs({ user }), options).catch(explain(user))
+    const answer = await unlessSecret(engine, [user], () =>
+      engine.query(program, 'devices', encodeTrustArgs({ user }), options).catch(explain(user)),
+    )
     return trustFields(answer).list('devices', deviceInfoOf)
   }
   return {
@@ -19,7 +22,9 @@ export function userDevices(engine: Engine): Pick<Trust, 'devices' | 'revokeDevi
       // Unlike a command, the query fails at once in a cluster that lacks the flag.
       await devices(user, options)
       const args = encodeTrustArgs({ user, device })
-      await engine.command(program, 'revokeDevice', args, options).catch(explain(user, device))
+      await unlessSecret(engine, [device], () =>
+        engine.command(program, 'revokeDevice', args, options).catch(explain(user, device)),
+      )
     },
   }
 }

@@ -11,7 +11,7 @@ import type { Random } from '../../../base/index.ts'
 import { decodeInvites, encodeAuthArgs, encodeKeyArgs, encodeTrustArgs, trustFields } from '../../../execution/codec.ts'
 import { inviteRequestOf, inviteRules, isStandingInvite } from '../../api/codec.ts'
 import type { Engine, InviteOptions, RequestOptions, Trust } from '../../api/index.ts'
-import { userDevices } from '../../store/index.ts'
+import { unlessSecret, userDevices } from '../../store/index.ts'
 import { openInviteKey } from './invite-key.ts'
 
 export interface SignedTrustPorts {
@@ -35,14 +35,16 @@ export function signedTrust(ports: SignedTrustPorts): Trust {
   const { byCalls, engine } = ports
   return {
     status: (options) => byCalls.status(options),
-    invite: (options) => invite(ports, options),
+    invite: (options) => unlessSecret(engine, Object.values({ ...options }), () => invite(ports, options)),
     invites: async (options) => decodeInvites(await engine.query(program, 'invites', emptyBytes, options)),
     async revoke(what, options) {
       if (typeof what === 'number') {
         const answer = engine.command(program, 'revoke', encodeTrustArgs({ invite: what }), options)
         return void (await explainMissing(answer, `there is no invite ${what}`))
       }
-      await engine.command(program, 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options)
+      await unlessSecret(engine, [what], () =>
+        engine.command(program, 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options),
+      )
       // A mistyped name must not look like a successful revocation. Callers who revoke themselves cannot ask any more.
       const asked = engine.query('auth', 'userGet', encodeAuthArgs([what]), options)
       await explainMissing(asked, `there is no user or service "${what}"`).catch((error: unknown) => {

@@ -2,7 +2,7 @@
  * Records acts (audit events): who changed users, permissions, invites, members, programs, settings or encryption, and whose
  * attempt was refused. Each event goes to the logger and to the audit stream.
  */
-import { decodeValue, isBytes, isNitroError, text } from '../../../base/index.ts'
+import { decodeValue, holdsSecret, isBytes, isNitroError, text } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import {
   authMethods,
@@ -26,9 +26,13 @@ export function auditedCall(method: string, params: CallParams, names: readonly 
   const words = names.flatMap((name) => {
     const value = params[name]
     if (value === undefined || value === null) return []
-    return [isBytes(value) ? JSON.stringify(text(value)) : String(value)]
+    return [isBytes(value) ? JSON.stringify(withoutSecret(text(value))) : withoutSecret(String(value))]
   })
   return { act: method, object: words.join(' ') }
+}
+
+function withoutSecret(given: string): string {
+  return holdsSecret(given) ? '[secret]' : given
 }
 
 /** Returns nothing for a malformed change, whose refusal is logged as the outcome. */
@@ -120,7 +124,8 @@ export class AuditRecorder {
   readonly ofProcess: RunAudited = (operation, work) => this.during(ownProcess, operation, work)
 
   /** Logs an audit event and queues it for the audit stream. */
-  acted(whole: Act): void {
+  acted(given: Act): void {
+    const whole = { ...given, object: withoutSecret(given.object) }
     const { audit, logger } = this.options
     const { timeMs: _, ...act } = whole
     if (act.outcome === 'done') logger.info(act, 'administrative act')

@@ -4,8 +4,9 @@ import { userDevices } from '../../store/index.ts'
 import type { trustCalls } from '../../wire/index.ts'
 import type { CallParts, ControlCall, Handlers } from './call.ts'
 import { lastingOptions, paramsOf } from './fields.ts'
+import { refusingSecrets } from './secret-names.ts'
 
-export const trustHandlers: Handlers<typeof trustCalls> = {
+export const trustHandlers: Handlers<typeof trustCalls> = refusingSecrets({
   async 'trust.status'(_, { trust }) {
     const { members, ...status } = await trust.service.status()
     return { ...status, members: members.map((one) => ({ ...one })) }
@@ -33,7 +34,7 @@ export const trustHandlers: Handlers<typeof trustCalls> = {
     const { required } = paramsOf(call, (fields) => ({ required: fields.isTrue('required') }))
     return parts.trust.service.require(engineOf(call, parts), required, lastingOptions(call))
   },
-}
+})
 
 /** The engine that acts as the caller. */
 function engineOf({ caller, connection }: ControlCall, { auth, trustEngine }: CallParts): Engine {
