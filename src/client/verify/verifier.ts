@@ -15,6 +15,7 @@ import type { SignedTrustPorts } from '../login/signed-trust.ts'
 import type { Signer } from '../login/signer.ts'
 import type { ClientSettings } from '../options.ts'
 import { FrameSender } from './frame-sender.ts'
+import { submitFuelOrder } from './fuel-order.ts'
 import { LightClient } from './light-client.ts'
 import { MemberLinks, flagIsOff } from './member-links.ts'
 import type { MemberLink } from './member-links.ts'
@@ -176,6 +177,7 @@ export class Verifier {
       command: async (program, method, args, options) => {
         if (program === 'session' || (program === 'nitro trust' && method === 'redeem'))
           return requests.command(program, method, args, options).catch(explained)
+        if (program === 'nitro cluster' && method === 'setFuel') return submitFuelOrder(single, verified, args, options)
         const isDeploy = program === 'nitro modules' && method === 'deploy'
         const prepared = isDeploy ? await this.prepare(method, args, engine, options) : args
         return session.command(program, method, prepared, options).catch(explained)

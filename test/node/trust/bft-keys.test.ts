@@ -2,10 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { ByteWriter, NitroError, decodeInvite, hex, latin1, newSigningSecret, utf8 } from '../../../base/index.ts'
 import type { DeviceKeys } from '../../../base/index.ts'
-import { encodeCommand, encodeSignatureRule } from '../../../execution/index.ts'
+import { encodeCommand, encodeSignatureRule, signFuelOrder } from '../../../execution/index.ts'
 import { Identity, enter } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { proveDevice } from '../../../src/client/login/device.ts'
+import { submitFuelOrder } from '../../../src/client/verify/fuel-order.ts'
 import { signingKeyOf } from '../../../src/identity/index.ts'
 import { changeText, withSignatures } from '../../../src/proofs/signed-change.ts'
 import { seededRandom } from '../../net/schedulers.ts'
@@ -268,4 +269,16 @@ describe('a device', () => {
     const answer = proveDevice(await newDevice(1).key(), 'auth.deviceLogin', async () => ({ challenge }))
     expect(await failureOf(answer)).toMatch(/MalformedFrame/)
   })
+})
+
+test("a client that verifies sets the rate of fuel, and does not take one member's word for it", async () => {
+  await using world = new KeysWorld()
+  const { admin, engine } = await world.begin()
+  await world.requireSignatures()
+  const { clusterId } = await admin.card()
+  const order = (number) => signFuelOrder({ clusterId, number, rate: 500_000_000 }, (text) => operatorKey.sign(text))
+  await expect(admin.setFuel(order(1))).resolves.toMatchObject({ rate: 500_000_000, orders: 1 })
+  const dropping = { command: async () => new Uint8Array() }
+  const dropped = submitFuelOrder(dropping, (...all) => engine.query(...all), order(2), undefined)
+  await expect(dropped).rejects.toMatchObject({ code: 'Unavailable', executed: 'maybe' })
 })
