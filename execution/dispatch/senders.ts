@@ -19,7 +19,7 @@ export type Senders = 'member' | 'anybody' | 'role' | 'signer'
 
 const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof MethodCodes[Name], Senders>>> } = {
   kv: { put: 'role', delete: 'role', write: 'role', remove: 'role', txn: 'role' },
-  // Signed sessions are kept apart.
+  // Signed sessions are kept apart, and `sessions/sessions.ts` bounds the answers that the others keep.
   session: { open: 'anybody', close: 'anybody', cancel: 'anybody' },
   lease: { grant: 'role', revoke: 'role', keepAlive: 'role' },
   sync: { acquire: 'role', release: 'role', cancel: 'role', proclaim: 'role', set: 'role' },
@@ -27,7 +27,7 @@ const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof Metho
   system: { activate: 'member', cosigned: 'member' },
   auth: {},
   // These concern certificates, with which nobody can sign a command. A new authority needs `allowAuthority` first, and
-  // `admit` is left to its handler, which says why the invite is of no use.
+  // `admit` is left to its handler, which says why the invite is of no use. `programs/trust-bounds.ts` bounds their records.
   trust: {
     found: 'member',
     seal: 'member',

@@ -26,6 +26,15 @@ export function isProductRange(start: string, stop: string | undefined): boolean
   return isProductKey(start) && stop !== undefined && stop <= afterProduct
 }
 
+/**
+ * The product keys within a range of reserved keys that begins before them. Undefined for every other range: one that reaches
+ * user keys leaves all reserved keys out (`bounds.ts`).
+ */
+export function spannedProductKeys(start: string, stop: string | undefined): readonly [string, string] | undefined {
+  if (start >= productTag || stop === undefined || stop <= productTag || stop > firstUserKey) return undefined
+  return [productTag, stop < afterProduct ? stop : afterProduct]
+}
+
 /** Whether the key in `bytes[at, end)` belongs to the product. */
 export function isProductAt(bytes: Uint8Array, at: number, end: number): boolean {
   return end - at > 1 && bytes[at] === 0 && bytes[at + 1] === productTag.charCodeAt(1)

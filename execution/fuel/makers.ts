@@ -9,6 +9,8 @@ import { errorResult } from '../format/result.ts'
 export interface KnownMember {
   readonly id: number
   readonly name: string
+  /** Its public keys. */
+  readonly keys?: Uint8Array | undefined
 }
 
 /** Reads the members from the bytes of a configuration. */

@@ -75,6 +75,10 @@ export class State {
   hasSignedBatches = (): boolean => false
   /** Whether `jobsFlag` is on. */
   hasJobsFlag = (): boolean => false
+  /** Whether `accessFlag` is on. */
+  hasAccessFlag = (): boolean => false
+  /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
+  boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */

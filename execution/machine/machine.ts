@@ -192,7 +192,11 @@ export class Machine {
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
     this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
+    this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
+    this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
+    this.trust.keepsDevices = this.state.boundsUnsigned
+    this.sessions.boundsAnswers = this.state.boundsUnsigned
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
     const { activation, auth, trust } = this
     const configuration = (): Uint8Array => this.configuration

@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import { okResult } from '../format/result.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
-import { streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
+import { auditStream, streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
 import { partitionOf, waitingIdOf } from '../format/stream-record-codec.ts'
 import {
   decodeBuryArgs,
@@ -146,7 +146,8 @@ export class StreamCommands {
     const delayed = checkEvents(events, false, this.context.activation.flagOn(programsFlag), this.hasJobs)
     if (delayed > 0) this.checkDelayed(delayed)
     this.checkStreamLimit(name)
-    this.growth?.add(this.streams.storedBytesMax(events))
+    if (name === auditStream && delayed === 0 && this.context.state.boundsUnsigned()) this.checkAuditRoom()
+    else this.growth?.add(this.streams.storedBytesMax(events))
     return () => encodeAppendResult(this.appendTo(name, events))
   }
 
@@ -225,6 +226,15 @@ export class StreamCommands {
     if (keepsWaiting === true || !group.waiting.has(partition)) return false
     this.context.meter.reserve(prices.readRecord + streamLimits.eventBytes)
     return firstUnhandled(this.streams.blocks, stream, group, { partition, from: next - 1, maxBytes: 1 }) >= next
+  }
+
+  /** The audit stream counts against no quota here. Retention keeps it below this limit, unless a group holds events back. */
+  private checkAuditRoom(): void {
+    const { bytes = 0, settings = streamDefaults } = this.streams.find(auditStream) ?? {}
+    const limit = 2 * (settings.retainBytes + streamLimits.eventBytes)
+    if (bytes > limit) throw tooMany('auditBytes', limit)
+    // A shortage of disk or memory still refuses it.
+    this.growth?.add(0)
   }
 
   private checkDelayed(count: number): void {

@@ -15,15 +15,14 @@ import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
 import { isProductKey } from '../format/reserved.ts'
 import { isPerson } from '../trust/trust.ts'
-import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
+import { acceptedSeals, checkIssued } from './trust-bounds.ts'
+import type { BoundsContext } from './trust-bounds.ts'
 import type { TxnContext } from './txn.ts'
 import { answer, deviceRevoked, keyIn, timesOf } from './user-keys.ts'
 
-interface TrustContext extends TxnContext {
+interface TrustContext extends TxnContext, BoundsContext {
   readonly activation: Activation
-  readonly auth: Auth
-  readonly trust: Trust
 }
 
 export function found(context: TrustContext, args: ByteReader): Uint8Array {
@@ -41,14 +40,17 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
     auth.grantRole(root, root)
     auth.enable(signingKey)
   }
-  trust.found({ epoch, certificate, key, seals: sealsOf(fields), required, signingKey }, timesOf(context))
+  trust.found(
+    { epoch, certificate, key, seals: acceptedSeals(context, fields), required, signingKey },
+    timesOf(context),
+  )
   return answer({ epoch: trust.authority?.epoch ?? 0 })
 }
 
 export function seal(context: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
   checkKeys(context, fields)
-  context.trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
+  context.trust.seal({ epoch: fields.count('epoch'), seals: acceptedSeals(context, fields) })
   return answer({})
 }
 
@@ -64,7 +66,7 @@ export function rotate(context: TrustContext, args: ByteReader): Uint8Array {
       details: { name: 'predecessors', limit },
     })
   context.trust.rotate(
-    { epoch: fields.count('epoch'), certificate, key, seals: sealsOf(fields), lineage },
+    { epoch: fields.count('epoch'), certificate, key, seals: acceptedSeals(context, fields), lineage },
     timesOf(context),
   )
   return answer({})
@@ -130,6 +132,7 @@ export function recordIssued(context: TrustContext, args: ByteReader): Uint8Arra
   const fields = trustFields(args.rest())
   const certificate = { holder: fields.text('holder'), basis: fields.count('basis'), endMs: fields.count('endMs') }
   const { holder, basis, endMs } = certificate
+  checkIssued(context, fields)
   if (!activation.flagOn(deviceRevocationFlag) || !isPerson(holder))
     return answer({ serial: trust.issued(certificate) })
   const user = latin1(utf8(holder.slice('user/'.length)))
@@ -138,8 +141,8 @@ export function recordIssued(context: TrustContext, args: ByteReader): Uint8Arra
   if (trust.isDeviceRevoked(holder, known)) throw deviceRevoked()
   const serial = trust.issued(certificate)
   const device = known === 0 ? serial : known
-  trust.certified(holder, { number: device, endMs, invite: userKey?.invite ?? 0 }, timesOf(context))
   if (userKey !== undefined) trust.bindKey(user, userKey.key, device)
+  trust.certified(holder, { number: device, endMs, invite: userKey?.invite ?? 0 }, timesOf(context))
   return answer({ serial, device })
 }
 

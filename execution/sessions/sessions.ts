@@ -27,17 +27,25 @@ const watermarkId = '\0'.repeat(sessionIdBytes)
 /** Bytes a touched session adds to what the next flush writes, besides its answers. */
 const recordBytes = 48
 
+/** The most that the answers of all sessions may take while they are bounded, and what each takes besides its bytes. */
+const keptBytesMax = 128 << 20
+const answerOverheadBytes = 128
+
 /** Every open session of a machine. */
 export class Sessions {
   /** The total number of session uses, which serves as the clock for LRU order. */
   uses = 0
   /** Whether a session that is gone must not be opened again; see `MachineOptions`. */
   opensOnce = false
+  /** Whether sessions are also evicted when all their answers together take too much. */
+  boundsAnswers = (): boolean => false
   /** Roughly what the next seal will write, in bytes. */
   dirtyBytes = 0
   /** For billing: the stored answers of each session that an entry uses, since they are hashed and written again. */
   rewrittenBytes = 0
   usesBeforeEntry = 0
+  /** The sum of {@link keptBytesOf} over the open sessions. */
+  private keptBytes = 0
   private readonly limits: MachineLimits
   private readonly open = new Map<string, ClientSession>()
   /** A lookup cache for `open`, indexed by the first bits of the session id. */
@@ -70,7 +78,9 @@ export class Sessions {
     const session = this.find(bytes, header.sessionAt)
     if (session === undefined) return evicted
     this.touch(session)
+    const before = keptBytesOf(session)
     session.advance(header.answeredUpTo)
+    this.keptBytes += keptBytesOf(session) - before
     const { seq } = header
     if (seq <= session.answeredUpTo) return superseded
     const known = session.answerOf(seq)
@@ -81,7 +91,11 @@ export class Sessions {
   /** Keeps the answer to an admitted command, and returns it. */
   answer(session: ClientSession, seq: number, answer: Answer): Answer {
     if (!session.isOpen) return answer
+    const before = keptBytesOf(session)
     session.keep(seq, answer)
+    this.keptBytes += keptBytesOf(session) - before
+    while (this.keptBytes > keptBytesMax && this.head !== session && this.boundsAnswers())
+      this.remove(this.head as ClientSession)
     this.dirtyBytes += answerLength(answer)
     return answer
   }
@@ -180,6 +194,7 @@ export class Sessions {
     for (const session of sessions) {
       if (session.lastUse <= before || session.lastUse > uses) throw damaged('sessions have no order')
       before = session.lastUse
+      this.keptBytes += keptBytesOf(session)
       this.append(session)
     }
     this.uses = uses
@@ -232,6 +247,7 @@ export class Sessions {
     this.unlink(session)
     this.open.delete(session.id)
     session.isOpen = false
+    this.keptBytes -= keptBytesOf(session)
     subtractHash(this.sum, session.hash)
     this.removedIds.push(session.id)
     this.dirtyBytes += recordBytes
@@ -257,6 +273,10 @@ export class Sessions {
     session.before = undefined
     session.after = undefined
   }
+}
+
+function keptBytesOf({ answerBytes, answers }: ClientSession): number {
+  return answerBytes + answers * answerOverheadBytes
 }
 
 function hasId(session: ClientSession, bytes: Uint8Array, at: number): boolean {

@@ -6,6 +6,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { Usage } from '../format/cluster-codec.ts'
+import { auditStream } from '../format/stream-event-codec.ts'
 import type { State } from '../keys/state.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { Streams } from '../streams/streams.ts'
@@ -39,7 +40,13 @@ export class Space {
 
   get bytes(): number {
     const { state, documents, streams, leases } = this.parts
-    return state.bytes + documents.bytes + streams.bytes + (streams.count + leases.count) * itemBytes
+    return state.bytes + documents.bytes + this.eventBytes + (streams.count + leases.count) * itemBytes
+  }
+
+  /** While signatures are required, the audit stream is left out, because a single member can fill it. */
+  private get eventBytes(): number {
+    const { state, streams } = this.parts
+    return streams.bytes - (state.boundsUnsigned() ? (streams.find(auditStream)?.bytes ?? 0) : 0)
   }
 
   get keys(): number {
@@ -57,7 +64,7 @@ export class Space {
     return {
       keys: { count: state.index.size, bytes: state.bytes },
       documents: { count: documents.count, bytes: documents.bytes },
-      streams: { count: streams.count, bytes: streams.bytes + streams.count * itemBytes },
+      streams: { count: streams.count, bytes: this.eventBytes + streams.count * itemBytes },
       leases: { count: leases.count, bytes: leases.count * itemBytes },
     }
   }

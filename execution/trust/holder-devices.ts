@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../base/index.ts'
 import { trustLimits } from '../format/trust-limits.ts'
-import type { HolderDevice } from './record.ts'
+import type { HolderDevice, UserKey } from './record.ts'
 
 /**
  * Returns the list after `device` has got a certificate. Devices whose certificates have expired leave it. So do the
@@ -22,6 +22,25 @@ export function withCertified(
   const surplus = new Set(valid.slice(0, Math.max(0, valid.length + 1 - listedMax)))
   const certified = known === undefined ? device : { ...known, endMs: Math.max(known.endMs, device.endMs) }
   return [...others.filter((one) => !surplus.has(one)), certified]
+}
+
+/**
+ * As {@link withCertified}, where a member may invent devices. No device makes room for another. One that has a key of the user
+ * is always listed, since no member can add a key. Any other is added only while there is room.
+ */
+export function withCertifiedKeepingAll(
+  devices: readonly HolderDevice[],
+  device: HolderDevice,
+  wallTime: number,
+  keys: readonly UserKey[],
+  listedMax: number = trustLimits.devicesOfUser,
+): readonly HolderDevice[] {
+  const withKey = new Set(keys.map((key) => key.device))
+  const known = devices.find(({ number }) => number === device.number)
+  const others = devices.filter((one) => one !== known && (one.endMs >= wallTime || withKey.has(one.number)))
+  if (known !== undefined) return [...others, { ...known, endMs: Math.max(known.endMs, device.endMs) }]
+  const hasRoom = others.filter(({ isRevoked }) => !isRevoked).length < listedMax
+  return hasRoom || withKey.has(device.number) ? [...others, device] : others
 }
 
 /** Returns the list with a device revoked until `endMs`. Throws `NotFound`, `LimitExceeded`. */

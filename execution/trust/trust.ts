@@ -21,7 +21,7 @@ import { keyIdOf } from '../format/trust-review-codec.ts'
 import type { ListedInvite, RedeemArgs } from '../format/trust-keys-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
-import { withCertified, withRevoked } from './holder-devices.ts'
+import { withCertified, withCertifiedKeepingAll, withRevoked } from './holder-devices.ts'
 import { decodeTrustRecord, encodeTrustRecord, trustRecordKey } from './record.ts'
 import type { Authority, Device, Holder, HolderDevice, Invite, TrustRecord } from './record.ts'
 import { UserKeys } from './user-keys.ts'
@@ -67,6 +67,8 @@ export class Trust {
   readonly holders = new Map<string, Holder>()
   readonly devices = new Map<string, Device>()
   readonly keys: UserKeys = new UserKeys()
+  /** Whether a member's word must not push a device off its list. */
+  keepsDevices = (): boolean => false
   /** The standing invites (see {@link isStanding}), by {@link standingId}. */
   private readonly standingInvites = new Map<string, Invite>()
   private readonly invitesByKey = new Map<string, Invite>()
@@ -393,7 +395,11 @@ export class Trust {
     const holder = this.holders.get(name)
     if (holder === undefined || !isPerson(name)) return
     const device = { number, invite, taker: taker.slice(0, takerBytes), addedMs: wallTime, endMs, isRevoked: false }
-    this.put({ kind: 'holder', holder: { ...holder, devices: withCertified(holder.devices ?? [], device, wallTime) } })
+    const { devices: listed = [] } = holder
+    const devices = this.keepsDevices()
+      ? withCertifiedKeepingAll(listed, device, wallTime, this.keys.of(latin1(utf8(name.slice('user/'.length)))))
+      : withCertified(listed, device, wallTime)
+    this.put({ kind: 'holder', holder: { ...holder, devices } })
   }
 
   /** Records that a device with certificates has a user's key, unless another one has it. */

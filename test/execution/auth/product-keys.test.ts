@@ -98,6 +98,61 @@ describe('keys behind \\0n', () => {
   })
 })
 
+describe('a range of reserved keys that spans those of the product', () => {
+  const accessFlag = 18
+  const denied = Array(5).fill('PermissionDenied')
+  const allowed = Array(5).fill('ok')
+
+  function withReaders(...flags: number[]): AuthHarness {
+    const harness = harnessWith([authFlag, productKeysFlag, ...flags])
+    for (const user of ['all', 'shop', 'both']) {
+      harness.addUser(user)
+      harness.grant(user, 'readwrite', '\0', '\0')
+    }
+    harness.grant('shop', 'read', '\0nshop/', '\0nshop0')
+    harness.grant('both', 'read', '\0n', '\0o')
+    harness.enable()
+    harness.for('owner', 'kv', 'put', put(product))
+    return harness
+  }
+
+  function reads(harness: AuthHarness, user: string, start = '\0', end = '\x01'): string[] {
+    const range = { start: utf8(start), end: utf8(end), limit: 0 }
+    const transact = (parts) =>
+      harness.for(user, 'kv', 'txn', encodeTxnArgs({ conditions: [], success: [], failure: [], ...parts }))
+    return [
+      harness.ask(user, 'kv', 'range', encodeRangeArgs(range)),
+      harness.ask(user, 'kv', 'range', encodeRangeArgs({ ...range, countOnly: true, revision: 1 })),
+      transact({ conditions: [{ target: 'exists', exists: true, range }] }),
+      transact({ success: [{ kind: 'range', request: range }] }),
+      harness.machine.gate.watch(user === 'owner' ? user : harness.user(user), start, end)?.code ?? 'ok',
+    ]
+  }
+
+  test('can be read only with a permission on those', () => {
+    const harness = withReaders(accessFlag)
+    for (const user of ['all', 'shop']) expect(reads(harness, user)).toEqual(denied)
+    expect(reads(harness, 'all', '\0m', '\0n\0')).toEqual(denied)
+    for (const user of ['both', 'root', 'owner']) expect(reads(harness, user)).toEqual(allowed)
+  })
+
+  test('does not keep a role for all keys from the ranges beside it, or from all keys', () => {
+    const harness = withReaders(accessFlag)
+    expect(reads(harness, 'all', '\0', '\0n')).toEqual(allowed)
+    expect(reads(harness, 'all', '\0o', '\x01')).toEqual(allowed)
+    expect(reads(harness, 'all', '\0', 'z')).toEqual(allowed)
+    expect(harness.ask('all', 'kv', 'range', encodeRangeArgs({ ...everything, limit: 0 }))).toBe('ok')
+  })
+
+  test('is answered as before until flag 18, at which open watches are checked again', () => {
+    const harness = withReaders()
+    expect(reads(harness, 'all')).toEqual(allowed)
+    const { version } = harness.machine.gate
+    harness.run(activateCommand({ programs: [], flags: [accessFlag] }))
+    expect(harness.machine.gate.version).not.toBe(version)
+  })
+})
+
 describe('the first password of a user', () => {
   const hasNone = (harness: AuthHarness): boolean =>
     decodeUserInfo(payloadOf(harness.machine.query('auth', 'userGet', encodeAuthArgs(['u'])))).noPassword
