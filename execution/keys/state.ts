@@ -77,6 +77,8 @@ export class State {
   hasJobsFlag = (): boolean => false
   /** Whether `accessFlag` is on. */
   hasAccessFlag = (): boolean => false
+  /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
+  boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */
