@@ -11,6 +11,7 @@ import { HashedRecords } from '../keys/hashed-records.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { accessFrom, isRange } from '../format/permission.ts'
 import type { StoredPermission, UserAccess } from '../format/permission.ts'
+import type { RestoreRecord } from '../format/restore-record.ts'
 import { authRecordKey, decodeAuthRecord, encodeAuthRecord } from './record.ts'
 import type { AuthRecord, StoredRole, StoredUser } from './record.ts'
 
@@ -48,6 +49,8 @@ export class Auth {
    * is then enabled.
    */
   unsignedRole: string | undefined
+  /** Undefined unless the state comes from a backup. */
+  restore: RestoreRecord | undefined
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
   private readonly records = new HashedRecords('users and roles')
@@ -59,6 +62,11 @@ export class Auth {
     const { enabled, revision, signingKey, records } = this
     if (revision === 1) return undefined
     return { enabled, revision, signingKey, recordCount: records.count, recordSum: records.sum }
+  }
+
+  /** The auth revision of the next change. */
+  get nextRevision(): number {
+    return Math.max(this.revision + 1, this.restore?.minAuthRevision ?? 0)
   }
 
   /** Enables authentication, unless it is already enabled. Throws `RootUserNotFound`, `RootRoleNotGranted`. */
@@ -74,7 +82,7 @@ export class Auth {
   /** As {@link enable}, but first replaces or adds the user root, without a password and also beyond the limit of users. */
   enableWithRoot(signingKey: Uint8Array): void {
     if (this.enabled) return
-    this.putUser({ name: root, credential: emptyBytes, credentialRevision: this.revision + 1, roles: [root] })
+    this.putUser({ name: root, credential: emptyBytes, credentialRevision: this.nextRevision, roles: [root] })
     this.changed()
     this.enable(signingKey)
   }
@@ -86,6 +94,7 @@ export class Auth {
       throw lockout('authentication stays enabled while signatures are required; the operators can end that')
     this.enabled = false
     this.signingKey = emptyBytes
+    this.restore &&= { ...this.restore, earlierKeys: [] }
     this.changed()
   }
 
@@ -108,7 +117,7 @@ export class Auth {
     checkLength(name)
     if (this.users.has(name)) throw new NitroError('UserExists', 'there is such a user', nameDetails(name))
     checkCount('authUsers', this.users.size + 1, authLimits.users)
-    this.putUser({ name, credential: credential.slice(), credentialRevision: this.revision + 1, roles: [] })
+    this.putUser({ name, credential: credential.slice(), credentialRevision: this.nextRevision, roles: [] })
     this.changed()
   }
 
@@ -128,7 +137,7 @@ export class Auth {
   changePassword(name: string, credential: Uint8Array, mayBeFirst: boolean): void {
     const user = this.user(name)
     const next = user.credential.length === 0 && !mayBeFirst ? emptyBytes : credential.slice()
-    this.putUser({ ...user, credential: next, credentialRevision: this.revision + 1 })
+    this.putUser({ ...user, credential: next, credentialRevision: this.nextRevision })
     this.changed()
   }
 
@@ -136,7 +145,7 @@ export class Auth {
   endLogins(name: string): void {
     const user = this.users.get(name)
     if (user === undefined) return
-    this.putUser({ ...user, credentialRevision: this.revision + 1 })
+    this.putUser({ ...user, credentialRevision: this.nextRevision })
     this.changed()
   }
 
@@ -262,7 +271,7 @@ export class Auth {
   }
 
   private changed(): void {
-    this.revision++
+    this.revision = this.nextRevision
     this.access.clear()
     this.ofUnsigned = undefined
   }

@@ -68,6 +68,7 @@ import type { ClientSession } from '../sessions/session.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import { loadSpaceMetadata } from '../space/metadata.ts'
 import type { State } from '../keys/state.ts'
+import { looksRestored, raiseCredentialCounters, separateCredentials } from '../trust/restore.ts'
 import { Trust } from '../trust/trust.ts'
 import type { CallControl } from '../user-programs/call-control.ts'
 import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
@@ -376,6 +377,7 @@ export class Machine {
     this.leases.logTime = this.logTime
     const { leases, sync, limits } = this.parts
     sync.wallTime = wallTime
+    raiseCredentialCounters(this, wallTime)
     expire(leases, sync, limits)
     expireUploads(this.parts, this.logTime)
     expireForSpace(this.parts, previousLogTime, this.logTime)
@@ -462,6 +464,19 @@ export class Machine {
     raiseRevision(this.parts, by)
     this.space.shortages.load([])
     this.changed = true
+  }
+
+  /**
+   * Separates the credentials of a restored state from those of its original. Call it directly after the first
+   * {@link applyConfiguration} of the new cluster. For a backup without flag 18, the activation of that flag does it.
+   */
+  separateCredentials(): void {
+    if (this.activation.flagOn(flagNumbers.access)) separateCredentials(this, this.configuration)
+  }
+
+  /** Whether the activation of flag 18 will do what {@link separateCredentials} does. */
+  get awaitsSeparation(): boolean {
+    return looksRestored(this.leases) && !this.activation.flagOn(flagNumbers.access)
   }
 
   /** Applies an empty entry. */

@@ -14,7 +14,8 @@ import { decodeSignatureRule, encodeSignatureRule } from '../format/signed-codec
 import type { SignedSessions } from '../signed/sessions.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
-import { checkReviewed } from './user-keys.ts'
+import type { TxnContext } from './txn.ts'
+import { checkReviewed, timesOf } from './user-keys.ts'
 import type { Reviewed } from './user-keys.ts'
 
 interface AuthContext {
@@ -46,7 +47,8 @@ export function addUser({ auth }: AuthContext, args: ByteReader): Uint8Array {
   return revisionOf(auth)
 }
 
-export function deleteUser({ auth, signedSessions, trust }: AuthContext, args: ByteReader): Uint8Array {
+export function deleteUser(context: AuthContext & TxnContext, args: ByteReader): Uint8Array {
+  const { auth, signedSessions, trust } = context
   const { bytes, at, end } = args
   const name = args.latin1()
   args.finish()
@@ -54,7 +56,11 @@ export function deleteUser({ auth, signedSessions, trust }: AuthContext, args: B
   signedSessions.forget(name)
   // The certificates and keys of a deleted user must not count for a later user of the same name.
   trust.removeKeysOf(name)
-  if (trust.authority !== undefined) trust.revoke(`user/${new ByteReader(bytes, at, end).string()}`)
+  if (trust.authority !== undefined) {
+    const holder = `user/${new ByteReader(bytes, at, end).string()}`
+    trust.coverUnknownCertificates(holder, timesOf(context))
+    trust.revoke(holder)
+  }
   return revisionOf(auth)
 }
 

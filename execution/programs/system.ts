@@ -4,19 +4,29 @@
  */
 import { ByteReader, emptyBytes } from '../../base/index.ts'
 import type { Activation } from './activation.ts'
-import { settingsFlag, signedBatchesFlag } from '../format/flags.ts'
+import type { Auth } from '../auth/auth.ts'
+import { accessFlag, settingsFlag, signedBatchesFlag } from '../format/flags.ts'
 import { readProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { okResult } from '../format/result.ts'
 import type { Buckets } from '../fuel/buckets.ts'
 import type { State } from '../keys/state.ts'
+import type { Leases } from '../leases/leases.ts'
 import type { Settings } from '../space/settings.ts'
+import type { Sync } from '../sync/sync.ts'
+import { looksRestored, raiseCredentialCounters, separateCredentials } from '../trust/restore.ts'
+import type { Trust } from '../trust/trust.ts'
 
 interface SystemContext {
   readonly activation: Activation
+  readonly auth: Auth
   readonly buckets: Buckets
+  readonly configuration: () => Uint8Array
+  readonly leases: Leases
   readonly settings: Settings
   readonly state: State
+  readonly sync: Sync
+  readonly trust: Trust
 }
 
 /**
@@ -36,15 +46,17 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
 }
 
 /** Activates programs and flags from the next command on. Versions older than the active ones are ignored. */
-export function activate(
-  { activation, buckets, settings, state }: SystemContext,
-  { bytes, at, end }: ByteReader,
-): Uint8Array {
+export function activate(context: SystemContext, { bytes, at, end }: ByteReader): Uint8Array {
+  const { activation, buckets, leases, settings, state, sync } = context
   const changes = readActivateArgs(bytes, at, end)
   const firstRevision = state.revision < clockRevisionMin ? 0 : state.history.compactRevision
   const isNew = activation.active.flags.length === 0 && state.revision - firstRevision <= newRevisionsMax
   // A BFT cluster that is upgraded has flags already.
   if (activation.active.flags.length === 0 && changes.flags.includes(signedBatchesFlag)) buckets.limitsAll = true
+  if (changes.flags.includes(accessFlag) && !activation.flagOn(accessFlag) && looksRestored(leases)) {
+    separateCredentials(context, context.configuration())
+    raiseCredentialCounters(context, sync.wallTime)
+  }
   activation.activate(changes)
   if (isNew && activation.flagOn(settingsFlag)) settings.useDefaultsOfNewCluster()
   return okResult(emptyBytes)

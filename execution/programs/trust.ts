@@ -143,14 +143,17 @@ export function recordIssued(context: TrustContext, args: ByteReader): Uint8Arra
   return answer({ serial, device })
 }
 
-export function revoke({ auth, trust }: TrustContext, args: ByteReader): Uint8Array {
+export function revoke(context: TrustContext, args: ByteReader): Uint8Array {
+  const { auth, trust } = context
   const fields = trustFields(args.rest())
   if (fields.has('invite')) trust.revokeInvite(fields.count('invite'))
   else {
     const holder = fields.text('holder')
+    const user = latin1(utf8(holder.replace(/^user\//, '')))
+    if (auth.users.has(user) || trust.holders.has(holder)) trust.coverUnknownCertificates(holder, timesOf(context))
     trust.revoke(holder)
     // Revocation also invalidates login tokens. The password is kept.
-    auth.endLogins(latin1(utf8(holder.replace(/^user\//, ''))))
+    auth.endLogins(user)
   }
   return answer({})
 }

@@ -7,7 +7,7 @@ import { prices } from '../fuel/prices.ts'
 import { deviceIdleMs } from '../trust/trust.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { TxnContext } from './txn.ts'
-import { answer } from './user-keys.ts'
+import { answer, timesOf } from './user-keys.ts'
 
 interface DevicesContext extends TxnContext {
   readonly auth: Auth
@@ -37,12 +37,15 @@ export function listDevices({ auth, meter, trust }: DevicesContext, args: Uint8A
   return answer({ devices: [...certified, ...withKeys] })
 }
 
-export function revokeDevice({ auth, trust }: DevicesContext, args: ByteReader): Uint8Array {
+export function revokeDevice(context: DevicesContext, args: ByteReader): Uint8Array {
+  const { auth, trust } = context
   const fields = trustFields(args.rest())
   const user = fields.text('user')
   const id = fields.text('device')
-  if (numberPattern.test(id)) trust.revokeCertified(user, Number(id))
-  else {
+  if (numberPattern.test(id)) {
+    if (auth.users.has(latin1(utf8(user)))) trust.coverUnknownCertificates(`user/${user}`, timesOf(context))
+    trust.revokeCertified(user, Number(id))
+  } else {
     const bytes = fromHex(id)
     const device = bytes && trust.devices.get(latin1(bytes))
     if (device?.user !== user) throw new NitroError('NotFound', 'the user has no such device')

@@ -1,8 +1,9 @@
 /**
  * The section of the state machine's metadata that holds settings, shortages, the allowance, the pending trim, fuel, and
- * what signed commands add.
+ * what signed commands and a restore add.
  */
 import { decodeValue, encodeValue } from '../../base/index.ts'
+import type { RestoreRecord } from '../format/restore-record.ts'
 import type { Buckets, StoredFuel } from '../fuel/buckets.ts'
 import type { SignedSessions, SignedSessionsMetadata } from '../signed/sessions.ts'
 import type { Baselines } from './allowance.ts'
@@ -19,9 +20,10 @@ interface StoredParts {
   readonly trimmer: HistoryTrimmer
 }
 
-/** See `Auth.unsignedRole`. */
-interface SignatureRule {
+/** The fields of `Auth` that this section holds. */
+interface AuthFields {
   unsignedRole: string | undefined
+  restore: RestoreRecord | undefined
 }
 
 type Section = {
@@ -31,11 +33,12 @@ type Section = {
   readonly fuel?: StoredFuel
   readonly signedSessions?: SignedSessionsMetadata
   readonly unsignedRole?: string
+  readonly restore?: RestoreRecord
   readonly trim: PendingTrim | null
 }
 
 /** Returns undefined if there is nothing to store, so that the state is stored and hashed as in earlier releases. */
-export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole }: SignatureRule): Uint8Array | undefined {
+export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole, restore }: AuthFields): Uint8Array | undefined {
   const { buckets, settings, space, trimmer } = parts
   const signedSessions = parts.signedSessions.standing
   const shortages = space.shortages.stored
@@ -43,7 +46,7 @@ export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole }: Signat
   const fuel = buckets.stored
   if (
     shortages.length === 0 &&
-    (settings.stored ?? trimmer.pending ?? baselines ?? fuel ?? signedSessions ?? unsignedRole) === undefined
+    (settings.stored ?? trimmer.pending ?? baselines ?? fuel ?? signedSessions ?? unsignedRole ?? restore) === undefined
   )
     return undefined
   const section: Section = { settings: settings.stored ?? null, shortages, trim: trimmer.pending ?? null }
@@ -53,16 +56,18 @@ export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole }: Signat
     ...(fuel && { fuel }),
     ...(signedSessions && { signedSessions }),
     ...(unsignedRole !== undefined && { unsignedRole }),
+    ...(restore && { restore }),
   })
 }
 
 /** Restores the parts from a section whose checksum has been verified, if there is one. Throws `StateDamaged`. */
-export function loadSpaceMetadata(parts: StoredParts, rule: SignatureRule, bytes: Uint8Array | undefined): void {
+export function loadSpaceMetadata(parts: StoredParts, auth: AuthFields, bytes: Uint8Array | undefined): void {
   const { buckets, settings, signedSessions, space, trimmer } = parts
   const section = bytes === undefined ? undefined : (decodeValue(bytes) as Section)
   signedSessions.finishLoad(section?.signedSessions)
   if (section === undefined) return
-  rule.unsignedRole = section.unsignedRole
+  auth.unsignedRole = section.unsignedRole
+  auth.restore = section.restore
   if (section.settings !== null) settings.load(section.settings)
   space.shortages.load(section.shortages)
   space.allowance.baselines = section.baselines

@@ -2,7 +2,7 @@
  * Maintains the list of a person's devices that have certificates. A device is a first certificate with all its renewals.
  * It is numbered by the serial number of the first, and each renewal states that number.
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, emptyBytes } from '../../base/index.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import type { HolderDevice } from './record.ts'
 
@@ -22,6 +22,12 @@ export function withCertified(
   const surplus = new Set(valid.slice(0, Math.max(0, valid.length + 1 - listedMax)))
   const certified = known === undefined ? device : { ...known, endMs: Math.max(known.endMs, device.endMs) }
   return [...others.filter((one) => !surplus.has(one)), certified]
+}
+
+/** Returns the list with a device of which only the number is known, unless it has that device. */
+export function withListed(devices: readonly HolderDevice[], number: number): readonly HolderDevice[] {
+  if (devices.some((one) => one.number === number)) return devices
+  return [...devices, { number, invite: 0, taker: emptyBytes, addedMs: 0, endMs: 0, isRevoked: false }]
 }
 
 /** Returns the list with a device revoked until `endMs`. Throws `NotFound`, `LimitExceeded`. */

@@ -17,11 +17,12 @@ import type {
   SealArgs,
   SealedSecret,
 } from '../format/trust-codec.ts'
+import { counterGap } from '../format/restore-record.ts'
 import { keyIdOf } from '../format/trust-review-codec.ts'
 import type { ListedInvite, RedeemArgs } from '../format/trust-keys-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
-import { withCertified, withRevoked } from './holder-devices.ts'
+import { withCertified, withListed, withRevoked } from './holder-devices.ts'
 import { decodeTrustRecord, encodeTrustRecord, trustRecordKey } from './record.ts'
 import type { Authority, Device, Holder, HolderDevice, Invite, TrustRecord } from './record.ts'
 import { UserKeys } from './user-keys.ts'
@@ -49,6 +50,8 @@ const expiredInviteRetentionMs = 7 * dayMs
 export const deviceIdleMs: number = 30 * dayMs
 /** How long members may take to change the authority after an administrator has allowed it. */
 const authorityChangeMs = 600_000
+/** No certificate lasts longer, with a day for clocks that differ. */
+const certificateMsMax = { person: 366 * dayMs, service: 8 * dayMs } as const
 
 /** The trust state of a machine. */
 export class Trust {
@@ -71,9 +74,9 @@ export class Trust {
   private readonly standingInvites = new Map<string, Invite>()
   private readonly invitesByKey = new Map<string, Invite>()
   private readonly records = new HashedRecords('records of trust')
-  private readonly auth: Pick<Auth, 'unsignedRole'>
+  private readonly auth: Pick<Auth, 'unsignedRole' | 'restore'>
 
-  constructor(auth: Pick<Auth, 'unsignedRole'>) {
+  constructor(auth: Pick<Auth, 'unsignedRole' | 'restore'>) {
     this.auth = auth
   }
 
@@ -407,7 +410,8 @@ export class Trust {
   revokeCertified(user: string, number: number): void {
     const holder = this.holders.get(`user/${user}`)
     if (holder === undefined) throw new NitroError('NotFound', 'the user has no such device')
-    const devices = withRevoked(holder.devices ?? [], number, holder.endMs)
+    const listed = holder.devices ?? []
+    const devices = withRevoked(this.isSkipped(number) ? withListed(listed, number) : listed, number, holder.endMs)
     this.put({ kind: 'holder', holder: { ...holder, devices } })
     for (const one of this.keys.of(latin1(utf8(user)))) if (one.device === number) this.removeKey(one.user, one.key)
   }
@@ -417,6 +421,28 @@ export class Trust {
     const userKey = this.keys.find(latin1(utf8(device.user)), device.key)
     if (userKey !== undefined) this.remove({ kind: 'userKey', userKey })
     this.remove({ kind: 'device', device })
+  }
+
+  /** Whether a restore has skipped this serial number, so that the original may have given it out. */
+  isSkipped(serial: number): boolean {
+    const [after, upTo] = this.auth.restore?.skippedSerials ?? [0, 0]
+    return serial > after && serial <= upTo
+  }
+
+  /** Whether a serial number is further ahead than a member lags, so that a later restore has given it out. Needs flag 18. */
+  isOfLaterRestore(serial: number): boolean {
+    return this.auth.restore?.isPending !== true && serial > this.serial + counterGap / 2
+  }
+
+  /**
+   * Prepares a revocation in a restored cluster. The original may have certified the holder at any time since the backup, so
+   * its record must exist, and last as long as such a certificate.
+   */
+  coverUnknownCertificates(name: string, { wallTime }: Times): void {
+    if (this.auth.restore === undefined || this.authority === undefined) return
+    const holder = this.holders.get(name) ?? { name, serial: 0, endMs: 0, revoked: 0 }
+    const endMs = Math.max(holder.endMs, wallTime + certificateMsMax[isPerson(name) ? 'person' : 'service'])
+    this.put({ kind: 'holder', holder: { ...holder, endMs } })
   }
 
   /** Revokes all certificates, invites, devices and keys of a holder. */

@@ -63,7 +63,7 @@ export function namesKey(token: string, key: JwtKey): boolean {
 
 /** The claims of a token that this key has signed; else undefined. */
 export function readJwt(signatures: Signatures, key: JwtKey, token: string): TokenClaims | undefined {
-  if (token.length > jwtLengthMax) return undefined
+  if (token.length > jwtLengthMax || !namesKey(token, key)) return undefined
   const [head = '', body = '', signature = '', ...rest] = token.split('.')
   const bytes = Buffer.from(signature, 'base64url')
   // The last base64 character has unused bits. Accept only the canonical encoding.

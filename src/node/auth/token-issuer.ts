@@ -3,7 +3,8 @@
  * certificate authority, user tokens are JWTs and all keys are derived from the cluster secret. Before that, tokens are
  * signed with a key from the log, which every backup contains. After the switch, such a token is therefore accepted
  * only if its expiry shows that it could predate the authority. BFT never issues or accepts such a token. During a
- * rotation of the authority, the tokens of both secrets are valid.
+ * rotation of the authority, the tokens of both secrets are valid. A restored cluster signs with a key of its own, and
+ * also accepts the tokens of its original.
  */
 import { NitroError, flagNumbers, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
@@ -38,7 +39,10 @@ export interface TokenIssuerOptions {
 
 export class TokenIssuer {
   private readonly options: TokenIssuerOptions
-  private readonly known = new WeakMap<KeySource, { readonly signingKey: Uint8Array; readonly key: JwtKey }>()
+  private readonly known = new WeakMap<
+    KeySource,
+    { readonly signingKey: Uint8Array; readonly keys: readonly JwtKey[] }
+  >()
 
   constructor(options: TokenIssuerOptions) {
     this.options = options
@@ -73,7 +77,8 @@ export class TokenIssuer {
   issueForMember(machine: Machine, endMs: number): string {
     const claims = { user: '', authRevision: machine.auth.revision, endMs }
     // Until the switch, a member that lags may know only the previous secret.
-    const key = this.memberKeys(machine).at(machine.trust.authority?.previous?.isInUse === true ? -1 : 0)
+    const keys = this.memberKeys(machine, machine.auth.signingKey)
+    const key = keys.at(machine.trust.authority?.previous?.isInUse === true ? -1 : 0)
     return signToken(this.options.secrets, key ?? noSecret(), claims)
   }
 
@@ -84,8 +89,7 @@ export class TokenIssuer {
     return machine.trust.authority?.previous === undefined ? [secret] : [secret, ...secret.earlier(machine).slice(0, 1)]
   }
 
-  private memberKeys(machine: Machine): readonly Uint8Array[] {
-    const { signingKey } = machine.auth
+  private memberKeys(machine: Machine, signingKey: Uint8Array): readonly Uint8Array[] {
     if (this.usesLogKey(machine)) return [signingKey]
     const { secrets } = this.options
     return this.validSecrets(machine).map((one) => secrets.mac(one.derive(trustPurposes.members), signingKey))
@@ -99,21 +103,24 @@ export class TokenIssuer {
     const { secrets, signatures } = this.options
     if (isJwt(token))
       return machine.trust.authority && readWith(this.keysOf(machine), (key) => readJwt(signatures, key, token))
-    return readWith(this.memberKeys(machine), (key) => readToken(secrets, key, token)) ?? this.readOld(machine, token)
+    const keys = logKeys(machine).flatMap((logKey) => this.memberKeys(machine, logKey))
+    return readWith(keys, (key) => readToken(secrets, key, token)) ?? this.readOld(machine, token)
   }
 
-  private readOld({ auth, trust }: Machine, token: string): TokenClaims | undefined {
+  private readOld(machine: Machine, token: string): TokenClaims | undefined {
+    const { trust } = machine
     if (this.options.needsAuthority === true) return undefined
-    const claims = trust.authority && readToken(this.options.secrets, auth.signingKey, token)
+    const claims = trust.authority && readWith(logKeys(machine), (key) => readToken(this.options.secrets, key, token))
     const isOld = claims !== undefined && claims.endMs <= (trust.authority?.sinceMs ?? 0) + this.options.tokenTtlMs
     return isOld ? claims : undefined
   }
 
   /**
-   * Whether the token is a JWT although this member knows no authority yet, or is of a key that a rotation may have
+   * Whether the token is a JWT although this member knows no authority yet, or is of a key that a rotation or flag 18 may have
    * added. It may prove valid once the member has caught up.
    */
   isAhead(machine: Machine, token: string): boolean {
+    if (machine.awaitsSeparation && this.canIssue(machine) && this.read(machine, token) === undefined) return true
     if (!isJwt(token)) return false
     if (machine.trust.authority === undefined) return true
     return machine.activation.flagOn(flagNumbers.rotation) && !this.keysOf(machine).some((key) => namesKey(token, key))
@@ -132,16 +139,23 @@ export class TokenIssuer {
     const { enabled, signingKey } = machine.auth
     const { authority } = machine.trust
     if (!enabled || authority === undefined) return []
-    return this.validSecrets(machine).map((secret) => {
+    return this.validSecrets(machine).flatMap((secret) => {
       const known = this.known.get(secret)
-      if (known?.signingKey === signingKey) return known.key
+      if (known?.signingKey === signingKey) return known.keys
       const { crypto, secrets, signatures, trustOf } = this.options
-      const pair = signatures.pair(secrets.mac(secret.derive(trustPurposes.logins), signingKey))
-      const key = jwtKey(pair, authority.lineage?.domain ?? trustOf(authority.certificate), crypto)
-      this.known.set(secret, { signingKey, key })
-      return key
+      const trust = authority.lineage?.domain ?? trustOf(authority.certificate)
+      const keys = logKeys(machine).map((logKey) =>
+        jwtKey(signatures.pair(secrets.mac(secret.derive(trustPurposes.logins), logKey)), trust, crypto),
+      )
+      this.known.set(secret, { signingKey, keys })
+      return keys
     })
   }
+}
+
+/** The key in the log, and then those of the clusters that this one was restored from. */
+function logKeys({ auth }: Machine): readonly Uint8Array[] {
+  return [auth.signingKey, ...(auth.restore?.earlierKeys ?? [])]
 }
 
 /** The claims that one of the keys verifies. Throws `Unavailable` if there is no key. */

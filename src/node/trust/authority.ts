@@ -7,8 +7,10 @@ import {
   certificateBackdateMs,
   emptyBytes,
   equalBytes,
+  flagNumbers,
   latin1,
   successorName,
+  utf8,
 } from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateWithKey, KeyPair, Keys, Random } from '../../../base/index.ts'
 import { encodeTrustArgs, trustFields, trustLimits } from '../../../execution/index.ts'
@@ -317,6 +319,7 @@ export class Authority {
       if (trust?.isRevoked(holder, serial, device) === true) throw revoked(trust, holder, device ?? serial)
       if (!holder.startsWith('user/')) return undefined
       const user = holder.slice('user/'.length)
+      if (machine !== undefined) checkRevocable(machine, user, serial)
       // Another member issued this certificate, and this one has not applied that entry yet, so it would treat the user
       // as unknown.
       if (serial > (trust?.serial ?? 0) && machine?.auth.users.has(user) !== true) {
@@ -368,6 +371,14 @@ export class Authority {
     if (nowMs > endMs) throw invalid(`the certificate ended ${spanOf(nowMs - endMs)} ago`)
     if (nowMs < startMs) throw invalid(`the certificate begins in ${spanOf(startMs - nowMs)}; compare the clocks`)
   }
+}
+
+/** Refuses a certificate from the other side of a restore that no revocation here would reach. Throws `CertificateInvalid`. */
+function checkRevocable({ activation, auth, trust }: Machine, user: string, serial: number): void {
+  if (activation.flagOn(flagNumbers.access) && trust.isOfLaterRestore(serial))
+    throw invalid('a restored copy of this cluster has issued the certificate; get another with "nitrostate invite"')
+  if (trust.isSkipped(serial) && !auth.users.has(latin1(utf8(user))))
+    throw invalid(`this cluster was restored from a backup that has no user ${user}`)
 }
 
 function same(a: Uint8Array, b: Uint8Array): boolean {

@@ -27,7 +27,8 @@ export class BackupTrust {
       this.isFounded = true
       this.isRotating = record.authority.previous !== undefined
     } else if (record?.kind === 'seal') this.seals.set(record.keys, record.secret)
-    else if (record?.kind === 'holder') this.holders.push(record.holder.name.replace(/^user\//, ''))
+    else if (record?.kind === 'holder' && record.holder.serial > 0)
+      this.holders.push(record.holder.name.replace(/^user\//, ''))
   }
 }
 

@@ -196,7 +196,8 @@ export class DataDirectory {
     const configuration = foundingConfiguration(clusterId, founders)
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
     const data = await this.create(raftId, async (machine, state, log) => {
-      if (machine.appliedIndex > 0)
+      const isRestored = machine.appliedIndex > 0
+      if (isRestored)
         machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
       startRevisions(machine, founders)
       if (machine.auth.unsignedRole !== undefined && operatorOf(founders) === undefined) {
@@ -207,6 +208,7 @@ export class DataDirectory {
       const index = machine.appliedIndex + 1
       const term = machine.appliedTerm + 1
       machine.applyConfiguration(index, term, encodeConfiguration(configuration))
+      if (isRestored) machine.separateCredentials()
       const flush = machine.seal()
       if (flush !== undefined) {
         await state.write(flush.changes)

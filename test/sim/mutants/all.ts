@@ -28,6 +28,7 @@ import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
+import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
@@ -75,4 +76,10 @@ export const mutants: readonly Mutant[] = [
   ...replicas,
 ]
 
-export const testedMutants: readonly TestedMutant[] = [...frameChecks, ...keyChecks, ...proofChecks, ...clientChecks]
+export const testedMutants: readonly TestedMutant[] = [
+  ...frameChecks,
+  ...keyChecks,
+  ...proofChecks,
+  ...clientChecks,
+  ...restoredCredentials,
+]
