@@ -68,7 +68,7 @@ import type { ClientSession } from '../sessions/session.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import { loadSpaceMetadata } from '../space/metadata.ts'
 import type { State } from '../keys/state.ts'
-import { looksRestored, raiseCredentialCounters, separateCredentials } from '../trust/restore.ts'
+import { hasCredentials, looksRestored, raiseCredentialCounters, separateCredentials } from '../trust/restore.ts'
 import { Trust } from '../trust/trust.ts'
 import type { CallControl } from '../user-programs/call-control.ts'
 import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
@@ -474,9 +474,11 @@ export class Machine {
     if (this.activation.flagOn(flagNumbers.access)) separateCredentials(this, this.configuration)
   }
 
-  /** Whether the activation of flag 18 will do what {@link separateCredentials} does. */
+  /** Whether this node offers flag 18, and its activation will do what {@link separateCredentials} does. */
   get awaitsSeparation(): boolean {
-    return looksRestored(this.leases) && !this.activation.flagOn(flagNumbers.access)
+    const { activation, leases } = this
+    if (!looksRestored(leases) || !hasCredentials(this) || activation.flagOn(flagNumbers.access)) return false
+    return activation.offer.flags.includes(flagNumbers.access)
   }
 
   /** Applies an empty entry. */

@@ -28,9 +28,13 @@ export function looksRestored(leases: { readonly counter: number }): boolean {
   return leases.counter >= restoredLeaseIdMin
 }
 
+export function hasCredentials({ auth, trust }: Credentials): boolean {
+  return auth.enabled || trust.authority !== undefined
+}
+
 /** Replaces the key for tokens. The `configuration` holds the cluster id, so each restore gets another key. */
 export function separateCredentials({ auth, trust }: Credentials, configuration: Uint8Array): void {
-  if (!auth.enabled && trust.authority === undefined) return
+  if (!hasCredentials({ auth, trust })) return
   // The backup may be of a restored cluster that raised its counters only afterwards.
   raiseCredentialCounters({ auth, trust }, 0)
   const { earlierKeys = [], minAuthRevision = 0, skippedSerials } = auth.restore ?? {}

@@ -133,7 +133,7 @@ export const closeRules: OptionRules<{ transfer: boolean }> = new OptionRules<{ 
 const readyPollMs = 50
 /** The time that the last reply of a removed node gets to leave, because its process may exit as soon as it has ended. */
 const lastReplyMs = 20
-/** How long `ready` waits for a node that can serve to catch up as well. */
+/** How long `ready` waits for a node that can serve to catch up as well, and after a restore for flag 18. */
 const catchUpMs = 1_000
 
 /** Opens a node that runs on the calling thread. */
@@ -442,7 +442,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const { signal } = options
     const untilMs = options.timeoutMs === undefined ? Infinity : clock.monotonicMs() + checkTimeout(options.timeoutMs)
     let patienceEndsMs = untilMs
-    while (this.service.waitingFor !== '') {
+    while (this.service.waitingFor !== '' || this.replica.group?.machine?.awaitsSeparation === true) {
       signal?.throwIfAborted()
       if (this.replica.ended) {
         throw (await this.stopped) ?? new NitroError('Closed', 'the node was closed')
