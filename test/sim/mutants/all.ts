@@ -29,6 +29,7 @@ import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
+import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
@@ -82,4 +83,5 @@ export const testedMutants: readonly TestedMutant[] = [
   ...proofChecks,
   ...clientChecks,
   ...reservedAndUnsigned,
+  ...restoredCredentials,
 ]
