@@ -53,6 +53,8 @@ export class Auth {
   restore: RestoreRecord | undefined
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
+  /** The wall time at which a user was last revoked or deleted, for tokens of other issuers, which have no auth revision. */
+  readonly revocations = new Map<string, number>()
   private readonly records = new HashedRecords('users and roles')
   private readonly access = new Map<string, UserAccess>()
   private ofUnsigned: UserAccess | undefined
@@ -148,6 +150,18 @@ export class Auth {
     if (user === undefined) return
     this.putUser({ ...user, credentialRevision: this.nextRevision })
     this.changed()
+  }
+
+  /** Adds to {@link revocations}. It keeps as many as there can be users, and forgets the oldest. */
+  noteRevoked(name: string, wallMs: number): void {
+    const { revocations } = this
+    if (!revocations.has(name) && revocations.size >= authLimits.users) {
+      const [oldest] = [...revocations].reduce((a, b) => (a[1] < b[1] || (a[1] === b[1] && a[0] < b[0]) ? a : b))
+      revocations.delete(oldest)
+      this.store('revocation', oldest, undefined)
+    }
+    revocations.set(name, wallMs)
+    this.store('revocation', name, { kind: 'revocation', name, wallMs })
   }
 
   /** Invalidates the logins of all users. Passwords and certificates are kept. */
@@ -274,6 +288,7 @@ export class Auth {
   load(key: Uint8Array, value: Uint8Array): void {
     const record = decodeAuthRecord(latin1(key), this.records.load(key, value))
     if (record.kind === 'user') this.users.set(record.user.name, record.user)
+    else if (record.kind === 'revocation') this.revocations.set(record.name, record.wallMs)
     else this.roles.set(record.role.name, record.role)
   }
 

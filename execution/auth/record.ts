@@ -1,9 +1,10 @@
 /**
  * Users and roles, and their stored form, which is also what is hashed.
  *
- *   key    'a', 'u' user | 'r' role, name
+ *   key    'a', 'u' user | 'r' role | 'v' revocation (flag 18), name
  *   value  u8 format 1, then   user: blob credential, uint credential revision, uint n, n x role name
  *                              role: uint n, n x permission
+ *                              revocation: uint wall time
  *          16 bytes: hash of the key and everything before
  *   permission  u8 access, key, range end
  *
@@ -33,16 +34,17 @@ export interface StoredRole {
 export type AuthRecord =
   | { readonly kind: 'user'; readonly user: StoredUser }
   | { readonly kind: 'role'; readonly role: StoredRole }
+  | { readonly kind: 'revocation'; readonly name: string; readonly wallMs: number }
 
 const recordFormat = 1
-const tags = { user: 'au', role: 'ar' } as const
+const tags = { user: 'au', role: 'ar', revocation: 'av' } as const
 
 /** The key of a stored record, as latin1. */
 export function authRecordKey(kind: AuthRecord['kind'], name: string): string {
   return tags[kind] + name
 }
 
-/** Whether a stored record is a user's or a role's. */
+/** Whether a stored record is one of these. */
 export function isAuthKey(key: Uint8Array): boolean {
   return key[0] === 0x61
 }
@@ -52,6 +54,7 @@ export function encodeAuthRecord(record: AuthRecord): ByteWriter {
   const writer = new ByteWriter(256)
   writer.u8(recordFormat)
   if (record.kind === 'user') writeUser(writer, record.user)
+  else if (record.kind === 'revocation') writer.uint(record.wallMs)
   else writePermissions(writer, record.role.permissions)
   return writer
 }
@@ -74,6 +77,7 @@ export function decodeAuthRecord(key: string, content: Uint8Array): AuthRecord {
 function readRecord(reader: ByteReader, key: string): AuthRecord {
   const name = key.slice(tags.user.length)
   if (key.startsWith(tags.role)) return { kind: 'role', role: { name, permissions: readPermissions(reader) } }
+  if (key.startsWith(tags.revocation)) return { kind: 'revocation', name, wallMs: reader.uint() }
   if (!key.startsWith(tags.user)) throw damaged('an auth record under an impossible key')
   const credential = reader.blob().slice()
   const credentialRevision = reader.uint()

@@ -126,7 +126,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: accessFlag,
     summary:
-      'Credentials that have ended open nothing, ranges leave out the keys of the product, and what a BFT member may write unsigned is bounded.',
+      'The machine refuses logins that have ended, also after a restore; OIDC tokens can be revoked; a range that spans the keys of the product needs their permission; and what a BFT member may write unsigned is bounded.',
   },
 ]
 

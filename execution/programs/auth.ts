@@ -53,6 +53,7 @@ export function deleteUser(context: AuthContext & TxnContext, args: ByteReader):
   const name = args.latin1()
   args.finish()
   auth.deleteUser(name)
+  if (context.activation.flagOn(accessFlag)) auth.noteRevoked(name, timesOf(context).wallTime)
   signedSessions.forget(name)
   // The certificates and keys of a deleted user must not count for a later user of the same name.
   trust.removeKeysOf(name)

@@ -86,9 +86,16 @@ export function switchAuthority(context: TrustContext, args: ByteReader): Uint8A
   return answer({})
 }
 
-export function retireAuthority({ trust }: TrustContext, args: ByteReader): Uint8Array {
+export function retireAuthority(context: TrustContext, args: ByteReader): Uint8Array {
+  const { activation, auth, trust } = context
+  const shutOut = activation.flagOn(accessFlag) ? trust.outstanding(timesOf(context).wallTime) : []
   trust.retire(trustFields(args.rest()).count('epoch'))
+  for (const { name } of shutOut) auth.endLogins(userOf(name))
   return answer({})
+}
+
+function userOf(holder: string): string {
+  return latin1(utf8(holder.replace(/^user\//, '')))
 }
 
 /** On BFT, refuses keys that honest members could not show in a handshake, or name in a command that deletes them. */
@@ -154,11 +161,12 @@ export function revoke(context: TrustContext, args: ByteReader): Uint8Array {
   if (fields.has('invite')) trust.revokeInvite(fields.count('invite'))
   else {
     const holder = fields.text('holder')
-    const user = latin1(utf8(holder.replace(/^user\//, '')))
+    const user = userOf(holder)
     if (auth.users.has(user) || trust.holders.has(holder)) trust.coverUnknownCertificates(holder, timesOf(context))
     trust.revoke(holder)
     // Revocation also invalidates login tokens. The password is kept.
     auth.endLogins(user)
+    if (auth.users.has(user) && context.activation.flagOn(accessFlag)) auth.noteRevoked(user, timesOf(context).wallTime)
   }
   return answer({})
 }

@@ -37,8 +37,6 @@ export interface CredentialMaker {
    * it had been applied on this node.
    */
   applied(authRevision: number, options: RequestOptions | undefined): Promise<void>
-  /** Runs the deletion of a user, and ends what the state machine does not know of. */
-  deleting?(user: string, options: RequestOptions | undefined, remove: () => Promise<void>): Promise<void>
 }
 
 type Names = readonly (string | Uint8Array)[]
@@ -76,8 +74,7 @@ export class EngineAuth implements UserManagement {
   }
 
   userDelete(name: string, options?: RequestOptions): Promise<void> {
-    const remove = (): Promise<void> => this.change('userDelete', [name], options)
-    return this.maker.deleting?.(name, options, remove) ?? remove()
+    return this.change('userDelete', [name], options)
   }
 
   async userChangePassword(name: string, password: string, options?: RequestOptions): Promise<void> {

@@ -94,7 +94,6 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       signingKey: () => options.random.bytes(signingKeyBytes),
       // The leader has answered. This follower may be a little behind, and the next request may come here.
       applied: (revision, given) => this.reach(revision, given),
-      deleting: (user, given, remove) => this.shutOut(user, given, remove),
     }
     super(options.engine, maker)
     this.options = options
@@ -283,21 +282,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
         await this.confirmRoot(caller, options)
         return credentials.credential(password, options)
       },
-      deleting: (user, options, remove) => this.shutOut(user, options, remove, caller),
     })
-  }
-
-  /** Runs `end`, which revokes or deletes a user, and also ends the tokens that an OIDC provider has given that user. */
-  async shutOut(
-    user: string,
-    options: RequestOptions | undefined,
-    end: () => Promise<void>,
-    by: Caller = 'owner',
-  ): Promise<void> {
-    if (this.oidc === undefined) return end()
-    await this.catchUp(options)
-    if (by !== 'owner') this.requireRoot(by)
-    await this.oidc.endTokens(user, options).finally(end)
   }
 
   /** As {@link requireRoot}, but before it refuses, this node catches up with the latest changes and checks again. */

@@ -1,12 +1,6 @@
-/**
- * Authenticates users by tokens from an OpenID Connect provider, and caches the verified tokens.
- *
- * Such a token has no auth revision. So before a user is revoked or deleted, the wall-clock time is stored under a key
- * of that user, and tokens that were issued until then are refused.
- */
-import { NitroError, asNitroError, isReservedForServices, keyTags } from '../../../base/index.ts'
+/** Authenticates users by tokens from an OpenID Connect provider, and caches the verified tokens. */
+import { NitroError } from '../../../base/index.ts'
 import type { OidcLogin, OidcVerifier } from '../../identity/index.ts'
-import type { RequestOptions } from '../../api/index.ts'
 import { OidcRoles } from './oidc-roles.ts'
 import type { OidcRolesOptions } from './oidc-roles.ts'
 import { nameOf } from './user-name.ts'
@@ -24,7 +18,7 @@ export interface OidcUsersOptions extends OidcRolesOptions {
 
 export class OidcUsers {
   private readonly options: OidcUsersOptions
-  private readonly known = new Map<string, OidcLogin & { readonly authRevision: number }>()
+  private readonly known = new Map<string, OidcLogin>()
   private readonly roles: OidcRoles | undefined
 
   constructor(options: OidcUsersOptions) {
@@ -41,10 +35,8 @@ export class OidcUsers {
   userNow(token: string, mayBeExpired: boolean): string | undefined {
     const login = this.known.get(token)
     const isGood =
-      login !== undefined &&
-      (mayBeExpired || login.endMs > this.options.wallMs()) &&
-      !this.hasEnded(login.user, login.authRevision)
-    return isGood ? login.user : undefined
+      login !== undefined && (mayBeExpired || login.endMs > this.options.wallMs()) && this.exists(login.user)
+    return isGood && !this.isRevoked(login) ? login.user : undefined
   }
 
   /**
@@ -55,21 +47,15 @@ export class OidcUsers {
     const login = await this.options.tokens.check(token)
     const { user } = login
     if (!this.exists(user)) await this.options.catchUp()
-    if (this.roles !== undefined) {
-      await this.mustNotBeRevoked(login)
-      await this.roles.update(login)
+    if (this.isRevoked(login))
+      throw new NitroError('InvalidAuthToken', `${user} was revoked or deleted after this OIDC token was issued`)
+    await this.roles?.update(login)
+    if (!this.exists(user)) {
+      const message = `there is no user ${user}: make it with "nitrostate user add ${user} --no-password"`
+      throw new NitroError('InvalidAuthToken', message)
     }
-    let authRevision: number
-    do {
-      if (!this.exists(user)) {
-        const message = `there is no user ${user}: make it with "nitrostate user add ${user} --no-password"`
-        throw new NitroError('InvalidAuthToken', message)
-      }
-      authRevision = this.options.machine().auth.revision
-      await this.mustNotBeRevoked(login)
-    } while (this.hasEnded(user, authRevision))
     if (this.known.size >= knownMax) this.known.clear()
-    this.known.set(token, { ...login, authRevision })
+    this.known.set(token, login)
   }
 
   /** The wall-clock time at which a cached token expires. */
@@ -77,37 +63,11 @@ export class OidcUsers {
     return this.known.get(token)?.endMs
   }
 
-  /** Refuses the user's present tokens from the next end of its logins on, when members verify them again. */
-  async endTokens(user: string, options: RequestOptions | undefined): Promise<void> {
-    if (typeof user !== 'string' || isReservedForServices(user)) return
-    // With a roles claim, a token would create its user.
-    if (this.roles === undefined && !this.exists(user)) return
-    const { store, wallMs } = this.options
-    try {
-      await store.update(keyOf(user), (entry) => String(Math.max(wallMs(), Number(entry?.text() ?? 0))), options)
-    } catch (error) {
-      const { code, message } = asNitroError(error)
-      const problem = `the OIDC tokens of ${user} stay valid until they expire, unless you revoke the user again`
-      throw new NitroError(code, `${problem}: ${message}`, { executed: 'maybe', cause: error })
-    }
-  }
-
-  private async mustNotBeRevoked({ user, endMs, issuedMs = endMs - assumedLifetimeMs }: OidcLogin): Promise<void> {
-    const revoked = await this.options.store.get(keyOf(user), { consistency: 'committed' })
-    if (revoked === undefined || issuedMs > Number(revoked.text())) return
-    throw new NitroError('InvalidAuthToken', `${user} was revoked or deleted after this OIDC token was issued`)
-  }
-
-  private hasEnded(user: string, authRevision: number): boolean {
-    return this.options.machine().auth.hasEnded(nameOf(user), authRevision)
+  private isRevoked({ user, endMs, issuedMs = endMs - assumedLifetimeMs }: OidcLogin): boolean {
+    return issuedMs <= (this.options.machine().auth.revocations.get(nameOf(user)) ?? -Infinity)
   }
 
   private exists(user: string): boolean {
     return this.options.machine().auth.users.has(nameOf(user))
   }
-}
-
-/** No namespace begins with an underscore, so no namespace's role covers this key. */
-function keyOf(user: string): string {
-  return `\0${keyTags.product}_oidc-revoked/${user}`
 }

@@ -18,9 +18,7 @@ export const trustHandlers: Handlers<typeof trustCalls> = refusingSecrets({
     const { name, number } = paramsOf(call, (fields) =>
       fields.has('number') ? { number: fields.count('number') } : { name: fields.text('name') },
     )
-    const options = lastingOptions(call)
-    const revoke = (): Promise<void> => parts.trust.service.revoke(engineOf(call, parts), number ?? name, options)
-    return name === undefined ? revoke() : parts.auth.shutOut(name, options, revoke, call.caller)
+    return parts.trust.service.revoke(engineOf(call, parts), number ?? name, lastingOptions(call))
   },
   async 'trust.devices'(call, parts) {
     const { name } = paramsOf(call, (fields) => ({ name: fields.text('name') }))

@@ -11,7 +11,7 @@ const [ada, eve] = ['ada', 'eve'].map((seed) => nodeSignatures.pair(utf8(seed)))
 function member() {
   const state = { isRevoked: false, done: [] }
   const isKeyOf = (user, key) => !state.isRevoked && user === 'ada' && equalBytes(key, ada.publicKey)
-  const machine = { activation: { flagOn: () => true }, auth: {}, trust: { isKeyOf } }
+  const machine = { activation: { flagOn: () => true }, auth: { revision: 1 }, trust: { isKeyOf } }
   const engine = { query: async () => emptyBytes, command: async (_, method) => state.done.push(method) }
   return { state, ports: { engine, machine: () => machine, signatures: nodeSignatures } }
 }
