@@ -85,6 +85,11 @@ export class GrpcServer<Head> {
     this.server.drain()
   }
 
+  /** As {@link drain}, for one connection. */
+  drainConnection(peer: object): void {
+    this.server.drainConnection(peer)
+  }
+
   /** Resolves when no answer waits to be sent, or after `limitMs`. */
   whenSent(limitMs: number): Promise<void> {
     return this.server.whenSent(limitMs)

@@ -29,6 +29,7 @@ export class Http2Server {
   private readonly limits: Http2Limits
   private readonly pool = new BufferPool()
   private readonly all = new Set<SocketAdapter>()
+  private readonly byTransport = new WeakMap<object, SocketAdapter>()
   /** Connections that have something to send in this turn. */
   private awake: SocketAdapter[] = []
   /** Runs while there are connections. */
@@ -50,6 +51,7 @@ export class Http2Server {
       wake: this.wake,
     })
     all.add(one)
+    this.byTransport.set(transport, one)
     transport.on('close', () => all.delete(one))
     this.pingLater()
   }
@@ -57,6 +59,12 @@ export class Http2Server {
   /** Tells all clients to send new requests elsewhere (RFC 9113, section 6.8). Each connection ends when its last answer was sent. */
   drain(): void {
     for (const one of this.all) one.drain()
+  }
+
+  /** As {@link drain}, for one connection. It may be called while a request of that connection is being read. */
+  drainConnection(transport: object): void {
+    const one = this.byTransport.get(transport)
+    if (one !== undefined) this.options.scheduler.endOfTurn(() => one.drain())
   }
 
   /** Resolves when no answer waits to be sent, or after `limitMs`. Unlike a socket, a stream holds data back for its window. */

@@ -196,9 +196,10 @@ export interface NodeAuth extends Auth {
   principalOf(token: string | undefined): Promise<Principal>
   /**
    * Like `principalOf`, but accepts expired tokens. Meant for requests that only keep alive something that the caller
-   * already has. Throws `InvalidAuthToken`.
+   * already has. Without a token, it is like `callerOf(connection)`, but accepts a certificate that has expired while the
+   * connection was in use. Throws `InvalidAuthToken`, `CertificateInvalid`, `CertificateRevoked`.
    */
-  keeperOf(token: string | undefined): Promise<Principal>
+  keeperOf(token: string | undefined, connection?: object): Promise<Principal>
   /**
    * Returns the principal named by a connection's client certificate, or the anonymous principal if there is no
    * certificate. `connection` is a socket accepted on the node's own port. Throws `CertificateInvalid`,

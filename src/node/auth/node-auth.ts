@@ -58,7 +58,7 @@ export interface NodeAuthOptions {
   /** Runs and audits the operations of this process. */
   readonly runAudited: RunAudited
   /** The user whose certificate a connection shows; undefined for none. */
-  readonly userAt: (connection: object) => string | undefined
+  readonly userAt: (connection: object, mayBeExpired: boolean) => string | undefined
   readonly certificateRefusal: CredentialsOptions['certificateRefusal']
   readonly ofCertificate: RightsOptions['ofCertificate']
   readonly secret: RightsOptions['secret']
@@ -107,7 +107,8 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
       timerOf: (token) => this.timerOf(token),
     })
     const { ofCertificate, secret } = options
-    const ofToken = (token: string): Promise<Principal> => this.principalOf(token)
+    const ofToken = (token: string, mayBeExpired: boolean): Promise<Principal> =>
+      this.principalOf(token, 0, mayBeExpired)
     this.rights = new Rights({ machine: () => this.decidingMachine(), ofToken, ofCertificate, secret })
     const { secrets, random, engine, devices, oidc: tokens, clock } = options
     const around = {
@@ -234,8 +235,8 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     return this.principalNow(token, mayBeExpired)
   }
 
-  keeperOf(token: string | undefined): Promise<Principal> {
-    return this.principalOf(token, 0, true)
+  async keeperOf(token: string | undefined, connection?: object): Promise<Principal> {
+    return token || connection === undefined ? this.principalOf(token, 0, true) : this.certifiedAt(connection, true)
   }
 
   /** As {@link principalOf}, but without waiting: uses the state that this node has applied. */
@@ -347,7 +348,11 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 
   callerOf(connection: object): Principal {
-    const user = this.options.userAt(connection)
+    return this.certifiedAt(connection, false)
+  }
+
+  private certifiedAt(connection: object, mayBeExpired: boolean): Principal {
+    const user = this.options.userAt(connection, mayBeExpired)
     return user === undefined ? anonymous : this.certified(user)
   }
 

@@ -20,7 +20,7 @@ import { nameOf } from './user-name.ts'
 export interface RightsOptions {
   readonly machine: () => Machine
   /** The principal of a token. Throws `InvalidAuthToken`. */
-  readonly ofToken: (token: string) => Promise<Principal>
+  readonly ofToken: (token: string, mayBeExpired: boolean) => Promise<Principal>
   /** The user whom a certificate names. Throws `CertificateInvalid`, `CertificateRevoked`. */
   readonly ofCertificate: (certificate: Uint8Array) => string
   readonly secret: () => ClusterSecret | undefined
@@ -35,14 +35,24 @@ export class Rights {
   }
 
   async who(caller: Principal | 'owner', shown: string | Uint8Array): Promise<Identified> {
-    const { ofCertificate, ofToken, machine } = this.options
-    const user = typeof shown === 'string' ? (await ofToken(shown)).user : ofCertificate(shown)
+    const { ofCertificate, machine } = this.options
+    const user = typeof shown === 'string' ? await this.userOfToken(shown) : ofCertificate(shown)
     const { auth } = machine()
     if (auth.enabled && !auth.users.has(nameOf(user))) {
       throw new NitroError('UserNotFound', `there is no user ${user} any more`, { details: { name: user } })
     }
     this.mayAsk(caller, user)
     return { user }
+  }
+
+  /** The error says if the token has not merely expired, because a service then also ends the calls that are open. */
+  private async userOfToken(token: string): Promise<string> {
+    const { ofToken } = this.options
+    await ofToken(token, true).catch((error: unknown) => {
+      if (!isNitroError(error, 'InvalidAuthToken')) throw error
+      throw new NitroError(error.code, error.message, { details: { ...error.details, reason: 'ended' } })
+    })
+    return (await ofToken(token, false)).user
   }
 
   allows(caller: Principal | 'owner', user: string, access: Access, key: Uint8Array): boolean {

@@ -32,16 +32,21 @@ export function nodeAuthOver(client: MethodClient): NodeAuth {
     ...authOver(client),
     authenticate: (...args) => client.call(['auth', 'authenticate'], args),
     principalOf: async (token) => interned(await client.call(['auth', 'principalOf'], [token])),
-    keeperOf: async (token) => interned(await client.call(['auth', 'keeperOf'], [token])),
+    keeperOf: async (token, connection) =>
+      token || connection === undefined
+        ? interned(await client.call(['auth', 'keeperOf'], [token]))
+        : noSockets('keeperOf'),
     loginKeys: () => client.callBlocking(['auth', 'loginKeys'], []),
     requireRoot: (principal) => client.callBlocking(['auth', 'requireRoot'], [principal]),
     devices: {
       ...client.methods<Pick<Devices, 'add' | 'login'>>(['auth', 'devices'], ['add', 'login']),
       challenge: (device) => client.callBlocking(['auth', 'devices', 'challenge'], [device]),
     },
-    callerOf() {
-      const message = "callerOf: with thread, the node's sockets are on another thread; use auth.who for your own"
-      throw new NitroError('InvalidArgument', message)
-    },
+    callerOf: () => noSockets('callerOf'),
   }
+}
+
+function noSockets(method: string): never {
+  const message = `${method}: with thread, the node's sockets are on another thread; use auth.who for your own`
+  throw new NitroError('InvalidArgument', message)
 }

@@ -307,11 +307,11 @@ export class Authority {
    * Returns the user of a peer's certificate, or undefined if it names none. Expiry and revocation are checked here,
    * because a resumed TLS session checks neither. Throws `CertificateInvalid`, `CertificateRevoked`.
    */
-  userOf({ certificates: [own], isIssued }: LinkSecurity): CertifiedUser | undefined {
+  userOf({ certificates: [own], isIssued }: LinkSecurity, checksDates = true): CertifiedUser | undefined {
     const { certificates: tools, trustedCaUser } = this.options
     if (own === undefined) return undefined
     const facts = tools.read(own)
-    this.checkDates(facts)
+    if (checksDates) this.checkDates(facts)
     // While this member repairs its state, it uses the last known trust data.
     const { machine, trust } = this.options.replica.group?.applier ?? {}
     const epoch = trust?.authority?.epoch ?? 0
@@ -363,7 +363,9 @@ export class Authority {
    * Throws as {@link userOf} does.
    */
   userOfCertificate(certificate: Uint8Array): string {
-    const user = this.userOf({ binding: emptyBytes, certificates: [certificate], isIssued: false })?.user
+    const user = this.userOf({ binding: emptyBytes, certificates: [certificate], isIssued: false }, false)?.user
+    // A revocation is reported before an expiry, because only the former ends open calls.
+    this.checkDates(this.options.certificates.read(certificate))
     if (user !== undefined) return user
     throw new NitroError('CertificateInvalid', 'the certificate is that of a member, not of a user')
   }

@@ -2,7 +2,8 @@
  * Combines the parts of a node that handle certificates: the authority, the invite service and background renewal. It
  * identifies connections by their client certificates, and closes them on revocation.
  */
-import type { Certificates, Keys, NitroError } from '../../../base/index.ts'
+import { NitroError } from '../../../base/index.ts'
+import type { Certificates, Keys } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
@@ -132,9 +133,9 @@ export class NodeTrust {
 
   /**
    * Returns the user of a connection's client certificate, or undefined. Throws `CertificateInvalid`,
-   * `CertificateRevoked`.
+   * `CertificateRevoked`. `mayBeExpired` accepts a certificate that was still valid when the connection first used it.
    */
-  userAt(connection: object): CertifiedUser | undefined {
+  userAt(connection: object, mayBeExpired: boolean): CertifiedUser | undefined {
     this.options.encryption.mustBeFounded()
     const security = securityOf(connection)
     if (security === undefined) return undefined
@@ -147,7 +148,9 @@ export class NodeTrust {
     if (user === 'nobody') return undefined
     const refusal = this.refusal(user)
     if (refusal !== undefined) throw refusal
-    return user
+    if (mayBeExpired || this.options.ports.clock.wallMs() <= user.endMs) return user
+    const details = { reason: 'expired' }
+    throw new NitroError('CertificateInvalid', 'the certificate of this connection has expired', { details })
   }
 
   private follow(connection: ClosableConnection, user: CertifiedUser): void {
