@@ -59,7 +59,10 @@ export interface EtcdGateway {
 
 /** Makes the gateway of a node. The node need not be open yet; until it is, gRPC waits and JSON gets `Unavailable`. */
 export function etcdGateway(options: EtcdGatewayOptions): EtcdGateway {
-  const backend = new Backend(options)
+  const backend = new Backend(options, (peer) => {
+    server.drainConnection(peer)
+    json.drainConnection(peer)
+  })
   const progressMs = options.watchProgressMs ?? defaultWatchProgressMs
   const methods = methodsOf(backend, progressMs)
   const { clock, scheduler, logger } = options

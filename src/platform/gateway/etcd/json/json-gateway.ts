@@ -26,6 +26,8 @@ export interface JsonGatewayOptions {
 export class JsonGateway {
   private readonly options: JsonGatewayOptions
   private readonly byPath = new Map<string, Method>()
+  /** The latest response of each connection. */
+  private readonly responses = new WeakMap<object, ServerResponse>()
 
   constructor(options: JsonGatewayOptions) {
     this.options = options
@@ -47,7 +49,14 @@ export class JsonGateway {
     if (request.method !== 'POST') {
       return refuseRequest(request, response, 405, new RpcError('unimplemented', 'Method Not Allowed'))
     }
+    this.responses.set(request.socket, response)
     this.begin(this.wireOf(method, request, response, true), method, request.headers, request.socket)
+  }
+
+  /** Closes a connection after the response that it waits for. */
+  drainConnection(peer: object): void {
+    const response = this.responses.get(peer)
+    if (response?.headersSent === false) response.setHeader('connection', 'close')
   }
 
   /** Takes WebSockets at the same paths. */

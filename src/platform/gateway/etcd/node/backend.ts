@@ -2,6 +2,7 @@
  * Gives the etcd gateway's services access to the node: authenticates callers, builds response headers, and provides
  * read barriers.
  */
+import { isNitroError } from '../../../../../base/index.ts'
 import type { Clock, Crypto, Scheduler } from '../../../../../base/index.ts'
 import {
   decodeHistoryResult,
@@ -13,6 +14,7 @@ import {
 } from '../../../../../execution/codec.ts'
 import type { KeyRange } from '../../../../../execution/codec.ts'
 import { EtcdLeaseIds, etcdLeaseIdsKey } from '../../../../../execution/format/etcd-lease-codec.ts'
+import { RpcError } from '../../../../../net/grpc/index.ts'
 import type {
   Actor,
   Admin,
@@ -77,13 +79,16 @@ export class Backend {
   /** Undefined until it is loaded. It never changes. */
   leaseIds: EtcdLeaseIds | undefined
   private readonly source: () => EtcdNode | undefined
+  private readonly drainConnection: (peer: object) => void
   private knownClusterId = 0
   /** The newest store revision that a write was answered with; 0 once the node is known to have applied it. */
   private written = 0
   /** The greatest revision that a compaction was answered with; 0 once the node is known to have applied that compaction. */
   private compacted = 0
 
-  constructor({ node, clock, scheduler, crypto }: BackendOptions) {
+  /** `drainConnection` makes a caller use a new connection for its next calls. */
+  constructor({ node, clock, scheduler, crypto }: BackendOptions, drainConnection: (peer: object) => void) {
+    this.drainConnection = drainConnection
     this.source = node
     this.clock = clock
     this.scheduler = scheduler
@@ -102,25 +107,39 @@ export class Backend {
   nodeFor({ token, peer }: CallContext): EtcdNodeFor | Promise<EtcdNodeFor> {
     const { owner } = this
     // No promise here, because it would be a good part of the cost of a short call.
-    if (token === undefined || token === '') return owner.as(owner.auth.callerOf(peer))
+    if (token === undefined || token === '') return owner.as(this.certifiedAt(peer))
     return owner.auth.principalOf(token).then((principal) => owner.as(principal))
   }
 
   /**
-   * As `nodeFor`, but accepts an expired token, for callers that renew leases. Patroni logs in again when a write is refused, but it takes
+   * As `nodeFor`, but accepts an expired token or certificate, for callers that renew leases. Patroni logs in again when a write is refused, but it takes
    * a refused renewal for the loss of its leadership.
    */
-  nodeForKeeper({ token, peer }: CallContext): EtcdNodeFor | Promise<EtcdNodeFor> {
+  async nodeForKeeper({ token, peer }: CallContext): Promise<EtcdNodeFor> {
     const { owner } = this
-    if (token === undefined || token === '') return owner.as(owner.auth.callerOf(peer))
-    return owner.auth.keeperOf(token).then((principal) => owner.as(principal))
+    return owner.as(await owner.auth.keeperOf(token, peer).catch((error: unknown) => this.refuseCaller(peer, error)))
+  }
+
+  private certifiedAt(peer: object): Principal {
+    try {
+      return this.owner.auth.callerOf(peer)
+    } catch (error) {
+      return this.refuseCaller(peer, error)
+    }
+  }
+
+  /** A renewed certificate can be shown only on a new connection. Clients try again after `Unavailable`. */
+  private refuseCaller(peer: object, error: unknown): never {
+    if (!isNitroError(error, 'CertificateInvalid')) throw error
+    this.drainConnection(peer)
+    throw error.details['reason'] === 'expired' ? new RpcError('unavailable', `etcdserver: ${error.message}`) : error
   }
 
   /** Throws RpcError or NitroError unless the caller is root or authentication is disabled. */
   async requireRoot({ token, peer }: CallContext): Promise<void> {
     const { auth } = this.owner
     const hasToken = token !== undefined && token !== ''
-    auth.requireRoot(hasToken ? await auth.principalOf(token) : auth.callerOf(peer))
+    auth.requireRoot(hasToken ? await auth.principalOf(token) : this.certifiedAt(peer))
   }
 
   /** Runs an administrative operation for the caller and logs an audit event, even if the caller is refused. */

@@ -3,6 +3,7 @@ import { concatBytes, equalBytes, utf8 } from '../../../../../base/index.ts'
 import type { KvEntry, Operation } from '../../../../../execution/codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
+import { StreamLogin } from '../node/stream-login.ts'
 import type { CallContext } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { writableKey } from '../node/key-range.ts'
@@ -47,7 +48,7 @@ class ElectionService {
     { name, lease, value }: Decoded<'CampaignRequest'>,
     call: CallContext,
   ): Promise<Encodable<'CampaignResponse'>> {
-    const queue = new Queue(await this.backend.nodeFor(call), name.slice())
+    const queue = new Queue(await StreamLogin.of(this.backend, call), name.slice())
     const waiter = await queue.enter(lease, value.slice(), call)
     const { key, revision, known } = waiter
     if (known !== undefined && !equalBytes(known.value, value)) {
@@ -65,7 +66,7 @@ class ElectionService {
     call: CallContext,
   ): Promise<Encodable<'ProclaimResponse'>> {
     const { name, key, rev, lease } = known(leader)
-    const queue = new Queue(await this.backend.nodeFor(call), name)
+    const queue = new Queue(await StreamLogin.of(this.backend, call), name)
     const revision = await this.put(queue, { key, createRevision: etcdToStore(rev) }, value, lease, call)
     return { header: this.backend.writeHeader(revision) }
   }
@@ -92,14 +93,14 @@ class ElectionService {
   }
 
   async leader({ name }: Decoded<'LeaderRequest'>, call: CallContext): Promise<Encodable<'LeaderResponse'>> {
-    const owner = await new Queue(await this.backend.nodeFor(call), name).owner(call)
+    const owner = await new Queue(await StreamLogin.of(this.backend, call), name).owner(call)
     if (owner === undefined) throw new RpcError('unknown', 'election: no leader')
     return { header: this.backend.header(), kv: keyValueOf(owner) }
   }
 
   async resign({ leader }: Decoded<'ResignRequest'>, call: CallContext): Promise<Encodable<'ResignResponse'>> {
     const { name, key, rev } = known(leader)
-    const queue = new Queue(await this.backend.nodeFor(call), name)
+    const queue = new Queue(await StreamLogin.of(this.backend, call), name)
     const { revision } = await queue.leave(writableKey(key), etcdToStore(rev), call.timeoutMs)
     return { header: this.backend.writeHeader(revision) }
   }

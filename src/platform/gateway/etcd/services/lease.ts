@@ -1,6 +1,7 @@
 /** etcd's Lease service. Times are in seconds in etcd and in milliseconds in the store. */
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
+import { StreamLogin } from '../node/stream-login.ts'
 import type { CallContext, DuplexCall } from '../rpc/call.ts'
 import { refuse, rpcErrorOf } from '../rpc/errors.ts'
 import { leaseIdOf, newLeaseIdOf } from '../node/lease-id.ts'
@@ -77,7 +78,7 @@ class LeaseService {
   async keepAlive(
     call: DuplexCall<Decoded<'LeaseKeepAliveRequest'>, Encodable<'LeaseKeepAliveResponse'>>,
   ): Promise<void> {
-    const { leases } = await this.backend.nodeForKeeper(call)
+    const login = new StreamLogin(this.backend, call, await this.backend.nodeForKeeper(call))
     await new Promise<void>((resolve, reject) => {
       let last: Promise<void> = Promise.resolve()
       let open = 0
@@ -85,7 +86,7 @@ class LeaseService {
         const before = last
         // The header is made before the renewal, so that its revision is never one at which the lease is already revoked.
         const header = this.backend.header()
-        const renewed = this.renewals.renew(leases, id, call.timeoutMs)
+        const renewed = login.run(({ leases }) => this.renewals.renew(leases, id, call.timeoutMs))
         // Prevents an unhandled rejection. The failure is reported after the earlier responses.
         renewed.catch(() => undefined)
         await before

@@ -2,6 +2,7 @@
 import { emptyBytes } from '../../../../../base/index.ts'
 import { decodeDeleteResult, encodeDeleteArgs } from '../../../../../execution/codec.ts'
 import type { Backend } from '../node/backend.ts'
+import { StreamLogin } from '../node/stream-login.ts'
 import type { CallContext } from '../rpc/call.ts'
 import { keyRangeOf } from '../node/key-range.ts'
 import { service, unary } from '../rpc/methods.ts'
@@ -23,7 +24,7 @@ async function lock(
   { name, lease }: Decoded<'LockRequest'>,
   call: CallContext,
 ): Promise<Encodable<'LockResponse'>> {
-  const queue = new Queue(await backend.nodeFor(call), name.slice())
+  const queue = new Queue(await StreamLogin.of(backend, call), name.slice())
   const waiter = await queue.enter(lease, emptyBytes, call)
   await queue.waitUntilFirst(waiter, call)
   return { header: backend.header(), key: waiter.key }

@@ -6,6 +6,7 @@ import { isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent, KvEntry } from '../../../../../execution/codec.ts'
 import type { Engine } from '../../../../api/index.ts'
 import type { Backend } from '../node/backend.ts'
+import { StreamLogin } from '../node/stream-login.ts'
 import type { StreamCall } from '../rpc/call.ts'
 import { prefixRange } from '../node/key-range.ts'
 import { readRange } from './kv-range.ts'
@@ -20,18 +21,20 @@ export async function observeLeader(
   prefix: Uint8Array,
   call: StreamCall<Encodable<'LeaderResponse'>>,
 ): Promise<void> {
-  const { engine } = await backend.nodeFor(call)
+  const login = await StreamLogin.of(backend, call)
   const range = prefixRange(prefix)
   const lastSent = { key: '', mod: 0 }
   for (;;) {
-    const { records, revision } = await readRange(engine, { ...range, sort: 'create', limit: 1 }, {})
+    const { records, revision } = await login.run(({ engine }) =>
+      readRange(engine, { ...range, sort: 'create', limit: 1 }, {}),
+    )
     const [leader] = records
     if (leader !== undefined && (leader.modRevision !== lastSent.mod || hexOf(leader.key) !== lastSent.key)) {
       lastSent.key = hexOf(leader.key)
       lastSent.mod = leader.modRevision
       call.send({ header: backend.header(leader.modRevision), kv: keyValueOf(leader) })
     }
-    await change(engine, range, revision + 1, call, leader)
+    await login.run(({ engine }) => change(engine, range, revision + 1, call, leader))
   }
 }
 

@@ -6,7 +6,7 @@
 import { concatBytes, utf8, isNitroError } from '../../../../../base/index.ts'
 import { decodeTxnResult, encodeTxnArgs } from '../../../../../execution/codec.ts'
 import type { Condition, KvEntry, Operation, TxnAnswer } from '../../../../../execution/codec.ts'
-import type { EtcdNodeFor } from '../node/backend.ts'
+import type { StreamLogin } from '../node/stream-login.ts'
 import type { CallContext } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { prefixRange, writableKey } from '../node/key-range.ts'
@@ -33,12 +33,12 @@ export type TxnOutcome = TxnAnswer & { readonly revision: number }
 
 /** The queue of one name. */
 export class Queue {
-  private readonly node: EtcdNodeFor
+  private readonly login: StreamLogin
   private readonly prefix: Uint8Array
 
   /** Throws RpcError for a name that can't be the beginning of a key. */
-  constructor(node: EtcdNodeFor, name: Uint8Array) {
-    this.node = node
+  constructor(login: StreamLogin, name: Uint8Array) {
+    this.login = login
     this.prefix = concatBytes([name, utf8('/')])
     writableKey(this.prefix)
   }
@@ -66,7 +66,7 @@ export class Queue {
   }
 
   private async newLease(timeoutMs: number): Promise<number> {
-    const { id } = await this.node.leases.grant({ ttl: sessionTtlMs, timeoutMs })
+    const { id } = await this.login.node.leases.grant({ ttl: sessionTtlMs, timeoutMs })
     return id
   }
 
@@ -76,14 +76,16 @@ export class Queue {
    */
   async waitUntilFirst(waiter: QueuedKey, call: CallContext): Promise<void> {
     try {
-      for (;;) {
-        const before = await this.before(waiter)
-        // Read after `before`, so that a caller that is first in the queue is sure that its own key still exists.
-        const still = await this.first({ start: waiter.key }, {})
-        if (still?.createRevision !== waiter.revision) throw refuse('leaseNotFound')
-        if (before === undefined) return
-        await this.deletion([before.key, waiter.key], before.at + 1, call.signal)
-      }
+      await this.login.run(async () => {
+        for (;;) {
+          const before = await this.before(waiter)
+          // Read after `before`, so that a caller that is first in the queue is sure that its own key still exists.
+          const still = await this.first({ start: waiter.key }, {})
+          if (still?.createRevision !== waiter.revision) throw refuse('leaseNotFound')
+          if (before === undefined) return
+          await this.deletion([before.key, waiter.key], before.at + 1, call.signal)
+        }
+      })
     } catch (error) {
       if (waiter.known === undefined) await this.leave(waiter.key, waiter.revision).catch(() => undefined)
       throw error
@@ -96,7 +98,7 @@ export class Queue {
   }: QueuedKey): Promise<{ readonly key: Uint8Array; readonly at: number } | undefined> {
     if (revision <= 1) return undefined
     const { records, revision: at } = await readRange(
-      this.node.engine,
+      this.login.node.engine,
       { ...prefixRange(this.prefix), sort: 'create', reverse: true, limit: 1, maxCreateRevision: revision - 1 },
       {},
     )
@@ -106,7 +108,7 @@ export class Queue {
 
   /** Waits until one of these keys is deleted at this revision or later. */
   private async deletion(keys: readonly Uint8Array[], from: number, signal: AbortSignal): Promise<void> {
-    const deletions = new KeyDeletions(this.node.engine, keys, { from, creditBytes })
+    const deletions = new KeyDeletions(this.login.node.engine, keys, { from, creditBytes })
     try {
       await deletions.next(signal)
     } catch (error) {
@@ -126,7 +128,7 @@ export class Queue {
     request: Parameters<typeof readRange>[1],
     options: Parameters<typeof readRange>[2],
   ): Promise<KvEntry | undefined> {
-    const { records } = await readRange(this.node.engine, request, options)
+    const { records } = await readRange(this.login.node.engine, request, options)
     return records[0]
   }
 
@@ -147,7 +149,7 @@ export class Queue {
     timeoutMs: number | undefined,
   ): Promise<TxnOutcome> {
     const args = encodeTxnArgs({ conditions, success, failure })
-    return decodeTxnResult(await this.node.engine.command('kv', 'txn', args, { timeoutMs }))
+    return decodeTxnResult(await this.login.node.engine.command('kv', 'txn', args, { timeoutMs }))
   }
 }
 

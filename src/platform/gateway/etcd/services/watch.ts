@@ -1,7 +1,7 @@
 /** etcd's Watch service. One stream can carry many watchers. */
 import { TurnBudget } from '../../../../../base/index.ts'
-import type { Engine } from '../../../../api/index.ts'
 import type { Backend } from '../node/backend.ts'
+import { StreamLogin } from '../node/stream-login.ts'
 import type { DuplexCall } from '../rpc/call.ts'
 import { duplex, service } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
@@ -22,8 +22,7 @@ export function watchService(backend: Backend, { progressMs }: WatchOptions): re
   const options = { progressMs, turns: new TurnBudget(backend) }
   return service('etcdserverpb.Watch', [
     duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
-      const { engine } = await backend.nodeFor(call)
-      await new WatchStream(backend, engine, call, options).run()
+      await new WatchStream(backend, await StreamLogin.of(backend, call), call, options).run()
     }),
   ])
 }
@@ -34,7 +33,7 @@ interface StreamOptions extends WatchOptions {
 
 class WatchStream {
   private readonly backend: Backend
-  private readonly engine: Engine
+  private readonly login: StreamLogin
   private readonly call: WatchCall
   private readonly options: StreamOptions
   private readonly watchers = new Map<number, Watcher>()
@@ -46,9 +45,9 @@ class WatchStream {
   /** The newest store revision that was sent to any watcher of the stream. */
   private sentRevision = 0
 
-  constructor(backend: Backend, engine: Engine, call: WatchCall, options: StreamOptions) {
+  constructor(backend: Backend, login: StreamLogin, call: WatchCall, options: StreamOptions) {
     this.backend = backend
-    this.engine = engine
+    this.login = login
     this.call = call
     this.options = options
     const sendQueue = new SendQueue(call, options.turns)
@@ -111,19 +110,21 @@ class WatchStream {
       const answer = { watch_id: noWatcher, created: true, canceled: true, cancel_reason }
       return this.creationOrder.next()(() => call.send({ header: backend.header(), ...answer }))
     }
+    const { node } = this.login
     const watcher = new Watcher(id, request, {
       header: (storeRevision) => this.header(storeRevision),
       call,
       sendInOrder: this.creationOrder.next(),
       progress: (revision) => this.progressed(watcher, revision),
       over: () => this.over(watcher),
+      renewLogin: () => this.login.renew(node),
       unavailable: (error) => this.fail(error),
     })
     this.watchers.set(id, watcher)
     this.progress.joined(watcher)
     // etcd's revision 1 is before the store's first revision, so the store can't report that it was compacted.
     const start = (): void =>
-      watcher.start(this.engine, requested, request.start_revision === 1 ? backend.position().compactRevision : 0)
+      watcher.start(node.engine, requested, request.start_revision === 1 ? backend.position().compactRevision : 0)
     if (backend.isBehind) void backend.caughtUp().then(start)
     else start()
   }

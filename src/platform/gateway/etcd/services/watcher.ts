@@ -9,8 +9,8 @@
 import { compareBytes, isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent } from '../../../../../execution/codec.ts'
 import type { Engine, WatchDelivery, WatchHandle, WatchRequest } from '../../../../api/index.ts'
-import { formatRpcError } from '../../../../../net/grpc/index.ts'
-import type { RpcError } from '../../../../../net/grpc/index.ts'
+import { RpcError, formatRpcError } from '../../../../../net/grpc/index.ts'
+import { isOutdatedLogin } from '../node/stream-login.ts'
 import type { StreamCall } from '../rpc/call.ts'
 import { rpcErrorOf } from '../rpc/errors.ts'
 import { fragmentsOf } from './fragments.ts'
@@ -37,6 +37,8 @@ export interface WatcherOptions {
   readonly progress: (storeRevision: number) => void
   /** Called when the watcher has ended and the caller was told. */
   readonly over: () => void
+  /** Resolves with whether the caller's credential is still valid, although the store has refused its login. */
+  readonly renewLogin: () => Promise<boolean>
   /**
    * Called when this node cannot continue. The whole stream must end, because a client reopens a stream but abandons a
    * canceled watcher.
@@ -99,7 +101,7 @@ export class Watcher {
       opened: (revision) => this.enqueue(() => this.opened(revision)),
       delivered: (delivery) => this.enqueue(() => this.delivered(delivery)),
       progress: (revision) => this.enqueue(() => this.progressed(revision)),
-      ended: (error) => this.enqueue(() => this.ended(error)),
+      ended: (error) => this.enqueueEnd(error),
     })
     if (this.isAsked) this.handle.requestProgress()
   }
@@ -117,6 +119,17 @@ export class Watcher {
       if (this.isCanceled) this.cancel()
       else send()
     })
+  }
+
+  /** A caller whose credential is still valid is made to open the stream again, and so resumes all its watchers. */
+  private enqueueEnd(error: Error): void {
+    const end = (reason: Error): void => this.enqueue(() => this.ended(reason))
+    if (!isOutdatedLogin(error)) return end(error)
+    this.options.renewLogin().then(
+      (isValid) =>
+        end(isValid ? new RpcError('unavailable', 'etcdserver: the login of this stream is outdated') : error),
+      (reason: unknown) => end(rpcErrorOf(reason)),
+    )
   }
 
   /** Ends the watcher at the caller's request. If it was not open yet, the caller still gets `created` first, in the stream's order. */
