@@ -65,8 +65,9 @@ class Login {
   roomOf(name: string): Room {
     const known = this.rooms.get(name)
     if (known !== undefined) return known
-    // A node checks a token's expiry only when the token is presented, so it is presented again for each room.
-    const access = this.shared.validate().then(() => ({ log: this.shared.updates(name), user: this.shared.user }))
+    // The token is presented again for each room, so that a login that has expired or is outdated opens none.
+    const validate = (): Promise<void> => this.shared.validate()
+    const access = validate().then(() => ({ log: this.shared.updates(name), user: this.shared.user, validate }))
     const room = new Room(this.context, name, access, (done) => {
       this.rooms.delete(name)
       void done.then(() => this.release())

@@ -18,6 +18,8 @@ export interface Access {
   readonly log: EditorLog
   /** Empty while authentication is disabled. */
   readonly user: string
+  /** Rejects if the credential is not valid any more. */
+  readonly validate: () => Promise<void>
 }
 
 export class Room implements Reader {
@@ -50,14 +52,21 @@ export class Room implements Reader {
   private async follow(access: Access): Promise<never> {
     this.access = access
     const { signal } = this.ending
-    await access.log.follow(
-      (read) => {
-        signal.throwIfAborted()
-        const taking = this.joinedAt === undefined ? this.open(read) : this.pass(read, this.joinedAt)
-        taking.catch((error: unknown) => this.end(error))
-      },
-      { signal },
-    )
+    await access.log
+      .follow(
+        (read) => {
+          signal.throwIfAborted()
+          const taking = this.joinedAt === undefined ? this.open(read) : this.pass(read, this.joinedAt)
+          taking.catch((error: unknown) => this.end(error))
+        },
+        { signal },
+      )
+      .catch(async (error: unknown) => {
+        if (!isNitroError(error, 'AuthOldRevision')) throw error
+        // An OIDC token may outlast the user's other tokens. Its editors must then connect again by themselves.
+        await access.validate()
+        throw new NitroError('Unavailable', 'the login was renewed')
+      })
     throw new NitroError('Unavailable', 'the connection to the cluster was closed')
   }
 
