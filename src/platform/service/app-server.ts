@@ -135,7 +135,8 @@ export class AppServer {
     const { appContext, ports, settings } = this.options
     if (appContext.state === undefined) return { admit: () => undefined }
     const { namespace, user, state } = appContext
-    return createAuthorizer({ auth: state.value.auth, clock: ports.clock, logger: settings.logger, namespace, user })
+    const { clock, scheduler } = ports
+    return createAuthorizer({ auth: state.value.auth, clock, scheduler, logger: settings.logger, namespace, user })
   }
 
   /**

@@ -22,6 +22,8 @@ export interface AccessRequest {
   readonly key: string
   /** The endpoint's name for messages: `shop/billing/refund`. */
   readonly name: string
+  /** Set for a call that is open already, with the user that it runs as. Its credentials may have expired. */
+  readonly admitted?: { readonly user: string | undefined }
 }
 
 /** The user that the call runs as (undefined if anonymous), or the reason for denying it. */
@@ -53,10 +55,17 @@ export async function checkAccess(request: AccessRequest, auth: AuthLookups): Pr
   }
 }
 
-async function decide({ credentials, own, key, name }: AccessRequest, auth: AuthLookups): Promise<Verdict> {
+async function decide({ credentials, own, key, name, admitted }: AccessRequest, auth: AuthLookups): Promise<Verdict> {
   const { token, certificate, onBehalfOf } = credentials
   const options = { timeoutMs: lookupTimeoutMs }
-  const whose = async (one: string | Uint8Array): Promise<string> => (await auth.who(one, options)).user
+  const whose = async (one: string | Uint8Array): Promise<string> => {
+    try {
+      return (await auth.who(one, options)).user
+    } catch (error) {
+      if (admitted === undefined || !mayHaveExpired(error)) throw error
+      return one === certificate && onBehalfOf !== undefined ? gateway : (admitted.user ?? '')
+    }
+  }
   const allows = (user: string, access: 'read' | 'write', of: string): Promise<boolean> =>
     auth.allows(user, access, utf8(of), options)
   let user: string
@@ -78,6 +87,15 @@ async function decide({ credentials, own, key, name }: AccessRequest, auth: Auth
   if (user !== '') return { refusal: missing(user, name) }
   const message = `callers of ${name} must log in, or have an identity: authentication is enabled`
   return { refusal: new NitroError('UserEmpty', message) }
+}
+
+/**
+ * Members up to release 0.3.0 do not say whether a token has ended. A certificate is also invalid after a rotation of the
+ * authority, which open connections outlast.
+ */
+function mayHaveExpired(error: unknown): boolean {
+  if (isNitroError(error, 'InvalidAuthToken')) return error.details['reason'] !== 'ended'
+  return isNitroError(error, 'CertificateInvalid')
 }
 
 /** Builds a `PermissionDenied` error with the command that grants the missing permission. */

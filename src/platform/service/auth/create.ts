@@ -3,18 +3,20 @@
  * endpoint.
  */
 import { NitroError, isNitroError, latin1, messageOf, utf8 } from '../../../../base/index.ts'
-import type { Clock, Logger } from '../../../../base/index.ts'
+import type { Clock, Logger, Scheduler } from '../../../../base/index.ts'
 import type { CallerCredentials } from '../wire/inbound-call.ts'
 import { callKey } from './permission.ts'
 import { CachedDecision } from './cached-decision.ts'
-import type { Authorizer } from './authorizer.ts'
+import type { Authorizer, OpenCall } from './authorizer.ts'
+import { OpenCalls } from './open-calls.ts'
 import { lookupTimeoutMs, checkAccess } from './access-check.ts'
-import type { AuthLookups, Verdict } from './access-check.ts'
+import type { AccessRequest, AuthLookups, Verdict } from './access-check.ts'
 
 export interface AuthorizerOptions {
   /** The `auth` API of the app's node or client. */
   readonly auth: AuthLookups
   readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly scheduler: Scheduler
   readonly namespace: string
   /** The user of the app's identity; undefined if it has none. */
   readonly user: string | undefined
@@ -26,7 +28,7 @@ export interface AuthorizerOptions {
   readonly answersMax?: number | undefined
 }
 
-export interface ClusterAuthorizer extends Authorizer {
+export interface ClusterAuthorizer extends Required<Authorizer> {
   /**
    * Call this before the app listens. Throws `PermissionDenied`, with instructions, if the app's user may not look up
    * other users' permissions. If no node responds, or authentication is enabled later, calls fail with `Unavailable`
@@ -58,11 +60,13 @@ class CachingAuthorizer implements ClusterAuthorizer {
   private readonly decisions = new Map<string, CachedDecision>()
   private readonly recent = new WeakMap<Uint8Array, RecentDecision>()
   private readonly numbers = new Map<string, number>()
+  private readonly openCalls: OpenCalls
   private nextNumber = 1
   private isSilent = false
 
   constructor(options: AuthorizerOptions) {
     this.options = options
+    this.openCalls = new OpenCalls(options.scheduler)
     this.answersMax = options.answersMax ?? 20_000
   }
 
@@ -98,6 +102,25 @@ class CachingAuthorizer implements ClusterAuthorizer {
     return decision.answer()
   }
 
+  follow({ credentials, service, endpoint, user }: OpenCall, end: (refusal: NitroError) => void): () => void {
+    const { isOwn, token, onBehalfOf } = credentials
+    if (isOwn === true && token === undefined && onBehalfOf === undefined) return () => undefined
+    const check = (): Promise<Verdict> =>
+      checkAccess({ ...this.requestOf(credentials, service, endpoint), admitted: { user } }, this.options.auth)
+    return this.openCalls.add(`${service}/${endpoint} ${this.nameOf(credentials)}${user ?? ''}`, check, end)
+  }
+
+  private requestOf(credentials: CallerCredentials, service: string, endpoint: string): AccessRequest {
+    const { namespace, user: own, keyOf = callKey } = this.options
+    const { certificate, token, onBehalfOf, isOwn } = credentials
+    return {
+      credentials: { certificate, token, onBehalfOf, isOwn },
+      own,
+      key: keyOf(namespace, service, endpoint),
+      name: `${namespace}/${service}/${endpoint}`,
+    }
+  }
+
   /** Returns the cache key for a caller's credentials. */
   private nameOf({ certificate, token, onBehalfOf, isOwn }: CallerCredentials): string {
     const by = isOwn === true ? 'own' : certificate === undefined ? '' : this.numberOf(certificate)
@@ -119,17 +142,11 @@ class CachingAuthorizer implements ClusterAuthorizer {
   }
 
   private decision(credentials: CallerCredentials, service: string, endpoint: string, caller: string): CachedDecision {
-    const { namespace, auth, clock, user: own, keyOf = callKey } = this.options
+    const { auth, clock } = this.options
     const name = `${service}/${endpoint} ${caller}`
     let decision = this.decisions.get(name)
     if (decision === undefined) {
-      const { certificate, token, onBehalfOf, isOwn } = credentials
-      const request = {
-        credentials: { certificate, token, onBehalfOf, isOwn },
-        own,
-        key: keyOf(namespace, service, endpoint),
-        name: `${namespace}/${service}/${endpoint}`,
-      }
+      const request = this.requestOf(credentials, service, endpoint)
       // Invalid tokens are not cached, so that made-up ones can't fill the memory.
       let isCacheable = false
       const ask = async (): Promise<Verdict> => {

@@ -79,6 +79,7 @@ class CallDispatcher implements Dispatcher, StepContext {
   end(call: HandledCall): void {
     if (call.hasEnded) return
     call.hasEnded = true
+    call.unfollow?.()
     endCallSpan(call.span, 'server')
     this.inFlight.delete(call)
     this.running--

@@ -36,6 +36,8 @@ export class HandledCall implements ParentCall {
   cancelReason: NitroError | undefined = undefined
   /** Creates transactions that also store the response. Set only for calls with an idempotency key. */
   keyedTxn: KeyedTxn | undefined = undefined
+  /** Stops the repeated checks of the caller. Set only for streaming calls. */
+  unfollow: (() => void) | undefined = undefined
   private replying: Map<string, string> | undefined = undefined
   private controller: AbortController | undefined = undefined
   /** Undefined until the first listener is added, which also subscribes to the caller's disconnect. */
@@ -95,9 +97,17 @@ export class HandledCall implements ParentCall {
     this.inbound.whenGone((error) => this.cancel(error))
   }
 
+  /** Sends the error to the caller, then aborts the handler. */
+  abort(error: NitroError): void {
+    if (this.cancelReason !== undefined) return
+    this.inbound.fail(error, this.answerHeaders)
+    this.cancel(error)
+  }
+
   cancel(why: NitroError): void {
     if (this.cancelReason !== undefined || this.hasEnded) return
     this.cancelReason = why
+    this.unfollow?.()
     // The handler may never return.
     endCallSpan(this.span, 'server', why)
     for (const run of this.listeners ?? []) run(why)

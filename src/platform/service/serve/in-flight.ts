@@ -31,7 +31,7 @@ export class InFlightCalls {
 
   /** Fails all calls and aborts their handlers. */
   abort(why: (call: HandledCall) => NitroError): void {
-    for (const call of this.calls) fail(call, why(call))
+    for (const call of this.calls) call.abort(why(call))
   }
 
   /** Drops the timer. */
@@ -54,18 +54,11 @@ export class InFlightCalls {
     let nextMs = Infinity
     for (const call of this.calls) {
       if (call.cancelReason !== undefined) continue
-      if (call.deadlineMs <= nowMs) fail(call, timedOut(call))
+      if (call.deadlineMs <= nowMs) call.abort(timedOut(call))
       else if (call.deadlineMs < nextMs) nextMs = call.deadlineMs
     }
     if (nextMs < this.timerAtMs) this.wakeAt(nextMs, nowMs)
   }
-}
-
-/** Sends the error to the caller, then aborts the handler. */
-function fail(call: HandledCall, error: NitroError): void {
-  if (call.cancelReason !== undefined) return
-  call.inbound.fail(error, call.answerHeaders)
-  call.cancel(error)
 }
 
 function timedOut({ route, hasBegun }: HandledCall): NitroError {

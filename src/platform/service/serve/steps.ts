@@ -53,9 +53,18 @@ export function admit(host: StepContext, call: HandledCall): void {
 function admitted(host: StepContext, call: HandledCall, user: string | undefined): void {
   const { inbound, route } = call
   call.user = user
+  if (route.input.isMany || inbound.input === undefined) followCaller(host, call)
   if (route.input.isMany) begin(host, call, inputsOf(call, host.options.limits.messageBytesMax))
   else if (inbound.input === undefined) wait(host, call, onlyInput(inbound), read)
   else read(host, call, inbound.input)
+}
+
+/** A stream may last for any time, so it must end when its caller loses access. */
+function followCaller(host: StepContext, call: HandledCall): void {
+  if (call.cancelReason !== undefined) return
+  const { inbound, route, user } = call
+  const open = { credentials: inbound.credentials, service: route.service, endpoint: route.endpoint, user }
+  call.unfollow ??= host.options.authorizer.follow?.(open, (refusal) => call.abort(refusal))
 }
 
 function read(host: StepContext, call: HandledCall, message: Uint8Array | undefined): void {
@@ -95,6 +104,7 @@ function handled(host: StepContext, call: HandledCall, result: unknown): void {
   const answers = responseStreamOf(call.route.output, result)
   if (answers !== undefined) {
     call.dropDefaultDeadline()
+    followCaller(host, call)
     // A generator runs in the async context of the code that calls `next()`.
     const sending = withParentCall(call, () => sendAll(call, answers, messageBytesMax, host.turns))
     return wait(host, call, sending, sent)

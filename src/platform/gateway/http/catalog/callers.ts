@@ -11,17 +11,23 @@ import type { GatewayPorts } from './ports.ts'
 const publicUser = 'public'
 const answersMax = 5_000
 
+/** The token by which a caller was admitted, and its user. Both are absent if everybody may call. */
+export interface Visitor {
+  readonly token?: string | undefined
+  readonly user?: string | undefined
+}
+
 export class Callers {
   /**
    * The user for calls without a token. Undefined if the gateway has no identity: such calls are then anonymous too.
    */
   readonly anonymousUser: string | undefined
-  private readonly calling: Authorizer
+  private readonly calling: Required<Authorizer>
   private readonly finding: Authorizer
 
-  constructor({ client, clock, logger }: GatewayPorts, namespace: string) {
+  constructor({ client, clock, scheduler, logger }: GatewayPorts, namespace: string) {
     const user = client.identity?.user
-    const options = { auth: client.auth, clock, logger, namespace, user, answersMax }
+    const options = { auth: client.auth, clock, scheduler, logger, namespace, user, answersMax }
     this.anonymousUser = user === undefined ? undefined : publicUser
     this.calling = createAuthorizer(options)
     // Granting permission to call a service also grants permission to discover it.
@@ -31,6 +37,11 @@ export class Callers {
   /** Returns the caller's user if it may call the endpoint. Otherwise throws or rejects. */
   admit(token: string | undefined, service: string, endpoint: string): MaybePromise<string | undefined> {
     return this.calling.admit(this.shown(token), service, endpoint)
+  }
+
+  /** Calls `end` when an admitted caller loses access. The returned function must be called when its request is over. */
+  follow({ token, user }: Visitor, service: string, endpoint: string, end: () => void): () => void {
+    return this.calling.follow({ credentials: this.shown(token), service, endpoint, user }, end)
   }
 
   /** Rejects unless the caller may discover the service. */

@@ -9,6 +9,7 @@ import type { PageRules } from '../../../../../net/index.ts'
 import { HttpError, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { isGranted, withLoginHint } from '../catalog/callers.ts'
+import type { Visitor } from '../catalog/callers.ts'
 import { lapsedMs } from '../catalog/namespace.ts'
 import type { Namespace } from '../catalog/namespace.ts'
 import type { Namespaces } from '../catalog/namespaces.ts'
@@ -72,7 +73,9 @@ export class Sites {
     const { request, response, prefix, head } = siteRequest
     checkOrigin(pages, siteRequest, service)
     const namespace = await namespaces.of(service.namespace)
-    const user = await admitted(namespace, service.name, siteRequest)
+    const visitor = await admitted(namespace, service.name, siteRequest)
+    if (request.socket.destroyed) return
+    followVisitor(namespace, service.name, siteRequest, visitor)
     const { path, query } = pathAndQuery(request.url ?? '/')
     const search = request.url?.includes('?') === true ? `?${query}` : ''
     // Add the trailing slash: at `/site`, a page's relative links would resolve to other services.
@@ -80,7 +83,12 @@ export class Sites {
       response.writeHead(307, { location: `${path}/${search}` }).end()
       return
     }
-    const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
+    const forwarding = {
+      prefix,
+      user: visitor.user,
+      isBehindProxy: pages.isBehindProxy === true,
+      isUpgrade: head !== undefined,
+    }
     await this.pass(namespace, service, {
       siteRequest,
       scheduler,
@@ -167,12 +175,32 @@ export class Sites {
 }
 
 /**
- * Checks access and returns the caller's user. Returns undefined for a public website, which may use `Authorization`
+ * Checks access and returns the caller. It has no user for a public website, which may use `Authorization`
  * for its own logins.
  */
-async function admitted({ callers }: Namespace, name: string, { request }: SiteRequest): Promise<string | undefined> {
-  if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return undefined
-  return callers.admit(tokenOf(request.headers.authorization), name, siteEndpoint)
+async function admitted({ callers }: Namespace, name: string, { request }: SiteRequest): Promise<Visitor> {
+  if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return {}
+  const token = tokenOf(request.headers.authorization)
+  return { token, user: await callers.admit(token, name, siteEndpoint) }
+}
+
+/** Breaks the connection of a WebSocket or an unfinished response when its caller loses access. */
+function followVisitor(
+  { callers }: Namespace,
+  name: string,
+  { request, response }: SiteRequest,
+  visitor: Visitor,
+): void {
+  const { socket } = request
+  const follow = (): void => {
+    response.once(
+      'close',
+      callers.follow(visitor, name, siteEndpoint, () => socket.destroy()),
+    )
+  }
+  // A pipelined response gets the socket after the earlier ones. Until then it is not told when the socket closes.
+  if (response.socket === null) response.once('socket', follow)
+  else follow()
 }
 
 function failureOf(outcome: Outcome, name: string): NitroError {
