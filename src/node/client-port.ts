@@ -135,6 +135,8 @@ export class ClientPort {
     const refusal = this.login.revoked
     if (refusal === undefined || this.isRevoked) return
     this.isRevoked = true
+    // A client learns of a revoked certificate when it connects again. An owner's watches would wait without an error.
+    if (this.login.owns !== undefined) this.watches.endAll(refusal)
     this.watches.drop()
     // A client that has revoked its own certificate should still get the response to that call.
     this.options.scheduler.after(lastAnswerMs, () => this.close(refusal))

@@ -149,6 +149,12 @@ export class RemoteOutlet implements WatchOutlet, WatchRequestHandler {
     })
   }
 
+  /** Ends all watches, and tells the client why. */
+  endAll(error: NitroError): void {
+    this.options.hub()?.drop(this, error)
+    this.flush()
+  }
+
   /** Called when the connection has ended. */
   drop(): void {
     this.gone = true

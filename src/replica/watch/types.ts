@@ -105,6 +105,6 @@ export interface Watching {
   roomAgain(outlet: WatchOutlet): void
   /** Requests a progress notification as soon as the watch has caught up. */
   askProgress(outlet: WatchOutlet, id: number): void
-  /** The outlet is gone, with all its watches. */
-  drop(outlet: WatchOutlet): void
+  /** The outlet is gone, with all its watches. With an error, it is first told that each of them has ended. */
+  drop(outlet: WatchOutlet, error?: NitroError): void
 }

@@ -97,9 +97,9 @@ export class Watches implements Watching {
     this.documents?.roomAgain(outlet)
   }
 
-  drop(outlet: WatchOutlet): void {
-    this.keys.drop(outlet)
-    this.documents?.drop(outlet)
+  drop(outlet: WatchOutlet, error?: NitroError): void {
+    this.keys.drop(outlet, error)
+    this.documents?.drop(outlet, error)
   }
 
   /** There may be new events, or another machine. */
