@@ -115,9 +115,18 @@ export class Backend {
    * As `nodeFor`, but accepts an expired token or certificate, for callers that renew leases. Patroni logs in again when a write is refused, but it takes
    * a refused renewal for the loss of its leadership.
    */
-  async nodeForKeeper({ token, peer }: CallContext): Promise<EtcdNodeFor> {
+  nodeForKeeper({ token, peer }: CallContext): EtcdNodeFor | Promise<EtcdNodeFor> {
     const { owner } = this
-    return owner.as(await owner.auth.keeperOf(token, peer).catch((error: unknown) => this.refuseCaller(peer, error)))
+    try {
+      // With a promise, a revoke that was sent after the first renewal would overtake it.
+      if (token === undefined || token === '') return owner.as(owner.auth.callerOf(peer))
+    } catch {
+      // The certificate may merely have expired.
+    }
+    return owner.auth.keeperOf(token, peer).then(
+      (principal) => owner.as(principal),
+      (error: unknown) => this.refuseCaller(peer, error),
+    )
   }
 
   private certifiedAt(peer: object): Principal {

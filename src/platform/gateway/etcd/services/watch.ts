@@ -22,7 +22,7 @@ export function watchService(backend: Backend, { progressMs }: WatchOptions): re
   const options = { progressMs, turns: new TurnBudget(backend) }
   return service('etcdserverpb.Watch', [
     duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
-      await new WatchStream(backend, await StreamLogin.of(backend, call), call, options).run()
+      await new WatchStream(backend, new StreamLogin(backend, call, await backend.nodeFor(call)), call, options).run()
     }),
   ])
 }
