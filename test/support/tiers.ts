@@ -3,6 +3,7 @@
 /** `npm run test:slow`, a step of the gate: files that take more than a second or two. */
 export const slow = [
   'test/{api-reference,build,docs,imports,type-assertions}.test.ts',
+  'test/access/matrix.test.ts',
   'test/cli/{bft-status,call,draws,help,locks,manifest,moved}.test.ts',
   'test/cli/{password,program,proposals,revert,revert-copy,revert-model,run}.test.ts',
   'test/cli/voice.test.ts',

@@ -71,7 +71,7 @@ test('a connection ends with its token: after a new password, and after its time
   await world.node.auth.userChangePassword('ann', 'another')
   expect([await ann.closed, ann.denials]).toEqual([
     4401,
-    [expect.stringMatching(/^AuthOldRevision: .*; log in again$/)],
+    [expect.stringMatching(/^InvalidAuthToken: .*; log in again$/)],
   ])
   // Log time follows in small steps only.
   for (; aheadMs < 62_000; aheadMs += 50) await world.node.store.put('time', 'passes')
