@@ -82,7 +82,9 @@ export const trust: readonly Mutant[] = [
     name: 'no-date-check-on-resumption',
     why: 'a session of TLS that goes on counts as authorized, although its certificate has ended meanwhile',
     climate: 'strangers',
-    patches: [{ file: 'src/node/trust/authority.ts', find: '    this.checkDates(facts)\n', replace: '' }],
+    patches: [
+      { file: 'src/node/trust/authority.ts', find: '    if (checksDates) this.checkDates(facts)\n', replace: '' },
+    ],
     breaks: ['void certificates open nothing'],
   },
 ]
