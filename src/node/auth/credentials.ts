@@ -23,7 +23,7 @@ export interface TokenCredential extends Credential {
   leftMs(): number
   /** Whether its user still has the same password, so that a new login may succeed. */
   hasSamePassword(): boolean
-  /** Whether all tokens of the cluster have ended since the login. */
+  /** Whether the keys that sign tokens have changed since the login. */
   hasOtherKey(): boolean
 }
 
@@ -61,8 +61,9 @@ export class Credentials {
     const passwordNow = (): Uint8Array | undefined => this.guarded?.auth.users.get(name)?.credential
     const password = passwordNow()
     const key = this.guarded?.auth.signingKey
+    const authority = this.guarded?.trust.authority
     let verifiedAt = authRevision
-    let verifiedUnder = this.guarded?.trust.authority
+    let verifiedUnder = authority
     const ended = (): NitroError | undefined => {
       const machine = this.guarded
       if (machine === undefined) return undefined
@@ -83,7 +84,7 @@ export class Credentials {
       expired: () => (this.guarded !== undefined && leftMs() <= 0 ? invalidToken() : undefined),
       leftMs,
       hasSamePassword: () => isSame(password, passwordNow()),
-      hasOtherKey: () => !isSame(key, this.guarded?.auth.signingKey),
+      hasOtherKey: () => !isSame(key, this.guarded?.auth.signingKey) || authority !== this.guarded?.trust.authority,
     }
   }
 

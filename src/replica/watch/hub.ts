@@ -25,7 +25,7 @@ export interface WatchHubOptions {
   /** Decides who may watch; undefined while there is no machine. Default: everybody may. */
   readonly gate?: (() => WatchGate | undefined) | undefined
   /** The error for new watches while this member's state may be wrong. */
-  readonly refusal?: (() => NitroError | undefined) | undefined
+  readonly refusal?: ((caller: Caller) => NitroError | undefined) | undefined
   /** Runs the waiter once every write that was acknowledged before the call has been applied. */
   readonly barrier: (waiter: BarrierWaiter) => void
   /** The limits of one pass. Default: 1,024 events or 256 KiB. */
