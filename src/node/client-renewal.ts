@@ -35,8 +35,6 @@ export class ClientRenewal {
   /** The answer to a call that has failed for any reason. */
   forCall(method: string, error: NitroError): NitroError {
     if (error.executed !== 'no' || error.code !== this.login.invalid?.code) return error
-    // Clients ask for the members in the background. One that has no newer certificate would lose its watches by that.
-    if (method === 'members' && error.code === 'CertificateInvalid') return error
     const mustReconnect = Object.hasOwn(adminCalls, method) && this.login.renewsOnlyByReconnecting
     return mustReconnect ? this.reconnect(error) : this.forRequest(error)
   }

@@ -92,6 +92,14 @@ export class ConnectionLogin {
     return this.ended ?? this.certificate?.expired() ?? (this.isProven ? undefined : this.token?.expired())
   }
 
+  /**
+   * As {@link invalid}. Clients ask for the members in the background, as part of staying connected. Where a refusal would
+   * make a client connect anew, that outlasts an expiry, or one that cannot log in again would lose its watches.
+   */
+  invalidForCall(method: string): NitroError | undefined {
+    return method === 'members' && (this.token === undefined || !this.renews) ? this.ended : this.invalid
+  }
+
   /** Tells a client that renews its token when that is due. */
   get expiry(): { readonly expiresInMs?: number } {
     return this.token === undefined || this.isProven ? {} : { expiresInMs: this.token.leftMs() }

@@ -74,7 +74,7 @@ export class CallAccess {
   private decide(): Caller {
     const { privilege } = this.row
     const { auth } = this.parts
-    const invalid = this.call.connection?.login.invalid
+    const invalid = this.call.connection?.login.invalidForCall(this.call.method)
     if (invalid !== undefined) throw invalid
     // A client must not escape the check of its proof by logging in anew while the call waits.
     if (this.call.caller === 'owner' && this.call.connection?.login.owns === undefined)

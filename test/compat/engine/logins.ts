@@ -44,6 +44,8 @@ export async function logins(report: Report, { released, current }: Builds, dire
         await node.ready()
         await node.auth.userAdd('root', { password: 'secret' })
         await node.auth.userGrantRole('root', 'root')
+        // The first invite creates the authority, which would otherwise change the key for tokens at some moment.
+        await node.trust.invite({ user: 'ada' })
         await node.auth.enable()
         const open = async () => {
           clients.push(await connect({ endpoints: [address], user: 'root', password: 'secret' }))
@@ -60,13 +62,20 @@ export async function logins(report: Report, { released, current }: Builds, dire
         const lock = await holder.sync.lock('job', { ttlMs: 6_000 })
         const watch = watcher.store.watch({ key: 'watched' })
         await watch.opened
+        const byToken = await connect({ endpoints: [address], ...(await node.auth.authenticate('root', 'secret')) })
+        clients.push(byToken)
+        const kept = byToken.store.watch({ key: 'watched' })
+        await kept.opened
 
         await end(node)
         for (const [what, client] of askers)
           await requests[what](client).catch((error) => expect(false, `${what} fails with ${error.code}`))
+        // Clients make this call in the background too.
+        if (ending === 'expired') await byToken.admin.members()
         await node.store.put('watched', '1', { ttlMs: 7_000 })
         // The second event is the key's expiry, which a lock outlasts only by being renewed.
         for (const event of ['put', 'expiry']) expect(!(await watch.next()).done, `the watch ended before the ${event}`)
+        if (ending === 'expired') expect(!(await kept.next()).done, 'the watch of a client with a token has ended')
         expect(!lock.signal.aborted, `the lock was lost: ${lock.signal.reason}`)
         return `${askers.size} kinds of requests`
       } finally {
