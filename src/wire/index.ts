@@ -11,7 +11,7 @@ export {
   type TaggedVisitor,
 } from './batches.ts'
 export type { adminCalls } from './calls/admin.ts'
-export { type ControlCalls, callRow, isControlCall } from './calls/all.ts'
+export { type ControlCalls, callRow, controlCalls, isControlCall } from './calls/all.ts'
 export { type RightsQueries, certificateOf, rightsCalls, userCalls } from './calls/auth.ts'
 export type { internalCalls } from './calls/internal.ts'
 export {

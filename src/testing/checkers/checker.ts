@@ -50,6 +50,7 @@ export const properties = [
   'keys stay with their users',
   'operators decide',
   'permissions hold',
+  'ended credentials open nothing',
   'replays keep answers',
   'members prove themselves',
   'no plain text once encryption is required',

@@ -126,6 +126,8 @@ export class Member {
   flagsUpTo: number | undefined
   /** The time limit of calls when the node is started next; undefined for the default. */
   callTimeoutMs: number | undefined
+  /** The lifetime of the tokens that the node issues after its next start; undefined for the default. */
+  tokenTtlMs: number | undefined
   /** Whether the node's next start accepts a replay with other results. */
   acceptChangedResults = false
   /** If set, `ReplayRefused` is reported here instead of as a violation, and the node stays down. */
@@ -191,6 +193,7 @@ export class Member {
       ...this.entry,
       ...flags,
       ...(this.callTimeoutMs === undefined ? {} : { callTimeoutMs: this.callTimeoutMs }),
+      ...(this.tokenTtlMs === undefined ? {} : { authTokenTtlMs: this.tokenTtlMs }),
       ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
       ...(open === openNode ? { watchMemory: 'dedicated', scrubIntervalMs: world.scrubIntervalMs } : {}),
       programs,

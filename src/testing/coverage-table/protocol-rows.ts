@@ -25,6 +25,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   // Rows that too few BFT runs would reach.
   ...drawRows.filter((row) => !/^draw: (new name|old name|key made|key renewed|dealt again)$/.test(row)),
   ...moduleRows.filter((row) => !/^module: (deployed|call answered|query answered)$/.test(row)),
+  'access: tried at a member with an empty state',
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
   ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),

@@ -7,6 +7,7 @@
  */
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
+import { accessRows } from './access-rows.ts'
 import { moduleRows } from './module-rows.ts'
 import { receiptRows } from './receipt-rows.ts'
 
@@ -333,6 +334,7 @@ export const coverageRows = [
   ...drawRows,
   ...byzantineDrawRows,
   ...moduleRows,
+  ...accessRows,
   ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...behaviourNames.map((name) => `liar: ${name}` as const),

@@ -8,9 +8,9 @@ import type { Knobs } from './knobs.ts'
 const apartSkew = 0.01
 const apartTtlMs = 180_000
 
-/** The same knobs without apps, devices, runners, draws and modules. */
+/** The same knobs without apps, devices, runners, draws, modules and changes of users. */
 export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
-  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0 }
+  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0, access: false }
 }
 
 /** The same knobs without the faults that only members with settings in their log can withstand. */

@@ -26,6 +26,7 @@ import type {
 import { grayFaultKinds, lastingFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type { DiskTiming } from '../disk/disk.ts'
+import type { AccessKnobs } from './workloads/access/knobs.ts'
 import { knobsOfDraws } from './workloads/draws/knobs.ts'
 import type { DrawKnobs } from './workloads/draws/knobs.ts'
 import type { FoldSizes } from '../ports/folding.ts'
@@ -37,7 +38,7 @@ import type { SeededRandom } from '../runtime/random.ts'
 export type DamageRule = 'none' | 'minority' | 'any'
 
 /** A run's knobs. Times are in virtual milliseconds. */
-export interface Knobs extends DrawKnobs, ModuleKnobs {
+export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly nodes: number
   /** The consensus protocol. */
   readonly consensus: 'raft' | 'bft'
@@ -231,6 +232,8 @@ export function pickKnobs(random: SeededRandom): Knobs {
     ...pickRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
     ...knobsOfModules(random.split('modules')),
+    access: false,
+    accessEveryMs: random.split('access').between(4_000, 8_000),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),

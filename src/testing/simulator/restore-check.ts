@@ -11,6 +11,8 @@ import { labelOf } from '../checkers/streams/facts.ts'
 import type { StreamLog } from '../checkers/streams/log.ts'
 import { cluster } from '../cluster/cluster.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { RestoredAccess } from './workloads/access/restored.ts'
+import type { AccessWorkload } from './workloads/access/workload.ts'
 import type { DrawWorkload } from './workloads/draws/workload.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from '../cluster/member.ts'
@@ -36,6 +38,7 @@ export async function checkRestored(
   knobs: Knobs,
   drawWork: DrawWorkload,
   moduleWork: ModuleWorkload,
+  accessWork: AccessWorkload | undefined,
 ): Promise<void> {
   const world = cluster(3, {
     seed,
@@ -69,6 +72,7 @@ export async function checkRestored(
   if (revision < saved.revisionMin || revision > saved.revisionMax) {
     report(`the snapshot is of revision ${revision}, not of ${saved.revisionMin} to ${saved.revisionMax}`)
   }
+  const access = accessWork && new RestoredAccess(accessWork, world)
   world.startAll()
   const readyMs = formMs + (world.tls === undefined ? 0 : newAuthorityMs)
   if (!(await world.until(() => world.converged(), readyMs))) {
@@ -94,6 +98,7 @@ export async function checkRestored(
   await world.answer(moduleWork.restored(client, revision)).catch((error: unknown) => {
     run.violations.add('modules answer', `restored: ${messageOf(error)}`)
   })
+  await access?.check(revision)
   await world.until(() => world.converged(), formMs)
   for (const { property, what } of world.violations.all) run.violations.add(property, `restored: ${what}`)
   run.coverage.hit('operator: restored into a new cluster')

@@ -12,6 +12,8 @@ import { cluster } from '../cluster/cluster.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { OlderRelease } from '../cluster/cluster-options.ts'
 import { describeNodes } from './describe-nodes.ts'
+import { hasAccess } from './workloads/access/knobs.ts'
+import { AccessWorkload } from './workloads/access/workload.ts'
 import { drawersOf } from './workloads/draws/knobs.ts'
 import { DrawWorkload } from './workloads/draws/workload.ts'
 import { planAppFaults } from './faults/apps.ts'
@@ -110,12 +112,15 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
-  const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
+  const drawn = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed) }
+  const knobs = { ...drawn, ...given }
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given)
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
+  // Knobs that simplify a run must not give it passwords.
+  knobs.access = given.access ?? (hasAccess(knobs) && (knobs.tls === 'on' || hasAccess(drawn)))
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, tls: 'off', drawers: 0, streamApps: 0, devices: 0 } : knobs
+  return hasActivator(knobs) ? { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, devices: 0 } : knobs
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
@@ -137,7 +142,7 @@ function withMilderBehaviours(knobs: Knobs): Knobs {
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
-  const drawn = knobsOf(seed, options.knobs)
+  const drawn = knobsOf(seed, { ...options.knobs, ...(lacks(options.older, flagNumbers.access) && { access: false }) })
   const mild = lacks(options.older, flagNumbers.signedBatches) ? withMilderBehaviours(drawn) : drawn
   const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
@@ -169,6 +174,7 @@ class Run {
   private readonly runnerWork: RunnerWorkload
   private readonly drawWork: DrawWorkload
   private readonly moduleWork: ModuleWorkload
+  private readonly accessWork: AccessWorkload | undefined
   private readonly damageBudget: DamageBudget
   private readonly settings: SettingsClient
   private readonly faults: FaultInjector
@@ -208,6 +214,7 @@ class Run {
     })
     this.world.onNote = note
     this.history = this.world.history
+    this.accessWork = knobs.access ? new AccessWorkload(this.world, knobs) : undefined
     const work = (name: string, operations: readonly WorkloadOperation[]): StoreWorkload =>
       new StoreWorkload(name, this.world, this.history, {
         operations,
@@ -304,6 +311,7 @@ class Run {
     }
     // In most runs the cluster forms before the faults. In some runs it forms under faults.
     if (knobs.formFirst) await world.until(() => world.converged(), formMs)
+    await this.accessWork?.prepare()
     const untilMs = world.time.nowMs + knobs.faultsMs
     const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
     const later = laterNodes(knobs)
@@ -322,6 +330,7 @@ class Run {
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
     this.moduleWork.start(later)
+    this.accessWork?.start()
     void this.operator.begin()
     this.faults.begin(this.planned)
     if (world.liars.length > 0) world.adversary.begin(knobs.faultsMs)
@@ -335,7 +344,7 @@ class Run {
     operator.end()
     this.settings.liftQuotas()
     this.syncWork.hurry = true
-    for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.endFaults()
+    for (const work of [this.streamWork, this.drawWork, this.moduleWork, this.accessWork]) work?.endFaults()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -354,6 +363,7 @@ class Run {
     await this.serviceWork.settle(healedMs)
     for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
       await work.settle()
+    await this.accessWork?.settle()
     await this.convergence('')
     await this.stateSettles()
     await this.grayPhase()
@@ -484,10 +494,10 @@ class Run {
   }
 
   private async restore(): Promise<void> {
-    const { world, history, operator, knobs, seed } = this
+    const { world, history, operator, knobs, seed, drawWork, moduleWork, accessWork } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, this.drawWork, this.moduleWork)
+    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, drawWork, moduleWork, accessWork)
   }
 }
 

@@ -7,6 +7,7 @@ import type { ReceiptsClimate } from '../receipts/knobs.ts'
 import type { EpisodeName } from '../replicas/run.ts'
 import { drawClimates } from './draw-climates.ts'
 import { grayClimates } from './gray-climates.ts'
+import { accessClimates } from './access-climates.ts'
 import { moduleClimates } from './module-climates.ts'
 import { appClimates } from './app-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
@@ -374,6 +375,7 @@ export const climates = {
   ...drawClimates,
   ...grayClimates,
   ...moduleClimates,
+  ...accessClimates,
   /** Responses to clients are late or lost, but sessions rarely expire. */
   callers,
   /** The state machine keeps the sessions of only a few clients. */

@@ -8,6 +8,7 @@ const draws = {
   streamApps: 0,
   devices: 0,
   runners: 0,
+  access: false,
   moduleCallers: 0,
   sessions: 10_000,
   clients: 1,

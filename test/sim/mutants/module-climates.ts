@@ -8,6 +8,7 @@ const modules = {
   streamApps: 0,
   devices: 0,
   runners: 0,
+  access: false,
   drawers: 0,
   sessions: 10_000,
   clients: 1,
