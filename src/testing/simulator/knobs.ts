@@ -233,7 +233,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
     ...knobsOfDraws(random.split('draws')),
     ...knobsOfModules(random.split('modules')),
     access: false,
-    accessEveryMs: random.split('access').between(4_000, 8_000),
+    accessEveryMs: random.split('access').between(10_000, 16_000),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),
@@ -316,6 +316,7 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
     operations: 60,
     syncMs: 6_000,
     callMs: 5_000,
+    accessEveryMs: 6_000,
     // With grants of one second, consumers would never get their share of the partitions: a lost grant lingers for
     // another second and a half.
     consumerTtlMs: 3_000,

@@ -75,6 +75,7 @@ test('each promise about nodes and clients has a checker', () => {
     ...['the version in force answers', 'modules count each call once', 'modules begin afresh'],
     ...['modules compute alike', 'modules keep to their folder', 'queries of modules change nothing', 'modules answer'],
     ...['receipts are true', 'honest members prove their answers', 'signed commands run once', 'not executed is true'],
+    'ended credentials open nothing',
     ...['only users write as users', 'keys stay with their users', 'operators decide'],
   ]
   expect([...new Set([...names, ...byTheRun])].toSorted()).toEqual([...properties].toSorted())

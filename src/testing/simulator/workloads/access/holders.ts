@@ -1,7 +1,7 @@
 /** Clients that each hold one credential and stay with one member. They tell the checker what that member allows. */
 import { isNitroError } from '../../../../../base/index.ts'
 import type { Watch } from '../../../../api/index.ts'
-import { connect } from '../../../../client/index.ts'
+import { connect, encryptionByName } from '../../../../client/index.ts'
 import type { ConnectOptions } from '../../../../client/index.ts'
 import { inTime } from '../../../../waiting/index.ts'
 import { EndedAccess } from '../../../checkers/access/ended-access.ts'
@@ -12,6 +12,7 @@ import { identityOf } from '../../../cluster/client-identities.ts'
 import type { ClientProcess } from '../../../cluster/client-process.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import { addressOf } from '../../../cluster/member.ts'
+import { simulatedCertificates } from '../../../ports/certificates.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
 import { credentialsOf, keyOf } from './account.ts'
 import type { Account } from './account.ts'
@@ -33,6 +34,8 @@ export class Holders {
   private readonly process: ClientProcess
   private readonly random: SeededRandom
   private readonly checker: EndedAccess
+  /** The certificate of the cluster's authority, which clients without an identity trust. */
+  private authority: Uint8Array | undefined
 
   /** Must be made before the members start, so that the checker sees their states. */
   constructor(cluster: Cluster) {
@@ -41,6 +44,11 @@ export class Holders {
     this.process = cluster.guests.client('holders', {})
     this.random = cluster.random.split('requests of holders')
     this.checker = checkers.add(new EndedAccess(checkers.reportOf('ended credentials open nothing')))
+    checkers.add({
+      applied: (_node, _entry, { trust }) => {
+        this.authority = trust.authority?.certificate ?? this.authority
+      },
+    })
   }
 
   /** Connects to each member that lets the user in, with one credential after the other. */
@@ -113,9 +121,10 @@ export class Holders {
     const { life, ports } = this.process
     if (kind === 'certificate') return { ports, identity: certificate && identityOf(certificate, life, this.random) }
     const login = { password: { user, password }, token: { token }, 'no login': {} }[kind]
-    if (this.cluster.tls === undefined) return { ...login, ports }
-    // These clients encrypt, but accept any member, since a restored copy has another authority.
-    const transport = ports.transport.encrypted?.({ accepts: () => 'never', dials: () => 'never' }) ?? ports.transport
+    if (this.cluster.tls === undefined || this.authority === undefined) return { ...login, ports }
+    const certificates = simulatedCertificates(this.random)
+    const encryption = encryptionByName(certificates.trustOf(this.authority), certificates)
+    const transport = ports.transport.encrypted?.(encryption) ?? ports.transport
     return { ...login, ports: { ...ports, transport } }
   }
 
