@@ -1,7 +1,7 @@
 /** Tests the model of access and its checker, with requests that keep the rule and requests that break it. */
 import { expect, test } from 'vitest'
 import { EndedAccess } from '../../../src/testing/checkers/access/ended-access.ts'
-import { forbiddenBy } from '../../../src/testing/checkers/access/model.ts'
+import { decidedByMember, forbiddenBy } from '../../../src/testing/checkers/access/model.ts'
 import { callRequests } from '../../../src/testing/simulator/workloads/access/requests.ts'
 import { controlCalls } from '../../../src/wire/index.ts'
 
@@ -69,6 +69,12 @@ test('a watch outlives the expiry of its token, but delivers no write that follo
   expect(found).toEqual([])
   checker.delivered(ada, 2)
   expect(found).toEqual([expect.stringContaining('delivers a later write')])
+})
+
+test('the model and the table agree on the calls that a member decides alone', () => {
+  const guarded = Object.keys(controlCalls).filter((name) => controlCalls[name].privilege !== 'nobody')
+  const byTable = guarded.filter((name) => controlCalls[name].checkedBy === 'member')
+  expect(guarded.filter((name) => decidedByMember.has(name))).toEqual(byTable)
 })
 
 test('every row of the table of control calls has a request', () => {

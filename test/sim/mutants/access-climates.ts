@@ -1,6 +1,6 @@
 /** The simulator's climates (presets of knobs) in which credentials and rights end. */
 import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
-import { steady } from './base-knobs.ts'
+import { only, steady } from './base-knobs.ts'
 
 /** Users lose their passwords and roles while members change, and little else is done. */
 const access = {
@@ -21,6 +21,8 @@ const access = {
 
 export const accessClimates = {
   access,
+  /** Members are cut off from each other, but not from their clients. */
+  'split access': { ...access, reconfigure: false, accessEveryMs: 400, weights: only({ split: 1, 'slow route': 1 }) },
   'encrypted access': { ...access, tls: 'on' },
   'access on BFT': { ...access, tls: 'on', consensus: 'bft', nodes: 4, faultsMs: 8_000 },
 } satisfies Record<string, Partial<Knobs>>

@@ -1,4 +1,5 @@
 /** Lists all mutants: the deliberate bugs that the simulator's checkers or the tests must catch. */
+import { access } from './access.ts'
 import { clientChecks } from './client-checks.ts'
 import { cosigned } from './cosigned.ts'
 import { disk } from './disk.ts'
@@ -55,6 +56,7 @@ export const mutants: readonly Mutant[] = [
   ...locks,
   ...holders,
   ...trust,
+  ...access,
   ...keyProofs,
   ...services,
   ...streams,

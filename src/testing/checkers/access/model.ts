@@ -51,6 +51,7 @@ export const decidedByMember: ReadonlySet<string> = new Set([
   'auth.allows',
   'auth.namespaceKey',
   'trust.status',
+  'trust.invites',
 ])
 
 /** The first of a user's endings that forbids a request; undefined if the request may succeed. */

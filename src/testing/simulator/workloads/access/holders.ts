@@ -142,7 +142,7 @@ export class Holders {
     const { credential, endings, member } = asker
     const ending = forbiddenBy(endings, credential, need)
     const { isEmpty = false, revision = Infinity } = this.checker.stateOf(member) ?? {}
-    if (ending !== undefined && Number.isFinite(ending.revision) && revision < ending.revision - 1)
+    if (ending !== undefined && Number.isFinite(ending.revision) && revision < ending.revision)
       coverage.hit(isEmpty ? 'access: tried at a member with an empty state' : 'access: tried at a lagging member')
     const passed = this.checker.begin(asker, name, need)
     let result: T | undefined

@@ -96,10 +96,10 @@ export class AccessWorkload {
 
   private async work(): Promise<void> {
     const { administrator, random } = this
-    const [lasting, first] = await Promise.all([this.nextUser(true), this.nextUser(random.chance(0.7))])
+    const [lasting, first] = await Promise.all([this.nextUser(true), this.nextUser(random.chance(0.6))])
     this.lasting = lasting
     if (lasting !== undefined) this.spawn(this.visitMembers())
-    for (let account = first; account !== undefined; account = await this.nextUser(random.chance(0.7))) {
+    for (let account = first; account !== undefined; account = await this.nextUser(random.chance(0.6))) {
       this.spawn(this.exercise(account))
       await administrator.sleep(this.everyMs * random.between(0.5, 1.5))
     }
