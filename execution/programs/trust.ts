@@ -15,15 +15,14 @@ import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
 import { isProductKey } from '../format/reserved.ts'
 import { isPerson } from '../trust/trust.ts'
-import type { Trust } from '../trust/trust.ts'
 import type { Activation } from './activation.ts'
+import { acceptedSeals, checkIssued } from './trust-bounds.ts'
+import type { BoundsContext } from './trust-bounds.ts'
 import type { TxnContext } from './txn.ts'
 import { answer, deviceRevoked, keyIn, timesOf } from './user-keys.ts'
 
-interface TrustContext extends TxnContext {
+interface TrustContext extends TxnContext, BoundsContext {
   readonly activation: Activation
-  readonly auth: Auth
-  readonly trust: Trust
 }
 
 export function found(context: TrustContext, args: ByteReader): Uint8Array {
@@ -41,7 +40,10 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
     auth.grantRole(root, root)
     auth.enable(signingKey)
   }
-  trust.found({ epoch, certificate, key, seals: sealsOf(fields), required, signingKey }, timesOf(context))
+  trust.found(
+    { epoch, certificate, key, seals: acceptedSeals(context, fields), required, signingKey },
+    timesOf(context),
+  )
   // The certificates and tokens of the replaced authority are void, also where a member does not know that yet.
   if (isNext && epoch > 1 && auth.enabled && context.activation.flagOn(accessFlag)) auth.endAllLogins()
   return answer({ epoch: trust.authority?.epoch ?? 0 })
@@ -50,7 +52,7 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
 export function seal(context: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
   checkKeys(context, fields)
-  context.trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
+  context.trust.seal({ epoch: fields.count('epoch'), seals: acceptedSeals(context, fields) })
   return answer({})
 }
 
@@ -66,7 +68,7 @@ export function rotate(context: TrustContext, args: ByteReader): Uint8Array {
       details: { name: 'predecessors', limit },
     })
   context.trust.rotate(
-    { epoch: fields.count('epoch'), certificate, key, seals: sealsOf(fields), lineage },
+    { epoch: fields.count('epoch'), certificate, key, seals: acceptedSeals(context, fields), lineage },
     timesOf(context),
   )
   return answer({})
@@ -84,9 +86,16 @@ export function switchAuthority(context: TrustContext, args: ByteReader): Uint8A
   return answer({})
 }
 
-export function retireAuthority({ trust }: TrustContext, args: ByteReader): Uint8Array {
+export function retireAuthority(context: TrustContext, args: ByteReader): Uint8Array {
+  const { activation, auth, trust } = context
+  const shutOut = activation.flagOn(accessFlag) ? trust.outstanding(timesOf(context).wallTime) : []
   trust.retire(trustFields(args.rest()).count('epoch'))
+  for (const { name } of shutOut) auth.endLogins(userOf(name))
   return answer({})
+}
+
+function userOf(holder: string): string {
+  return latin1(utf8(holder.replace(/^user\//, '')))
 }
 
 /** On BFT, refuses keys that honest members could not show in a handshake, or name in a command that deletes them. */
@@ -132,6 +141,7 @@ export function recordIssued(context: TrustContext, args: ByteReader): Uint8Arra
   const fields = trustFields(args.rest())
   const certificate = { holder: fields.text('holder'), basis: fields.count('basis'), endMs: fields.count('endMs') }
   const { holder, basis, endMs } = certificate
+  checkIssued(context, fields)
   if (!activation.flagOn(deviceRevocationFlag) || !isPerson(holder))
     return answer({ serial: trust.issued(certificate) })
   const user = latin1(utf8(holder.slice('user/'.length)))
@@ -140,8 +150,8 @@ export function recordIssued(context: TrustContext, args: ByteReader): Uint8Arra
   if (trust.isDeviceRevoked(holder, known)) throw deviceRevoked()
   const serial = trust.issued(certificate)
   const device = known === 0 ? serial : known
-  trust.certified(holder, { number: device, endMs, invite: userKey?.invite ?? 0 }, timesOf(context))
   if (userKey !== undefined) trust.bindKey(user, userKey.key, device)
+  trust.certified(holder, { number: device, endMs, invite: userKey?.invite ?? 0 }, timesOf(context))
   return answer({ serial, device })
 }
 
@@ -151,11 +161,12 @@ export function revoke(context: TrustContext, args: ByteReader): Uint8Array {
   if (fields.has('invite')) trust.revokeInvite(fields.count('invite'))
   else {
     const holder = fields.text('holder')
-    const user = latin1(utf8(holder.replace(/^user\//, '')))
+    const user = userOf(holder)
     if (auth.users.has(user) || trust.holders.has(holder)) trust.coverUnknownCertificates(holder, timesOf(context))
     trust.revoke(holder)
     // Revocation also invalidates login tokens. The password is kept.
     auth.endLogins(user)
+    if (auth.users.has(user) && context.activation.flagOn(accessFlag)) auth.noteRevoked(user, timesOf(context).wallTime)
   }
   return answer({})
 }

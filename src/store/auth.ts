@@ -25,6 +25,7 @@ import type {
   UserManagement,
 } from '../api/index.ts'
 import { owned } from './entry.ts'
+import { unlessSecret } from './secret-names.ts'
 
 /** Turns passwords into credentials, and makes signing keys. */
 export interface CredentialMaker {
@@ -36,8 +37,6 @@ export interface CredentialMaker {
    * it had been applied on this node.
    */
   applied(authRevision: number, options: RequestOptions | undefined): Promise<void>
-  /** Runs the deletion of a user, and ends what the state machine does not know of. */
-  deleting?(user: string, options: RequestOptions | undefined, remove: () => Promise<void>): Promise<void>
 }
 
 type Names = readonly (string | Uint8Array)[]
@@ -75,8 +74,7 @@ export class EngineAuth implements UserManagement {
   }
 
   userDelete(name: string, options?: RequestOptions): Promise<void> {
-    const remove = (): Promise<void> => this.change('userDelete', [name], options)
-    return this.maker.deleting?.(name, options, remove) ?? remove()
+    return this.change('userDelete', [name], options)
   }
 
   async userChangePassword(name: string, password: string, options?: RequestOptions): Promise<void> {
@@ -126,7 +124,7 @@ export class EngineAuth implements UserManagement {
     checkPermission(permission)
     const { access, key, rangeEnd = '' } = permission
     const args = encodeGrantPermissionArgs(role, { access, key: bytesOf(key), rangeEnd: bytesOf(rangeEnd) })
-    await this.send('roleGrantPermission', `${role} ${access}`, args, options)
+    await unlessSecret(this.engine, [role], () => this.send('roleGrantPermission', `${role} ${access}`, args, options))
   }
 
   roleRevokePermission(
@@ -142,7 +140,7 @@ export class EngineAuth implements UserManagement {
     for (const arg of args) if (!isBytes(arg)) checkName(arg)
     // Names are strings; credentials and keys are bytes.
     const about = args.filter((arg) => typeof arg === 'string').join(' ')
-    await this.send(method, about, encodeAuthArgs(args), options)
+    await unlessSecret(this.engine, args, () => this.send(method, about, encodeAuthArgs(args), options))
   }
 
   /** Submits a change. `about` names the affected users and roles. */
@@ -158,7 +156,7 @@ export class EngineAuth implements UserManagement {
 
   private async query(method: string, name: string, options: ReadOptions | undefined): Promise<Uint8Array> {
     checkName(name)
-    return this.engine.query('auth', method, encodeAuthArgs([name]), options)
+    return unlessSecret(this.engine, [name], () => this.engine.query('auth', method, encodeAuthArgs([name]), options))
   }
 }
 

@@ -4,8 +4,9 @@ import { userDevices } from '../../store/index.ts'
 import type { trustCalls } from '../../wire/index.ts'
 import type { CallParts, ControlCall, Handlers } from './call.ts'
 import { lastingOptions, paramsOf } from './fields.ts'
+import { refusingSecrets } from './secret-names.ts'
 
-export const trustHandlers: Handlers<typeof trustCalls> = {
+export const trustHandlers: Handlers<typeof trustCalls> = refusingSecrets({
   async 'trust.status'(_, { trust }) {
     const { members, ...status } = await trust.service.status()
     return { ...status, members: members.map((one) => ({ ...one })) }
@@ -17,9 +18,7 @@ export const trustHandlers: Handlers<typeof trustCalls> = {
     const { name, number } = paramsOf(call, (fields) =>
       fields.has('number') ? { number: fields.count('number') } : { name: fields.text('name') },
     )
-    const options = lastingOptions(call)
-    const revoke = (): Promise<void> => parts.trust.service.revoke(engineOf(call, parts), number ?? name, options)
-    return name === undefined ? revoke() : parts.auth.shutOut(name, options, revoke, call.caller)
+    return parts.trust.service.revoke(engineOf(call, parts), number ?? name, lastingOptions(call))
   },
   async 'trust.devices'(call, parts) {
     const { name } = paramsOf(call, (fields) => ({ name: fields.text('name') }))
@@ -35,7 +34,7 @@ export const trustHandlers: Handlers<typeof trustCalls> = {
     const { required } = paramsOf(call, (fields) => ({ required: fields.isTrue('required') }))
     return parts.trust.service.require(engineOf(call, parts), required, lastingOptions(call))
   },
-}
+})
 
 /** The engine that acts as the caller. */
 function engineOf({ caller, connection }: ControlCall, { auth, trustEngine }: CallParts): Engine {

@@ -29,6 +29,7 @@ import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
+import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
 import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
@@ -83,5 +84,6 @@ export const testedMutants: readonly TestedMutant[] = [
   ...keyChecks,
   ...proofChecks,
   ...clientChecks,
+  ...reservedAndUnsigned,
   ...restoredCredentials,
 ]
