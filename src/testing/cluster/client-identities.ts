@@ -71,10 +71,10 @@ export class LiveIdentity extends Identity {
  * Waits for a member's response. It arrives through the process's scheduler, so a process that was killed meanwhile
  * does not get it.
  */
-function within<T>(life: Life, answer: Promise<T>): Promise<T> {
+export function within<T>(life: Life, answer: Promise<T>, limitMs: number = patienceMs): Promise<T> {
   return new Promise((resolve, reject) => {
     const late = (): void => reject(new NitroError('Unavailable', 'no answer'))
-    const timer = life.scheduler.after(patienceMs, late)
+    const timer = life.scheduler.after(limitMs, late)
     const settle = (end: () => void): void =>
       life.enter('answer', 0, () => {
         timer.cancel()

@@ -4,8 +4,8 @@ import { enter } from '../../../../client/index.ts'
 import type { IdentityContent } from '../../../../client/index.ts'
 import { decodeInvite } from '../../../../identity/index.ts'
 import type { Node } from '../../../../node/index.ts'
-import { inTime, pause } from '../../../../waiting/index.ts'
 import type { Ending, EndingKind } from '../../../checkers/access/model.ts'
+import { within } from '../../../cluster/client-identities.ts'
 import type { ClientProcess } from '../../../cluster/client-process.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import { factsOf, simulatedCertificates } from '../../../ports/certificates.ts'
@@ -14,7 +14,6 @@ import { keyOf } from './account.ts'
 import type { Account } from './account.ts'
 
 export const patienceMs = 2_000
-export const noAnswer = (): Error => new NitroError('Timeout', 'no answer', { executed: 'maybe' })
 
 /** The login of all other workloads in a cluster with passwords. */
 export const rootLogin = { user: 'root', password: 'the password of root' } as const
@@ -54,7 +53,9 @@ export class Administrator {
   }
 
   sleep(ms: number): Promise<void> {
-    return pause(this.process.life.scheduler, ms)
+    return new Promise((resolve) => {
+      this.process.life.scheduler.after(ms, resolve)
+    })
   }
 
   /** Adds root with a password and enables authentication. Resolves with whether that was acknowledged. */
@@ -138,7 +139,7 @@ export class Administrator {
     const { cluster, process, random } = this
     const awake = cluster.names.filter((name) => !cluster.isPaused(name))
     const led = awake.flatMap((name) => cluster.node(name) ?? []).filter((node) => node.status().leader !== '')
-    if (led.length === 0) return Promise.reject(noAnswer())
-    return inTime(process.life.scheduler, patienceMs, request(random.pick(led)), undefined, noAnswer)
+    if (led.length === 0) return Promise.reject(new NitroError('Unavailable', 'no member knows a leader'))
+    return within(process.life, request(random.pick(led)), patienceMs)
   }
 }

@@ -3,12 +3,11 @@ import { isNitroError } from '../../../../../base/index.ts'
 import type { Watch } from '../../../../api/index.ts'
 import { connect, encryptionByName } from '../../../../client/index.ts'
 import type { ConnectOptions } from '../../../../client/index.ts'
-import { inTime } from '../../../../waiting/index.ts'
 import { EndedAccess } from '../../../checkers/access/ended-access.ts'
 import type { Asker } from '../../../checkers/access/ended-access.ts'
 import { forbiddenBy } from '../../../checkers/access/model.ts'
 import type { CredentialKind } from '../../../checkers/access/model.ts'
-import { identityOf } from '../../../cluster/client-identities.ts'
+import { identityOf, within } from '../../../cluster/client-identities.ts'
 import type { ClientProcess } from '../../../cluster/client-process.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import { addressOf } from '../../../cluster/member.ts'
@@ -16,7 +15,7 @@ import { simulatedCertificates } from '../../../ports/certificates.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
 import { credentialsOf, keyOf } from './account.ts'
 import type { Account } from './account.ts'
-import { noAnswer, patienceMs } from './administrator.ts'
+import { patienceMs } from './administrator.ts'
 import { callRequests, keyRequests } from './requests.ts'
 import type { AccessRequest, CallingClient } from './requests.ts'
 
@@ -84,7 +83,7 @@ export class Holders {
     await this.attempt(holder, { name: 'watch', need: 'key' }, () => {
       const watch = holder.client.store.watch({ key: keyOf(holder.account) })
       void this.follow(holder, watch)
-      return inTime(this.process.life.scheduler, patienceMs, watch.opened, undefined, noAnswer)
+      return within(this.process.life, watch.opened, patienceMs)
     })
   }
 
