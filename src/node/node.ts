@@ -310,7 +310,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         secrets,
         tokenTtlMs,
         crypto: ports.crypto,
-        signatures: nodeSignatures,
+        signatures: ports.signatures ?? nodeSignatures,
         needsAuthority: options.consensus === 'bft',
         trustOf: (certificate) => (ports.certificates ?? nodeCertificates).trustOf(certificate),
         secret: () => this.nodeTrust.authority.secret(),

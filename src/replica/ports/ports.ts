@@ -70,7 +70,7 @@ export interface ReplicaPorts {
   readonly secrets?: Secrets | undefined
   /** Members' keys. Default: the platform's. */
   readonly keys?: Keys | undefined
-  /** Verifies the frames that users sign. Default: the platform's. */
+  /** Verifies the frames that users sign, and signs and verifies login tokens. Default: the platform's. */
   readonly signatures?: Signatures | undefined
   /** Issues and parses certificates. Default: the platform's. */
   readonly certificates?: Certificates | undefined

@@ -3,13 +3,13 @@
  * and decides whether a node that ends by itself had a valid reason.
  */
 import { isNitroError, messageOf, silentMetrics } from '../../../base/index.ts'
-import type { Files, Logger } from '../../../base/index.ts'
+import type { Files, Logger, Signatures } from '../../../base/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
 import type { Node } from '../../node/index.ts'
 import type { ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
-import { nodeCrypto } from '../../storage/index.ts'
+import { nodeCrypto, nodeSignatures } from '../../storage/index.ts'
 import type { SentFrame } from '../checkers/trust/frames.ts'
 import type { OlderRelease } from './cluster-options.ts'
 import type { DrawPorts } from '../ports/draw-ports.ts'
@@ -216,7 +216,7 @@ export class Member {
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
         keys: consensus === 'bft' ? (byzantine?.keys ?? { ...keys, ...simulatedSignatures }) : keys,
-        ...(consensus === 'bft' && open === openNode ? { signatures: simulatedUserSignatures } : {}),
+        ...(open === openNode ? { signatures: this.signatures } : {}),
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(world.nameServer.resolving(network.transport(name), life), life, log, {
@@ -246,6 +246,12 @@ export class Member {
         if (number === this.lives && this.running) this.endedBy(`could not be opened: ${codeOf(error)}`)
       },
     )
+  }
+
+  /** Members of older releases accept only tokens with real signatures. */
+  private get signatures(): Signatures {
+    if (this.world.older === undefined) return simulatedUserSignatures
+    return { ...simulatedUserSignatures, pair: (secret) => nodeSignatures.pair(secret) }
   }
 
   /** Reports the frames sent on inbound links to the checkers. Unencrypted clusters need no such reports. */

@@ -23,9 +23,16 @@ export const simulatedSignatures: Pick<Keys, 'pair' | 'verify'> = {
 
 export const simulatedKeys: Keys = { ...nodeKeys, ...simulatedSignatures }
 
-/** Verifies users' frames. Real signatures count too, so that a test may use any signer. */
+/**
+ * Signs login tokens, whose real signatures would differ from run to run, and verifies them and users' frames. Real
+ * signatures count too, so that a test may use any signer.
+ */
 export const simulatedUserSignatures: Signatures = {
   ...nodeSignatures,
+  pair(secret) {
+    const { publicKey } = nodeSignatures.pair(secret)
+    return { publicKey, sign: (message) => signatureOf(publicKey, message) }
+  },
   verify: (publicKey, message, signature) =>
     simulatedSignatures.verify(publicKey, message, signature) || nodeSignatures.verify(publicKey, message, signature),
 }
