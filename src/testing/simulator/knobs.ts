@@ -26,6 +26,7 @@ import type {
 import { grayFaultKinds, lastingFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type { DiskTiming } from '../disk/disk.ts'
+import type { AccessKnobs } from './workloads/access/knobs.ts'
 import { knobsOfDraws } from './workloads/draws/knobs.ts'
 import type { DrawKnobs } from './workloads/draws/knobs.ts'
 import type { FoldSizes } from '../ports/folding.ts'
@@ -37,7 +38,7 @@ import type { SeededRandom } from '../runtime/random.ts'
 export type DamageRule = 'none' | 'minority' | 'any'
 
 /** A run's knobs. Times are in virtual milliseconds. */
-export interface Knobs extends DrawKnobs, ModuleKnobs {
+export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly nodes: number
   /** The consensus protocol. */
   readonly consensus: 'raft' | 'bft'
@@ -231,6 +232,8 @@ export function pickKnobs(random: SeededRandom): Knobs {
     ...pickRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
     ...knobsOfModules(random.split('modules')),
+    access: false,
+    accessEveryMs: random.split('access').between(10_000, 16_000),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),
@@ -313,6 +316,7 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
     operations: 60,
     syncMs: 6_000,
     callMs: 5_000,
+    accessEveryMs: 6_000,
     // With grants of one second, consumers would never get their share of the partitions: a lost grant lingers for
     // another second and a half.
     consumerTtlMs: 3_000,
