@@ -103,7 +103,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   NoPasswordUser: 'the owner can set the first password: "nitrostate user passwd NAME --data-dir DIR"',
   AuthNotEnabled: 'leave --user out, or enable authentication with "nitrostate auth enable"',
   InvalidAuthToken: 'give another token to "nitrostate login --with-token"',
-  AuthOldRevision: 'the password has changed, or the identity was revoked: log in again; see "nitrostate login --help"',
+  AuthOldRevision:
+    'the password has changed, or the identity was revoked: give a new password in NITROSTATE_PASSWORD, or see "nitrostate login --help"',
 
   InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
   CertificateInvalid: anotherIdentity,

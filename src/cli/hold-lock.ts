@@ -103,5 +103,11 @@ async function holdUntilInterrupted(
 }
 
 function lockLostError(name: string, hold: Hold): NitroError {
-  return new NitroError('LockLost', `${name} was lost`, { details: { token: hold.token }, cause: hold.signal.reason })
+  let cause: unknown = hold.signal.reason
+  while (isNitroError(cause) && isNitroError(cause.cause)) cause = cause.cause
+  const why = isNitroError(cause) && cause.code !== 'LockLost' ? `: ${cause.message}` : ''
+  return new NitroError('LockLost', `${name} was lost${why}`, {
+    details: { token: hold.token },
+    cause: hold.signal.reason,
+  })
 }

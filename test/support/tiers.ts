@@ -6,7 +6,7 @@ export const slow = [
   'test/access/matrix.test.ts',
   'test/cli/{bft-status,call,draws,help,locks,manifest,moved}.test.ts',
   'test/cli/{password,program,proposals,revert,revert-copy,revert-model,run}.test.ts',
-  'test/cli/voice.test.ts',
+  'test/cli/{trust-revoke,voice}.test.ts',
   'test/client/{cut-off,reliability,store}.test.ts',
   'test/client/shared/{faults,rights}.test.ts',
   'test/consensus/schedule.test.ts',

@@ -255,7 +255,8 @@ function startNote(
       : ''
   const more = etcd
     ? etcdNote(etcd)
-    : 'Add --tls on and --services if the old servers had them. If they had --programs or --backup-dir, add those too.'
+    : 'Once it runs, repeat the revocations and changes of passwords that came after the backup.\n' +
+      'Add --tls on and --services if the old servers had them. If they had --programs or --backup-dir, add those too.'
   return `${together}${more} Now start the node:\n  ${invocation} ${line}`
 }
 

@@ -4,6 +4,7 @@
  */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
 import { makeOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
 import { declareCommand } from '../command-effect.ts'
@@ -15,6 +16,9 @@ import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared
 import { proposalCommand } from './trust-proposal.ts'
 import { renewCommand, rotateCommand } from './trust-rotate.ts'
 import { verifyCommand } from './trust-verify.ts'
+
+/** How long a revocation may be delayed for the sake of a warning. */
+const caveatMs = 2_000
 
 const examples = `
 Examples:
@@ -139,12 +143,31 @@ function revokeCommand(context: CliContext): Command {
     .argument('<who>', 'name of a user or service, or number of an invite')
     .option('--device <id>', 'only this device of the user, as "trust devices" lists it')
     .action((who: string, { device }: { readonly device?: string }, command: Command) =>
-      withClient(context, command, async ({ trust }, { output, timeoutMs }) => {
+      withClient(context, command, async (client, { output, timeoutMs }) => {
+        const { trust } = client
+        // Callers who revoke themselves could not ask afterwards. The revocation reports any error itself.
+        const caveat = await caveatOf(client, who, device).catch(() => undefined)
         if (device === undefined) await trust.revoke(/^\d+$/.test(who) ? Number(who) : who, { timeoutMs })
         else await trust.revokeDevice(who, device, { timeoutMs })
         await printRecord(context, output ?? 'table', { revoked: who, ...(device && { device }) }, 'revoked')
+        if (caveat !== undefined) await note(context, `warning: ${caveat}`)
       }),
     )
+}
+
+/** Says how a user may still get in after a successful revocation. */
+async function caveatOf(
+  { auth, trust }: Pick<Client, 'auth' | 'trust'>,
+  user: string,
+  device: string | undefined,
+): Promise<string | undefined> {
+  const options = { timeoutMs: caveatMs }
+  if (device === undefined) {
+    const { noPassword } = await auth.userGet(user, options)
+    return noPassword ? undefined : `the user's password stays valid; "nitrostate user passwd" changes it`
+  }
+  if ((await trust.devices(user, options)).some(({ id }) => id === device.toLowerCase())) return undefined
+  return 'the restored backup does not know this device, so its id could not be checked; without --device, all devices are revoked'
 }
 
 function requireCommand(context: CliContext, word: string, isRequired: boolean, description: string): Command {

@@ -136,7 +136,7 @@ export class AdminService {
     if (address === '') throw noLeader()
     if (params['forwarded'] === true) throw new NitroError('NotLeader', `${this.replica.options.name} does not lead`)
     const { ports, startId } = this.replica
-    const passed = { ...params, token: this.options.memberToken(), forUser, forwarded: true }
+    const passed = { ...params, token: this.options.memberToken(), forUser, byMember: group.selfId, forwarded: true }
     const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.checkCallee(other)
     const answer = callOnce({ ports, startId, address, timeoutMs: changeTimeoutMs, verify }, method, passed)
     this.pendingForwards.add(answer)

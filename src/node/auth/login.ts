@@ -32,6 +32,8 @@ export class ConnectionLogin {
    */
   private tokenPrincipal: Principal | undefined
   private token: TokenCredential | undefined
+  private isOwner = false
+  /** Outlasts a later login, because the owner's watches do. */
   private owner: OwnerCredential | undefined
   private certificate: Credential | undefined
   /** The token of the last attempt to log in, and the last one that was issued on this connection. */
@@ -67,13 +69,10 @@ export class ConnectionLogin {
     this.session = session
   }
 
-  private get isOwner(): boolean {
-    return this.owner !== undefined
-  }
-
   /** Whether the client has proved that it owns this member, or another one; undefined if neither. */
   get owns(): 'this member' | 'another member' | undefined {
-    return this.owner && (this.owner.isOwn ? 'this member' : 'another member')
+    if (!this.isOwner) return undefined
+    return this.owner?.isOwn === true ? 'this member' : 'another member'
   }
 
   /** Why the connection must be closed: no new login on it could replace the credential that has ended. */
@@ -310,7 +309,7 @@ export class ConnectionLogin {
     this.isProven = shown !== undefined && shown === this.issuedToken
     this.renews = params['renews'] === true
     this.named = named
-    this.owner = undefined
+    this.isOwner = false
     // A client with a certificate may have been refused by a node that is ahead of this one.
     if (typeof token !== 'string' && revision > 0) await this.auth.reach(revision)
     const { principal } = this
@@ -346,6 +345,7 @@ export class ConnectionLogin {
     if (!this.auth.isOwner(member, { challenge, binding: security?.binding }, signature)) {
       throw notOwner(this.auth.whyNotOwner(member))
     }
+    this.isOwner = true
     this.owner = this.auth.credentials.owner(member)
     return { token: this.auth.ownerToken() }
   }

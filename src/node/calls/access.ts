@@ -5,12 +5,15 @@
  * so that a refusal needs no majority. Unless the row leaves it at that, the member that carries the call out asks again
  * after a read barrier.
  */
-import { Fields, NitroError } from '../../../base/index.ts'
+import { Fields, NitroError, isNitroError } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
+import { memberById } from '../../replica/index.ts'
 import type { CallRow, CallValue } from '../../wire/index.ts'
 import { readOnly } from '../auth/proxied-pages.ts'
 import type { ProxiedPage } from '../auth/proxied-pages.ts'
 import type { CallParts, ControlCall } from './call.ts'
+
+const leaderBarrierMs = 5_000
 
 /** All methods throw `UserEmpty`, `InvalidAuthToken`, `AuthOldRevision`, `PermissionDenied`, and the errors of certificates. */
 export class CallAccess {
@@ -50,7 +53,10 @@ export class CallAccess {
     const { auth } = this.parts
     // The leader cannot check an owner, and one of an older release takes this member's word for any caller.
     const isLastCheck = isLeader || this.call.caller === 'owner' || (auth.enabled && !auth.hasAccessFlag)
-    if (isLastCheck) await this.catchUp()
+    // In a cluster that is open to all, leadership can be taken from a member whose disk hangs, and which passes no barrier.
+    const isUrgent = this.call.method === 'transferLeadership' && !auth.enabled
+    if (isLastCheck && !isUrgent) await this.catchUpWithLeader()
+    this.checkSender()
     const caller = this.decide()
     return caller === 'owner' ? undefined : { ...caller }
   }
@@ -64,6 +70,24 @@ export class CallAccess {
       if (ended !== undefined) throw ended
       if (caller !== 'owner') this.parts.auth.require(this.row.privilege, caller)
     }
+  }
+
+  /** Gives up early enough for the caller to learn that nothing was done. */
+  private async catchUpWithLeader(): Promise<void> {
+    const { signal, timeoutMs = Infinity } = this.call.options
+    try {
+      await this.parts.auth.catchUp({ signal, timeoutMs: Math.min(Math.ceil(timeoutMs / 2), leaderBarrierMs) })
+    } catch (error) {
+      if (!isNitroError(error, 'Timeout')) throw error
+      throw new NitroError('NotLeader', 'no leader is confirmed: is a majority of members up?')
+    }
+  }
+
+  /** A member that has been removed may forward its owner's calls before it learns of that. */
+  private checkSender(): void {
+    const { byMember } = this.call.params
+    if (typeof byMember !== 'number' || memberById(this.parts.admin.group.configuration, byMember) !== undefined) return
+    throw new NitroError('Unavailable', 'the member that was asked has been removed: ask another one')
   }
 
   private catchUp(): Promise<void> {

@@ -294,7 +294,12 @@ export class TrustService {
       auth.users.has(latin1(utf8(what))) ||
       trust.holders.has(`user/${what}`) ||
       [...trust.invites.values()].some(({ kind, name }) => kind !== 'member' && name === what)
-    if (!isKnown) throw new NitroError('NotFound', `there is no user or service "${what}"`)
+    if (isKnown) return
+    const advice =
+      auth.restore === undefined
+        ? ''
+        : '; if it is newer than the restored backup, add the user and revoke it before it gets a role'
+    throw new NitroError('NotFound', `there is no user or service "${what}"${advice}`)
   }
 
   /** Removed members must not get a copy of the new secret, so this node first catches up with the log. */

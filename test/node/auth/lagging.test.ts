@@ -121,6 +121,26 @@ test('the leader checks the user for whom a member forwards a call', async () =>
   expect(await forward()).toBe('AuthOldRevision')
 })
 
+test('the leader refuses the calls of a member that has not heard of its own removal', async () => {
+  await using three = await cluster()
+  const { leader, follower, nodes } = three
+  const removed = nodes.find((node) => node.status().name === follower)
+  const third = nodes.find((node) => node !== leader && node !== removed).status().name
+  three.cut()
+  await leader.admin.removeMember(follower)
+  three.heal()
+  expect(await codeOf(removed.admin.removeMember(third))).toBe('Unavailable')
+  expect(await leader.admin.members()).toHaveLength(2)
+})
+
+test('a leader that has just lost its majority names that as the cause of a failed call', async () => {
+  await using three = await cluster()
+  const { name } = three.leader.status()
+  const client = await three.open({}, name)
+  three.cut(name)
+  await expect(client.admin.removeMember(three.follower)).rejects.toThrow('is a majority of members up?')
+})
+
 test('without a majority, a client with a password goes on when its token expires, and one with a token does not', async () => {
   await using three = await cluster()
   const { world, leader, follower } = three

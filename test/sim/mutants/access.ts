@@ -60,8 +60,8 @@ export const access: readonly Mutant[] = [
     patches: [
       {
         file: 'src/node/admin/admin-service.ts',
-        find: 'forUser, forwarded: true }',
-        replace: 'forwarded: true }',
+        find: 'forUser, byMember',
+        replace: 'byMember',
       },
     ],
     breaks,
