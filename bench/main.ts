@@ -18,6 +18,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['cluster', heapFlags],
   ['receipts', heapFlags],
   ['locks', []],
+  ['redis', []],
   ['etcd', heapFlags],
   ['builds', []],
   ['million', []],
