@@ -1,0 +1,148 @@
+/** The Express application. Any replica can answer any request, because all that it remembers is in the store. */
+import { promisify } from 'node:util'
+import express from 'express'
+import type { Express, NextFunction, Request, Response, Router } from 'express'
+import { rateLimit } from 'express-rate-limit'
+import session from 'express-session'
+import { isNitroError } from 'nitrostate'
+import type { Node, Store } from 'nitrostate'
+import { rateLimitStore, sessionStore } from 'nitrostate/stores'
+import type { Logger } from 'pino'
+import { authenticate, signUp } from './accounts.ts'
+import type { User } from './accounts.ts'
+import { cataloguePage, loginPage, messagePage, ordersPage, reportsPage } from './pages.ts'
+import { reportsOf } from './report.ts'
+import { settings } from './settings.ts'
+import { addFirstProducts, ordersOf, productsOf } from './stock.ts'
+import type { Line, Product, checkout } from './stock.ts'
+
+declare module 'express-session' {
+  interface SessionData {
+    user: User
+    basket: readonly Line[]
+  }
+}
+
+type ShopNode = Node<readonly [typeof checkout]>
+
+export async function createApp(node: ShopNode, log: Logger): Promise<Express> {
+  const { store } = node
+  await addFirstProducts(store)
+  // This cache follows every change, so nothing has to invalidate it.
+  const catalogue = await productsOf(store).mirror()
+
+  const app = express().set('trust proxy', settings.proxies)
+  app.get('/readyz', (_request, response) => response.sendStatus(node.status().ready ? 200 : 503))
+  app.get('/page.css', (_request, response) => response.sendFile('page.css', { root: import.meta.dirname }))
+  app.use(
+    rateLimit({
+      store: rateLimitStore(store),
+      limit: 100,
+      windowMs: 60_000,
+      message: messagePage('Too many requests', 'Please come back in a minute.'),
+    }),
+    session({
+      store: sessionStore(store, { base: session.Store }),
+      secret: settings.cookieSecret,
+      rolling: true,
+      resave: false,
+      saveUninitialized: false,
+      cookie: { maxAge: settings.sessionMs, sameSite: 'lax', secure: 'auto' },
+    }),
+    express.urlencoded(),
+    accountRoutes(store),
+    shopRoutes(node, catalogue),
+  )
+  app.use((error: Error & { status?: number }, _request: Request, response: Response, _next: NextFunction) => {
+    const { status = 500 } = error
+    if (status >= 500) log.error(error)
+    const advice = status >= 500 ? 'Please try again.' : error.message
+    if (!response.headersSent) response.status(status).send(messagePage('That did not work', advice))
+  })
+  return app
+}
+
+function accountRoutes(store: Store): Router {
+  const routes = express.Router()
+  const [email, password] = [/^[^\s@]{1,64}@[^\s@]{1,255}$/, /^.{8,200}$/]
+
+  routes.get('/login', (_request, response) => response.send(loginPage()))
+  routes.post('/signup', async (request, response) => {
+    const name = field(request, 'name', /^.{1,80}$/)
+    const user = await signUp(store, field(request, 'email', email), name, field(request, 'password', password))
+    if (user === undefined) response.status(409).send(loginPage('This e-mail address already has an account.'))
+    else await logIn(request, response, user)
+  })
+  routes.post('/login', async (request, response) => {
+    const user = await authenticate(store, field(request, 'email', email), field(request, 'password', password))
+    if (user === undefined) response.status(403).send(loginPage('The e-mail address or the password is wrong.'))
+    else await logIn(request, response, user)
+  })
+  routes.post('/logout', async (request, response) => {
+    await promisify(request.session.destroy).call(request.session)
+    response.clearCookie('connect.sid').redirect(303, '/')
+  })
+  return routes
+}
+
+function shopRoutes({ store, programs }: ShopNode, catalogue: ReadonlyMap<string, Product>): Router {
+  const routes = express.Router()
+
+  routes.get('/', (request, response) => response.send(cataloguePage(request.session, catalogue)))
+  routes.get('/reports', async (request, response) => {
+    response.send(reportsPage(request.session, await valuesOf(reportsOf(store).list())))
+  })
+  routes.post('/basket', async (request, response) => {
+    const { user, basket = [] } = request.session
+    if (user === undefined) return response.redirect(303, '/login')
+    const product = field(request, 'product', /^.+$/)
+    const quantity = Number(field(request, 'quantity', /^\d{1,2}$/))
+    const lines = [...basket.filter((line) => line.product !== product), { product, quantity }]
+    request.session.basket = lines.filter((line) => line.quantity > 0 && catalogue.has(line.product))
+    await saveAndRedirect(request, response, '/')
+  })
+  routes.get('/orders', async (request, response) => {
+    const { user } = request.session
+    if (user === undefined) return response.redirect(303, '/login')
+    response.send(ordersPage(request.session, catalogue, await valuesOf(ordersOf(store, user.id).list())))
+  })
+  routes.post('/orders', async (request, response) => {
+    const { user, basket: lines = [] } = request.session
+    if (user === undefined) return response.redirect(303, '/login')
+    // The form brings the order's id, so sending it twice buys once.
+    const id = field(request, 'id', /^[\da-f-]{36}$/)
+    try {
+      if (lines.length > 0) await programs.checkout.place({ user: user.id, id, lines })
+      request.session.basket = []
+      await saveAndRedirect(request, response, '/orders')
+    } catch (error) {
+      if (!isNitroError(error, 'ProgramError') || error.details['code'] !== 'SoldOut') throw error
+      response.status(409).send(cataloguePage(request.session, catalogue, 'We do not have that many in stock.'))
+    }
+  })
+  return routes
+}
+
+async function logIn(request: Request, response: Response, user: User): Promise<void> {
+  await promisify(request.session.regenerate).call(request.session)
+  request.session.user = user
+  await saveAndRedirect(request, response, '/')
+}
+
+/** By itself, express-session saves after it has sent the headers, when a browser already follows the redirect. */
+async function saveAndRedirect(request: Request, response: Response, path: string): Promise<void> {
+  await promisify(request.session.save).call(request.session)
+  response.redirect(303, path)
+}
+
+function field(request: Request, name: string, pattern: RegExp): string {
+  const value: unknown = request.body?.[name]
+  if (typeof value === 'string' && pattern.test(value)) return value
+  throw Object.assign(new Error(`The field "${name}" is missing or invalid.`), { status: 400 })
+}
+
+async function valuesOf<T>(entries: AsyncIterable<{ readonly value: T }>): Promise<T[]> {
+  const values: T[] = []
+  for await (const { value } of entries) values.push(value)
+  return values
+}

@@ -1,0 +1,45 @@
+/** One replica of the shop: it opens its node, serves once that is ready, and hands its work over when it is stopped. */
+import { createServer } from 'node:http'
+import { isNitroError, openNode } from 'nitrostate'
+import type { OnceJob } from 'nitrostate'
+import { pino } from 'pino'
+import { createApp } from './app.ts'
+import { scheduleReport } from './report.ts'
+import { settings } from './settings.ts'
+import { checkout } from './stock.ts'
+
+const { discover, joinSecret, peerListen, dataDir } = settings
+const log = pino(process.stderr)
+const logger = log.child({}, { level: 'warn' })
+const node = await openNode({ discover, joinSecret, listen: peerListen, dataDir, programs: [checkout], logger })
+const server = createServer()
+let report: OnceJob | undefined
+
+// A node that has failed heals at its next start, so the process ends with it.
+void node.stopped.then((reason) => {
+  if (reason !== undefined) log.fatal(reason)
+  process.exit(reason === undefined ? 0 : 1)
+})
+
+/** Requests and a report that is under way finish first. Then the node hands over its vote. */
+async function stop(): Promise<void> {
+  await Promise.all([new Promise((resolve) => server.close(resolve)), report?.stop()])
+  await node.close()
+}
+let stopping: Promise<void> | undefined
+for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => void (stopping ??= stop()))
+// A connection that stayed open after its last answer would delay the stop.
+server.on('request', (_request, response) => {
+  response.once('close', () => {
+    if (!server.listening) server.closeIdleConnections()
+  })
+})
+
+try {
+  await node.ready()
+  report = scheduleReport(node, log)
+  server.on('request', await createApp(node, log))
+  if (stopping === undefined) server.listen(settings.port, settings.host)
+} catch (error) {
+  if (!isNitroError(error, 'Closed')) throw error
+}

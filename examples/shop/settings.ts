@@ -1,0 +1,20 @@
+/** The settings of a replica, from its environment. README.md explains them. */
+function setting(name: string, fallback?: string): string {
+  const value = process.env[name] ?? fallback
+  if (!value) throw new Error(`set ${name}`)
+  return value
+}
+
+export const settings = {
+  discover: setting('DISCOVER'),
+  joinSecret: setting('JOIN_SECRET').split(','),
+  peerListen: process.env['PEER_LISTEN'],
+  dataDir: setting('DATA_DIR', 'data/shop'),
+  host: setting('HOST', '127.0.0.1'),
+  port: Number(setting('PORT', '3000')),
+  proxies: Number(setting('PROXIES', '0')),
+  cookieSecret: setting('COOKIE_SECRET'),
+  sessionMs: Number(setting('SESSION_MS', '1800000')),
+  passwordCost: Number(setting('PASSWORD_COST', '131072')),
+  reportCron: setting('REPORT_CRON', '0 3 * * *'),
+}

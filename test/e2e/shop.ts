@@ -1,0 +1,26 @@
+/**
+ * Tests `examples/shop` as real processes: `npm run e2e -- shop [PART...] [--short]`.
+ *
+ *   browser   the README's command, and one user in Debian's `chromium`; `NITROSTATE_PICTURES` names a folder for screenshots
+ *   load      200,000 requests of 2,000 users, through three rolling deploys and two killed leaders
+ *   report    the report runs once for each due time, through 20 rolling deploys
+ *
+ * With `--short`, the load is 5,000 requests of 100 users with one deploy and one killed leader, and the report gets two deploys.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { chosenParts, main } from './harness/index.ts'
+import { browser } from './shop/browser.ts'
+import { load } from './shop/load.ts'
+import { scheduledReport } from './shop/report.ts'
+
+const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport })
+
+await main('shop', async ({ report, directory }) => {
+  process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')
+  for (const [name, run] of chosen) {
+    report.section(name)
+    mkdirSync(join(directory, name))
+    await run(report, join(directory, name), isShort)
+  }
+})
