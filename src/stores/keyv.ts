@@ -1,0 +1,126 @@
+/** The storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. */
+import { NitroError, systemClock } from '../../base/index.ts'
+import type { Store } from '../api/index.ts'
+import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
+import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
+
+/** What Keyv calls. Times to live are in milliseconds. */
+export interface KeyvStore {
+  readonly opts: object
+  namespace?: string | undefined
+  on(event: string, listener: unknown): KeyvStore
+  get<Value>(key: string): Promise<Value | undefined>
+  getMany<Value>(keys: string[]): Promise<(Value | undefined)[]>
+  has(key: string): Promise<boolean>
+  hasMany(keys: string[]): Promise<boolean[]>
+  set(key: string, value: unknown, ttl?: number): Promise<boolean>
+  /** Resolves with a boolean for each entry, which Keyv 5 passes on although it declares no result. */
+  setMany<Result = boolean[]>(entries: { key: string; value: unknown; ttl?: number }[]): Promise<Result>
+  delete(key: string): Promise<boolean>
+  /** Resolves with whether the keys existed: one boolean for Keyv 5, and one for each key for Keyv 6. */
+  deleteMany<Result = boolean>(keys: string[]): Promise<Result>
+  clear(): Promise<void>
+  iterator(): AsyncGenerator<[string, string], void>
+}
+
+/** Returns a storage adapter for one instance of Keyv 5 or 6. The default prefix is `cache/`. Throws `InvalidArgument`. */
+export function keyvStore(store: Store, options: PrefixOptions = {}): KeyvStore {
+  checkStore(store, 'keyvStore')
+  prefixRules.check(options, 'keyvStore')
+  return new NitroKeyvStore(new KeySpace(store, options.prefix ?? 'cache/'))
+}
+
+/** Keyv 6 leaves namespaces to an adapter only if it has all of these methods. */
+class NitroKeyvStore implements KeyvStore {
+  /** Keyv 5 offers `iterator` only for the dialects that it knows. */
+  readonly opts = { dialect: 'etcd' }
+  readonly #root: KeySpace
+  #space: KeySpace
+  #namespace: string | undefined
+  #instances = 0
+  #isKeyv6 = false
+
+  constructor(root: KeySpace) {
+    this.#root = root
+    this.#space = root.within('')
+  }
+
+  /** Only Keyv 6 reads this, and nothing else tells the versions apart. */
+  get capabilities(): undefined {
+    this.#isKeyv6 = true
+    return undefined
+  }
+
+  get namespace(): string | undefined {
+    return this.#namespace
+  }
+
+  set namespace(namespace: string | undefined) {
+    if (this.#instances > 1 && namespace !== this.#namespace)
+      throw new NitroError('InvalidArgument', 'another Keyv uses this store; call keyvStore once for each namespace')
+    this.#namespace = namespace
+    this.#space = this.#root.within(namespace ?? '')
+  }
+
+  /** Each Keyv subscribes once, before it sets its namespace. There are no events, since a call that fails rejects. */
+  on(): this {
+    this.#instances++
+    return this
+  }
+
+  async get<Value>(key: string): Promise<Value | undefined> {
+    return unexpired<Value>(await this.#space.store.get(this.#space.key(key)))?.value
+  }
+
+  async has(key: string): Promise<boolean> {
+    return (await this.get(key)) !== undefined
+  }
+
+  async set(name: string, value: unknown, ttl?: number): Promise<boolean> {
+    if (typeof value !== 'string')
+      throw new NitroError('InvalidArgument', 'keyvStore keeps text, so leave the serialization of Keyv on')
+    const text = JSON.stringify({ name, expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined, value })
+    await this.#space.store.put(this.#space.key(name), text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
+    return true
+  }
+
+  async delete(key: string): Promise<boolean> {
+    const { previous } = await this.#space.store.delete(this.#space.key(key), { prev: true })
+    return unexpired(previous?.[0]) !== undefined
+  }
+
+  async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
+    return inBatches(keys, (key) => this.get<Value>(key))
+  }
+
+  async hasMany(keys: string[]): Promise<boolean[]> {
+    return inBatches(keys, (key) => this.has(key))
+  }
+
+  async setMany<Result>(entries: { key: string; value: unknown; ttl?: number }[]): Promise<Result> {
+    return (await inBatches(entries, ({ key, value, ttl }) => this.set(key, value, ttl))) as Result
+  }
+
+  async deleteMany<Result>(keys: string[]): Promise<Result> {
+    const existed = await inBatches(keys, (key) => this.delete(key))
+    return (this.#isKeyv6 ? existed : existed.every(Boolean)) as Result
+  }
+
+  async clear(): Promise<void> {
+    await this.#space.clear()
+  }
+
+  iterator(): AsyncGenerator<[string, string], void> {
+    return allUnexpired(this.#space)
+  }
+}
+
+const batchSize = 100
+
+/** Bounds the requests in flight, so that a long list does not overload the member. */
+async function inBatches<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = []
+  for (let at = 0; at < items.length; at += batchSize)
+    results.push(...(await Promise.all(items.slice(at, at + batchSize).map(call))))
+  return results
+}

@@ -1,0 +1,59 @@
+/** The store for express-rate-limit. */
+import { NitroError, systemClock } from '../../base/index.ts'
+import type { Store } from '../api/index.ts'
+import { Counters } from './counters.ts'
+import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
+
+/** The hits of one caller in the current window, and when that window ends. */
+export interface RateLimitHits {
+  totalHits: number
+  resetTime: Date
+}
+
+/** What express-rate-limit calls. */
+export interface RateLimitStore {
+  readonly prefix: string
+  init(options: { readonly windowMs: number; readonly limit?: unknown }): void
+  get(key: string): Promise<RateLimitHits | undefined>
+  increment(key: string): Promise<RateLimitHits>
+  decrement(key: string): Promise<void>
+  resetKey(key: string): Promise<void>
+  resetAll(): Promise<void>
+}
+
+/**
+ * Returns a store for one limiter of express-rate-limit. Limiters count together if they have the same prefix, window and limit. The
+ * default prefix is `rate-limits/`. Throws `InvalidArgument`.
+ */
+export function rateLimitStore(store: Store, options: PrefixOptions = {}): RateLimitStore {
+  checkStore(store, 'rateLimitStore')
+  prefixRules.check(options, 'rateLimitStore')
+  const root = new KeySpace(store, options.prefix ?? 'rate-limits/')
+  let initialized: Counters | undefined
+  const counters = (): Counters => {
+    if (initialized !== undefined) return initialized
+    throw new NitroError('InvalidArgument', 'the store has no window; pass it to rateLimit({ windowMs, store })')
+  }
+  const add = async (key: string, by: number): Promise<RateLimitHits> => {
+    // The limiter takes no hit back after `resetTime`, so that time must not lie in the next window.
+    const beforeMs = systemClock.wallMs()
+    const { hits, remainingMs } = await counters().add(key, by)
+    return { totalHits: Math.max(hits, by), resetTime: new Date(beforeMs + remainingMs) }
+  }
+  return {
+    get prefix() {
+      return (initialized?.space ?? root).prefix
+    },
+    init({ windowMs, limit }) {
+      const space = root.within(`${typeof limit === 'number' ? limit : 'some'}-in-${windowMs}`)
+      if (initialized !== undefined && initialized.space.prefix !== space.prefix)
+        throw new NitroError('InvalidArgument', 'another limiter uses this store; call rateLimitStore once for each')
+      initialized = new Counters(space, windowMs)
+    },
+    get: async (key) => ((await counters().hasHits(key)) ? add(key, 0) : undefined),
+    increment: (key) => add(key, 1),
+    decrement: async (key) => counters().takeBack(key),
+    resetKey: async (key) => counters().reset(key),
+    resetAll: async () => counters().space.clear(),
+  }
+}

@@ -1,0 +1,118 @@
+/** Reads and writes sessions so that a request which is still running cannot undo a logout. */
+import { systemClock } from '../../base/index.ts'
+import type { Condition } from '../api/index.ts'
+import { key, put } from '../store/index.ts'
+import { leaseMs, unexpired } from './expiry.ts'
+import type { KeySpace } from './key-space.ts'
+
+/** The fields of a session that the frameworks manage. */
+interface Session {
+  readonly cookie?: { readonly expires?: Date | string | false | null; readonly originalMaxAge?: number | null }
+  readonly __fastifySessionMetadata?: { readonly generation: string }
+}
+
+/** The version of a session that a request has read or written. */
+interface Seen {
+  readonly id: string
+  readonly revision: number
+  readonly expiresAtMs: number
+  readonly maxAgeMs: number
+}
+
+/** The value that replaces a destroyed session, and for how long. */
+const destroyed = ''
+const destroyedMs = 300_000
+const longestSkippedTouchMs = 60_000
+
+export class SessionRecords {
+  readonly #space: KeySpace
+  readonly #ttlMs: number
+  readonly #seen = new WeakMap<object, Seen>()
+
+  constructor(space: KeySpace, ttlMs: number) {
+    this.#space = space
+    this.#ttlMs = ttlMs
+  }
+
+  async get(id: string): Promise<object | null> {
+    const entry = await this.#space.store.get(this.#space.key(id))
+    const stored = unexpired<Session>(entry)
+    if (entry === undefined || stored === undefined) return null
+    const { value, expiresAtMs = Infinity } = stored
+    this.#seen.set(value, { id, revision: entry.modRevision, expiresAtMs, maxAgeMs: maxAgeOf(value) })
+    return value
+  }
+
+  /** Notes that the framework goes on with a copy of what `get` gave it. */
+  copied(session: object, copy: object): void {
+    const seen = this.#seen.get(session)
+    if (seen !== undefined) this.#seen.set(copy, seen)
+  }
+
+  /** A session that is known to have been stored is only replaced. Any other is written unless it was just destroyed. */
+  async set(id: string, session: Session): Promise<void> {
+    const { value } = key(this.#space.key(id))
+    if (this.#seenAs(id, session)) await this.#write(id, session, 'if', value.ne(destroyed))
+    else await this.#write(id, session, 'unless', value.eq(destroyed))
+  }
+
+  /** The stored text begins with the generation and a comma, so two comparisons check it without a read. */
+  async replace(id: string, generation: string, session: Session): Promise<void> {
+    const { value } = key(this.#space.key(id))
+    const start = JSON.stringify({ generation }).slice(0, -1)
+    if (await this.#write(id, session, 'if', value.gt(`${start},`), value.lt(`${start}-`))) return
+    throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' })
+  }
+
+  /** Writes the request's cookie with the stored content, which may be newer than the request's. */
+  async touch(id: string, session: Session): Promise<void> {
+    const seen = this.#seenAs(id, session)
+    const expiresAtMs = this.#deadline(session)
+    const slackMs = Math.min((expiresAtMs - systemClock.wallMs()) / 10, longestSkippedTouchMs)
+    // express-session computes the age anew from the clock, so it drifts by milliseconds.
+    const onlyRenews = seen !== undefined && Math.abs(maxAgeOf(session) - seen.maxAgeMs) < 100
+    if (onlyRenews && Math.abs(expiresAtMs - seen.expiresAtMs) < slackMs) return
+    for (;;) {
+      const stored = await this.get(id)
+      if (stored === null) return
+      const revision = this.#seenAs(id, stored)?.revision ?? 0
+      // Another request has renewed the session meanwhile, perhaps with another age.
+      if (onlyRenews && revision !== seen.revision) return
+      const touched = { ...stored, ...(session.cookie && { cookie: session.cookie }) }
+      if (await this.#write(id, touched, 'if', key(this.#space.key(id)).mod.eq(revision)))
+        return this.copied(touched, session)
+    }
+  }
+
+  async destroy(id: string): Promise<void> {
+    await this.#space.store.put(this.#space.key(id), destroyed, { ttlMs: destroyedMs })
+  }
+
+  #seenAs(id: string, session: object): Seen | undefined {
+    const seen = this.#seen.get(session)
+    return seen?.id === id ? seen : undefined
+  }
+
+  #deadline({ cookie }: Session): number {
+    const atMs = cookie?.expires ? new Date(cookie.expires).getTime() : NaN
+    return Number.isNaN(atMs) ? systemClock.wallMs() + this.#ttlMs : atMs
+  }
+
+  /** Resolves with whether the session was written. */
+  async #write(id: string, session: Session, when: 'if' | 'unless', ...conditions: Condition[]): Promise<boolean> {
+    const expiresAtMs = this.#deadline(session)
+    const maxAgeMs = maxAgeOf(session)
+    const generation = session['__fastifySessionMetadata']?.generation ?? id
+    const text = JSON.stringify({ generation, name: id, expiresAtMs, value: session })
+    const write = put(this.#space.key(id), text, { ttlMs: leaseMs(expiresAtMs - systemClock.wallMs()) })
+    const txn = this.#space.store.txn().if(...conditions)
+    const { succeeded, revision } = await (when === 'if' ? txn.then(write) : txn.else(write)).commit()
+    if (succeeded !== (when === 'if')) return false
+    this.#seen.set(session, { id, revision, expiresAtMs, maxAgeMs })
+    return true
+  }
+}
+
+function maxAgeOf({ cookie }: Session): number {
+  return cookie?.originalMaxAge ?? 0
+}

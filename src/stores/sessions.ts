@@ -1,0 +1,100 @@
+/** The store for express-session and `@fastify/session`. */
+import { NitroError, OptionRules, warnOnce } from '../../base/index.ts'
+import type { Store } from '../api/index.ts'
+import { allUnexpired } from './expiry.ts'
+import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
+import { SessionRecords } from './session-records.ts'
+
+/** Options of {@link sessionStore}. */
+export interface SessionStoreOptions<Base extends object = object> extends PrefixOptions {
+  /** For express-session: its class `session.Store`. Fastify needs none. */
+  readonly base?: (abstract new () => Base) | undefined
+  /** How long an unused session lasts if its cookie has neither `maxAge` nor `expires`, in milliseconds. Default: one day. */
+  readonly ttlMs?: number | undefined
+}
+
+/** What the frameworks call. The callbacks receive the errors of the store. */
+export interface SessionStore {
+  /** Gives the session, or null if there is none. */
+  get<Session>(id: string, done: (error: unknown, session?: Session | null) => void): void
+  /** Saves a session as JSON. Does nothing if the session has been destroyed. */
+  set(id: string, session: object, done?: (error?: unknown) => void): void
+  /** For Fastify: replaces a session of this generation, or fails with the code `ENOENT`. */
+  compareAndSet(id: string, generation: string, session: object, done?: (error?: unknown) => void): void
+  /** Renews a session that exists, and leaves its content as it is. */
+  touch(id: string, session: object, done?: (error?: unknown) => void): void
+  /** Ends a session. Its id cannot be used for five minutes. */
+  destroy(id: string, done?: (error?: unknown) => void): void
+  /** Gives all sessions by their ids. */
+  all<Session>(done: (error: unknown, sessions?: Record<string, Session>) => void): void
+  /** Counts the sessions by reading them all. */
+  length(done: (error: unknown, length?: number) => void): void
+  /** Ends all sessions. */
+  clear(done?: (error?: unknown) => void): void
+}
+
+interface ExpressStore {
+  createSession(request: unknown, session: object): object
+}
+
+const rules = new OptionRules<SessionStoreOptions>(
+  { base: 'function', prefix: 'string', ttlMs: 'number' },
+  { critical: true, strict: true },
+)
+
+/** Returns a store for express-session or `@fastify/session`. The default prefix is `sessions/`. Throws `InvalidArgument`. */
+export function sessionStore<Base extends object = object>(
+  store: Store,
+  options: SessionStoreOptions<Base> = {},
+): NoInfer<Base> & SessionStore {
+  checkStore(store, 'sessionStore')
+  rules.check(options, 'sessionStore')
+  const ttlMs = options.ttlMs ?? 86_400_000
+  if (ttlMs <= 0) throw new NitroError('InvalidArgument', `ttlMs is ${ttlMs}; it must be above 0`)
+  const space = new KeySpace(store, options.prefix ?? 'sessions/')
+  const records = new SessionRecords(space, ttlMs)
+  const methods: SessionStore = {
+    get: (id, done) => callBack(records.get(id), done),
+    set: (id, session, done) => callBack(records.set(id, session), done),
+    compareAndSet: (id, generation, session, done) => callBack(records.replace(id, generation, session), done),
+    touch: (id, session, done) => callBack(records.touch(id, session), done),
+    destroy: (id, done) => callBack(records.destroy(id), done),
+    all: (done) => callBack(list(space).then(Object.fromEntries), done),
+    length: (done) => callBack(list(space).then(({ length }) => length), done),
+    clear: (done) => callBack(space.clear(), done),
+  }
+  // The first thing that express-session calls is `on`.
+  const instance = options.base ? expressStore(options.base, records) : { on: refuseBase }
+  return Object.assign(instance as Base, methods)
+}
+
+function expressStore(base: abstract new () => object, records: SessionRecords): object {
+  if (!('createSession' in Object(base.prototype))) refuseBase()
+  class NitroSessionStore extends (base as new () => ExpressStore) {
+    override createSession(request: unknown, session: object): object {
+      const copy = super.createSession(request, session)
+      records.copied(session, copy)
+      return copy
+    }
+  }
+  return new NitroSessionStore()
+}
+
+function refuseBase(): never {
+  throw new NitroError('InvalidArgument', 'for express-session, call sessionStore(store, { base: session.Store })')
+}
+
+async function list(space: KeySpace): Promise<[string, unknown][]> {
+  const sessions = []
+  for await (const pair of allUnexpired(space)) sessions.push(pair)
+  return sessions
+}
+
+function callBack<T>(work: Promise<unknown>, done: (error: unknown, result?: T) => void = warnOfFailure): void {
+  work.then((result) => done(null, result as T), done)
+}
+
+function warnOfFailure(error: unknown): void {
+  if (error instanceof Error)
+    warnOnce('sessionStore', () => `a call of the session store failed, and had no callback: ${error.message}`)
+}
