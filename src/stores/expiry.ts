@@ -31,7 +31,7 @@ export function unexpired<T>(entry: Entry | undefined): Expiring<T> | undefined 
 /** Yields names and values. Each page is read at the newest revision, so that compaction cannot end a slow loop. */
 export async function* allUnexpired<T>({ store, prefix }: KeySpace): AsyncGenerator<[string, T], void> {
   const end = `${prefix.slice(0, -1)}>`
-  for (let start = prefix, more = true; more; ) {
+  for (let start = prefix, more = true; more;) {
     const page = await store.range({ start, end })
     for (const entry of page.entries) {
       const stored = unexpired<T>(entry)

@@ -14,7 +14,8 @@ const longestName = 256
 
 /** Throws `InvalidArgument` unless it is given a store. */
 export function checkStore(store: Store | undefined, by: string): void {
-  if (typeof store?.txn !== 'function') throw new NitroError('InvalidArgument', `${by} takes node.store or client.store`)
+  if (typeof store?.txn !== 'function')
+    throw new NitroError('InvalidArgument', `${by} takes node.store or client.store`)
 }
 
 export class KeySpace {

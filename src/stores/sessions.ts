@@ -60,7 +60,11 @@ export function sessionStore<Base extends object = object>(
     touch: (id, session, done) => callBack(records.touch(id, session), done),
     destroy: (id, done) => callBack(records.destroy(id), done),
     all: (done) => callBack(list(space).then(Object.fromEntries), done),
-    length: (done) => callBack(list(space).then(({ length }) => length), done),
+    length: (done) =>
+      callBack(
+        list(space).then(({ length }) => length),
+        done,
+      ),
     clear: (done) => callBack(space.clear(), done),
   }
   // The first thing that express-session calls is `on`.

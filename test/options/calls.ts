@@ -7,6 +7,7 @@ import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
 import { verifyReceipt } from '../../src/proofs/verify-receipt.ts'
+import * as stores from '../../src/stores/index.ts'
 import * as testing from '../../src/testing/index.ts'
 import type { StreamFixture } from '../service/streams/fixture.ts'
 
@@ -41,6 +42,12 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
   const group = ['a/s', 'g']
   const collection = store.collection('c/')
   return {
+    ...methods('', stores, {
+      sessionStore: [store],
+      keyvStore: [store],
+      rateLimitStore: [store],
+      throttlerStorage: [store],
+    }),
     ...methods('Collection', collection, {
       get: ['k'],
       put: ['k', 1],

@@ -17,11 +17,13 @@ const exempt = [
   ['AppProcess', 'Cluster.app'],
   // Users implement these, and the app calls them.
   ['StreamAdapter.create', 'StreamAdapter.retain'],
+  // express-rate-limit calls this with all of its own options.
+  ['RateLimitStore.init'],
 ].flat()
 
 /** The functions that refuse every unknown field. */
 const strict =
-  /^(openNode|openMesh|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
+  /^(openNode|openMesh|(session|keyv|rateLimit)Store|throttlerStorage|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
 
 /** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
 const critical = [

@@ -1,0 +1,107 @@
+import { createCache } from 'cache-manager'
+import { Keyv as Keyv5 } from 'keyv'
+import { Keyv as Keyv6 } from 'keyv6'
+import { describe, expect, test } from 'vitest'
+import { put } from '../../src/index.ts'
+import { keyvStore } from '../../src/stores/index.ts'
+import { begin, passWallTime } from './world.ts'
+
+async function contentOf(keyv) {
+  const content = new Map()
+  for await (const [key, value] of keyv.iterator()) content.set(key, value)
+  return content
+}
+
+describe.each([
+  [5, Keyv5],
+  [6, Keyv6],
+])('Keyv %i', (version, Keyv) => {
+  // jaredwray/keyv#2147, microlinkhq/keyvhq#10
+  test('clear spares namespaces that begin like its own', async () => {
+    const { store } = await begin()
+    const caches = [undefined, 'a', 'ab', 'a:b', 'a::b', 'a/=b'].map(
+      (namespace) => new Keyv(keyvStore(store), { namespace }),
+    )
+    for (const [at, cache] of caches.entries()) await cache.set('k', at)
+    for (const [at, cache] of caches.entries()) {
+      expect([...(await contentOf(cache)).values()]).toEqual([at])
+      await cache.clear()
+      expect(await cache.has('k')).toBe(false)
+    }
+  })
+
+  // jaredwray/keyv#1142 and #1495
+  test('one store refuses a second namespace, but its only Keyv may change the namespace', async () => {
+    const adapter = keyvStore((await begin()).store)
+    const first = new Keyv(adapter, { namespace: 'a' })
+    first.namespace = 'b'
+    await first.set('k', 1)
+    expect(() => new Keyv(adapter, { namespace: 'c' })).toThrow('once for each namespace')
+    expect(await first.get('k')).toBe(1)
+  })
+
+  test('long and odd keys stay apart', async () => {
+    const keyv = new Keyv(keyvStore((await begin()).store))
+    const long = '€'.repeat(5_000)
+    const keys = [`${long}a`, `${long}b`, '\0', '/', '%2f', '\uD800', '\uD801', '\uFFFD', '😀', '__proto__']
+    for (const key of keys) await keyv.set(key, key)
+    expect(await keyv.getMany(keys)).toEqual(keys)
+    expect(await contentOf(keyv)).toEqual(new Map(keys.map((key) => [key, key])))
+  })
+
+  test.each([20, 1_500.5, 1e13])('an entry with a time to live of %d ms ends by the wall clock', async (ttl) => {
+    const keyv = new Keyv(keyvStore((await begin()).store))
+    await keyv.set('k', 1, ttl)
+    passWallTime(ttl - 2)
+    expect(await keyv.get('k')).toBe(1)
+    passWallTime(4)
+    expect([await keyv.has('k'), await keyv.delete('k')]).toEqual([false, false])
+  })
+
+  // jaredwray/keyv#455
+  test('an expired entry leaves no key, and one that was rewritten without a time to live stays', async () => {
+    const { store, pass, keyCount } = await begin()
+    const keyv = new Keyv(keyvStore(store))
+    for (const key of 'ab') await keyv.set(key, 1, 1_000)
+    await keyv.set('b', Buffer.of(255))
+    await pass(3_000)
+    expect([await keyCount(), await keyv.get('b')]).toEqual([1, Buffer.of(255)])
+  })
+
+  test('calls with many keys answer in the form of this version', async () => {
+    const keyv = new Keyv(keyvStore((await begin()).store))
+    const keys = Array.from({ length: 130 }, (_, at) => `k${at}`)
+    expect(await keyv.setMany(keys.map((key) => ({ key, value: key })))).toEqual(keys.map(() => true))
+    expect(await keyv.getMany(keys)).toEqual(keys)
+    expect(await keyv.deleteMany(['none', 'k0'])).toEqual(version === 5 ? false : [false, true])
+    expect(await keyv.hasMany(['k0', 'k1'])).toEqual([false, true])
+  })
+})
+
+test('iterator and clear cover more keys than one request can', async () => {
+  const { store, keyCount } = await begin()
+  for (let batch = 0; batch < 101; batch++) {
+    const names = Array.from({ length: 100 }, (_, at) => `${batch}-${at}`)
+    await store
+      .txn()
+      .then(...names.map((name) => put(`cache/=/=${name}`, JSON.stringify({ name, value: '' }))))
+      .commit()
+  }
+  expect((await contentOf(keyvStore(store))).size).toBe(10_100)
+  await keyvStore(store).clear()
+  expect(await keyCount()).toBe(0)
+})
+
+test('a value that Keyv has not serialized is refused', async () => {
+  await expect(keyvStore((await begin()).store).set('k', { value: new Map() })).rejects.toThrow('serialization')
+})
+
+test('cache-manager shares a result among replicas until it expires or is deleted', async () => {
+  const { stores } = await begin(3)
+  const [a, b, c] = stores.map((store) => createCache({ stores: [new Keyv5(keyvStore(store))], ttl: 5_000 }))
+  expect([await a.wrap('k', () => 1), await b.wrap('k', () => 2)]).toEqual([1, 1])
+  passWallTime(5_000)
+  expect(await c.wrap('k', () => 3)).toBe(3)
+  await a.del('k')
+  expect(await b.wrap('k', () => 4)).toBe(4)
+})

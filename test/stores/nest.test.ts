@@ -1,0 +1,106 @@
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { compileFunction } from 'node:vm'
+import { Controller, Get } from '@nestjs/common'
+import { APP_GUARD, NestFactory } from '@nestjs/core'
+import { ExpressAdapter } from '@nestjs/platform-express'
+import { ScheduleModule } from '@nestjs/schedule'
+import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
+import { transform } from 'esbuild'
+import { expect, test } from 'vitest'
+import { throttlerStorage } from '../../src/stores/index.ts'
+import { root } from '../sources.ts'
+import { begin, serve } from './world.ts'
+
+const quiet = { logger: false, abortOnError: false }
+
+function AppModule() {}
+
+class Home {
+  index() {
+    return 'home'
+  }
+}
+Controller()(Home)
+Get()(Home.prototype, 'index', Object.getOwnPropertyDescriptor(Home.prototype, 'index'))
+
+async function throttled(store, ...throttlers) {
+  const imports = [ThrottlerModule.forRoot({ throttlers, storage: throttlerStorage(store) })]
+  const providers = [{ provide: APP_GUARD, useClass: ThrottlerGuard }]
+  const app = await NestFactory.create(
+    { module: AppModule, imports, providers, controllers: [Home] },
+    new ExpressAdapter(),
+    quiet,
+  )
+  await app.init()
+  return serve(app.getHttpServer())
+}
+
+async function expectStatuses(send, ...statuses) {
+  for (const status of statuses) expect((await send()).status).toBe(status)
+}
+
+// nestjs/throttler#1303 and #416
+test('of concurrent requests on three replicas, exactly the limit is admitted', async () => {
+  const { stores } = await begin(3)
+  const throttlers = [
+    { ttl: 60_000, limit: 15 },
+    { name: 'wide', ttl: 60_000, limit: 20 },
+  ]
+  const replicas = await Promise.all(stores.map((store) => throttled(store, ...throttlers)))
+  const responses = await Promise.all(Array.from({ length: 45 }, (_, at) => replicas[at % 3]()))
+  expect([200, 429].map((code) => responses.filter(({ status }) => status === code).length)).toEqual([15, 30])
+})
+
+test.each([500, 2_000, 60_000])('a block lasts for its own time when the window is %i ms', async (ttl) => {
+  const { store, pass } = await begin()
+  const send = await throttled(store, { ttl, limit: 2, blockDuration: 5_000 })
+  await expectStatuses(send, 200, 200, 429)
+  await pass(3_500)
+  expect((await send()).headers.get('retry-after')).toBe('2')
+  await pass(1_600)
+  await expectStatuses(send, 200, 200, 429)
+})
+
+// nestjs/throttler#2208
+test('without a block, a caller is refused until the window ends', async () => {
+  const { store, pass } = await begin()
+  const send = await throttled(store, { ttl: 5_000, limit: 1, blockDuration: 0 })
+  for (const status of [200, 429, 429, 200]) {
+    await expectStatuses(send, status)
+    await pass(2_000)
+  }
+})
+
+// jmcdo29/nest-lab#55
+test('a window or limit of zero is no error', async () => {
+  const { store } = await begin()
+  await expectStatuses(await throttled(store, { ttl: 0, limit: 1 }), 200, 200)
+  await expectStatuses(await throttled(store, { ttl: 0, limit: 0 }), 429)
+})
+
+test('the scheduled job of the guide runs once a minute, while one replica after another stops', async () => {
+  const page = readFileSync(`${root}/docs/coding/sessions-caches-limits.md`, 'utf8')
+  const [recipe] = /\/\/ reports\.ts.*?(?=```)/s.exec(page)
+  const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } }
+  const { code } = await transform(recipe, { loader: 'ts', format: 'cjs', tsconfigRaw })
+  const compiled = { exports: {} }
+  compileFunction(code, ['module', 'require'])(compiled, createRequire(import.meta.url))
+  const { world, store, pass, answer } = await begin(3)
+  await pass(5_000)
+  const apps = []
+  for (const name of world.names) {
+    const providers = [compiled.exports.Reports, { provide: 'NODE', useValue: world.node(name) }]
+    apps.push(
+      await NestFactory.createApplicationContext(
+        { module: AppModule, imports: [ScheduleModule.forRoot()], providers },
+        quiet,
+      ),
+    )
+  }
+  for (const [at, app] of apps.entries()) {
+    await pass(60_000)
+    expect((await store.get('reports')).json()).toBe(at + 1)
+    await answer(app.close())
+  }
+})

@@ -1,0 +1,89 @@
+import express from 'express'
+import { rateLimit } from 'express-rate-limit'
+import { expect, test, vi } from 'vitest'
+import { rateLimitStore } from '../../src/stores/index.ts'
+import { begin, serve } from './world.ts'
+
+const limited = (...limiters) => serve(express().use(...limiters, (_, response) => response.end()))
+
+function counting(store, windowMs = 5_000) {
+  const counters = rateLimitStore(store)
+  rateLimit({ windowMs, store: counters })
+  return { counters, hit: async (key = 'k') => (await counters.increment(key)).totalHits }
+}
+
+test('a limit of 100 admits exactly 100 on three replicas, with one command for each request', async () => {
+  const { stores, calls } = await begin(3)
+  const replicas = await Promise.all(
+    stores.map((store) => limited(rateLimit({ limit: 100, store: rateLimitStore(store) }))),
+  )
+  const responses = await Promise.all(Array.from({ length: 130 }, (_, at) => replicas[at % 3]()))
+  expect([200, 429].map((code) => responses.filter(({ status }) => status === code).length)).toEqual([100, 30])
+  expect(calls).toEqual(Array(130).fill('add'))
+})
+
+test('different limiters on one route count apart, and the library has no complaint', async () => {
+  const { store } = await begin()
+  const logger = { error: vi.fn(), warn: vi.fn() }
+  const limits = [{ limit: 3 }, { limit: 2 }, { limit: 2, windowMs: 9_000 }]
+  const send = await limited(
+    ...limits.map((limit) => rateLimit({ ...limit, logger, store: rateLimitStore(store) })),
+    rateLimit({ limit: 2, logger, store: rateLimitStore(store, { prefix: 'other' }) }),
+  )
+  for (const status of [200, 200, 429]) expect((await send()).status).toBe(status)
+  expect([...logger.error.mock.calls, ...logger.warn.mock.calls]).toEqual([])
+})
+
+// envoyproxy/ratelimit#595
+test('later hits and decrements do not prolong a window', async () => {
+  const { store, pass } = await begin()
+  const { counters, hit } = counting(store)
+  await hit()
+  await pass(3_000)
+  await hit()
+  await counters.decrement('k')
+  const { totalHits, resetTime } = await counters.get('k')
+  expect([totalHits, Math.round((resetTime.getTime() - Date.now()) / 1000)]).toEqual([1, 2])
+  await pass(2_100)
+  expect(await hit()).toBe(1)
+})
+
+// rhinobase/hono-rate-limiter#67, scttcper/koa-simple-ratelimit#34
+test('a decrement after the window creates no key, and concurrent ones give no credit', async () => {
+  const { store, pass, keyCount } = await begin()
+  const { counters, hit } = counting(store)
+  await hit()
+  await pass(7_000)
+  await counters.decrement('k')
+  expect([await counters.get('k'), await keyCount()]).toEqual([undefined, 0])
+  await hit()
+  await Promise.all([1, 2, 3].map(() => counters.decrement('k')))
+  expect([await hit(), await hit()]).toEqual([1, 2])
+})
+
+test('a window may be shorter than the shortest lease, or longer than the longest', async () => {
+  const { store, pass, keyCount } = await begin()
+  const [short, long] = [counting(store, 200), counting(store, 1e13)]
+  expect([await short.hit(), await short.hit(), await long.hit()]).toEqual([1, 2, 1])
+  await pass(250)
+  expect(await short.counters.increment('k')).toEqual({ totalHits: 1, resetTime: new Date(Date.now() + 150) })
+  await pass(3_000)
+  expect([await keyCount(), await long.hit()]).toEqual([1, 2])
+})
+
+test('resetKey resets one caller, and resetAll all of them', async () => {
+  const { counters, hit } = counting((await begin()).store)
+  const hitAll = () => Promise.all(['', 7, 'k'.repeat(9_000)].map((key) => hit(key)))
+  await hitAll()
+  await counters.resetKey('')
+  expect(await hitAll()).toEqual([1, 2, 2])
+  await counters.resetAll()
+  expect(await hitAll()).toEqual([1, 1, 1])
+})
+
+test('a store needs exactly one valid window', async () => {
+  const { store } = await begin()
+  await expect(rateLimitStore(store).increment('k')).rejects.toThrow('no window')
+  expect(() => rateLimitStore(store).init({ windowMs: NaN })).toThrow('0 or more')
+  expect(() => counting(store).counters.init({ windowMs: 1 })).toThrow('once for each')
+})

@@ -1,0 +1,18 @@
+import type { SessionStore } from '@fastify/session'
+import type { ThrottlerStorage } from '@nestjs/throttler'
+import type { Store as LimiterStore } from 'express-rate-limit'
+import session from 'express-session'
+import type { KeyvStoreAdapter } from 'keyv'
+import { expectTypeOf, test } from 'vitest'
+import { keyvStore, rateLimitStore, sessionStore, throttlerStorage } from '../../src/stores/index.ts'
+import { simulated } from './world.ts'
+
+test('the stores have the types that the frameworks declare', async () => {
+  const store = (await simulated()).store!
+  expectTypeOf(sessionStore(store, { base: session.Store })).toExtend<session.Store>()
+  expectTypeOf(sessionStore(store)).not.toExtend<session.Store>()
+  expectTypeOf(sessionStore(store)).toExtend<SessionStore>()
+  expectTypeOf(keyvStore(store)).toExtend<KeyvStoreAdapter>()
+  expectTypeOf(rateLimitStore(store)).toExtend<LimiterStore>()
+  expectTypeOf(throttlerStorage(store)).toExtend<ThrottlerStorage>()
+})
