@@ -1,5 +1,6 @@
 /** One of the three processes of the comparison with Redis. It calls the stores as their middleware does, but without HTTP. */
 import { promisify } from 'node:util'
+import type { Request as HttpRequest } from 'express'
 import type { Options } from 'express-rate-limit'
 import session from 'express-session'
 import type { SessionData } from 'express-session'
@@ -32,20 +33,19 @@ async function prepare({ sessions, counters, lock }: Stores): Promise<Requests> 
   const get = promisify(sessions.get.bind(sessions))
   const set = promisify(sessions.set.bind(sessions))
   const touch = promisify(sessions.touch.bind(sessions))
-  const extended = (content: object): SessionData => ({
-    ...content,
-    cookie: Object.assign(new session.Cookie(), { maxAge: 1_800_000 }),
-  })
   const load = async (user: string): Promise<SessionData> => {
     const found = await get(user)
     if (!found) throw new Error(`the session of ${user} is lost`)
-    return found
+    const live = sessions.createSession({ sessionID: user } as HttpRequest, found)
+    live.touch()
+    return live
   }
   await counters.init?.({ windowMs: 60_000 } as Options)
-  await Promise.all(users.map((user) => set(user, extended({ profile }))))
+  const first = { profile, cookie: Object.assign(new session.Cookie(), { maxAge: 1_800_000 }) }
+  await Promise.all(users.map((user) => set(user, first)))
   return {
-    'session-read': async (user) => touch(user, extended(await load(user))),
-    'session-write': async (user) => set(user, extended({ ...(await load(user)), turn })),
+    'session-read': async (user) => touch(user, await load(user)),
+    'session-write': async (user) => set(user, Object.assign(await load(user), { turn })),
     counter: async (user) => counters.increment(user),
     lock: async (user) => (await lock(user)).unlock(),
   }

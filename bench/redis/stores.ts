@@ -13,7 +13,7 @@ import type { Open } from './messages.ts'
 const lockMs = 10_000
 
 export interface Stores {
-  readonly sessions: session.Store & Required<Pick<session.Store, 'touch'>>
+  readonly sessions: Required<Pick<session.Store, 'get' | 'set' | 'touch' | 'createSession'>>
   readonly counters: CounterStore
   readonly lock: (name: string) => PromiseLike<{ unlock(): PromiseLike<unknown> }>
 }
