@@ -23,6 +23,7 @@ export const flagNumbers = {
   largeDocuments: 16,
   deviceRevocation: 17,
   access: 18,
+  expiry: 19,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -97,6 +97,7 @@ export {
   decodeTimeToLiveResult,
   encodeKeepAliveArgs,
   encodeLeaseGrantArgs,
+  encodeLeasePageArgs,
   encodeLeaseRevokeArgs,
   encodeTimeToLiveArgs,
 } from './format/lease-codec.ts'
@@ -170,6 +171,8 @@ export {
   encodeRemoveArgs,
   encodeTxnArgs,
   encodeWriteArgs,
+  decodeWriteArgs,
+  writePutOperation,
 } from './format/txn-codec.ts'
 export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } from './format/txn-codec.ts'
 export { decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from './format/trust-codec.ts'
@@ -181,3 +184,4 @@ export { checkedChanges, decodeSettings, decodeUsage, settingNames, settingRange
 export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'
 export { decodeFuelReport, readFuelOrder } from './format/fuel-codec.ts'
 export type { FuelReport } from './format/fuel-codec.ts'
+export { counterSum, decodeAddResult, encodeAddArgs, type AddRequest } from './format/counter-codec.ts'

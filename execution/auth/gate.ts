@@ -55,6 +55,11 @@ export class Gate {
     return this.state.hasJobsFlag()
   }
 
+  /** Whether `expiryFlag` is on, which decides how puts and lists of leases are read. */
+  get hasExpiry(): boolean {
+    return this.state.hasExpiryFlag()
+  }
+
   /** Checks access to all keys in [`start`, `end`). Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   range(caller: NormalizedCaller, mode: AccessMode, start: string, end: string | undefined): void {
     if (!this.allows(caller, mode, start, end)) throw denied(caller, mode, start, describeKeys(start, end))
@@ -88,13 +93,13 @@ export class Gate {
     if (this.leases.ownerOf(id) === '') this.lease(caller, 'write', id)
   }
 
-  /** Throws unless the keys of all leases may be read: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
-  allLeases(caller: NormalizedCaller): void {
+  /** Throws unless the keys of the first `limit` leases above `after` may be read: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
+  listedLeases(caller: NormalizedCaller, after: number, limit: number): void {
     this.user(caller)
     if (this.isRoot(caller)) return
     this.meter.reserve(prices.sort * this.leases.count)
     // The error of a verified read must be the same on all members.
-    for (const id of [...this.state.leaseKeys.leases()].sort((a, b) => a - b)) this.lease(caller, 'read', id)
+    for (const id of this.leases.ids(after, limit)) this.lease(caller, 'read', id)
   }
 
   /**

@@ -3,21 +3,31 @@ import { ByteReader, latin1, unreachable } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
 import { boundsOf } from '../format/bounds.ts'
 import type { kvMethods } from '../format/command.ts'
+import { decodeAddArgs, isAdd } from '../format/counter-codec.ts'
 import { decodeHistoryArgs, decodeRangeArgs, readKeyRange } from '../format/kv-codec.ts'
 import { resourcePermissionKey } from '../format/permission-key.ts'
 import type { NormalizedCaller } from '../format/principal.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../format/txn-codec.ts'
 import type { DeleteOperation, Operation, PutOperation, Txn } from '../format/txn.ts'
+import { kvAdd } from '../programs/counter.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from '../programs/kv.ts'
 import { kvRemove, kvTxn, kvWrite } from '../programs/txn.ts'
 import { mayWriteKey, rootOnly } from './permissions.ts'
 import { noFlag } from './row.ts'
-import type { PermissionCheck, Table } from './row.ts'
+import type { CommandRow, PermissionCheck, Table } from './row.ts'
 import { streamsTable } from './streams.ts'
 
 const mayDelete: PermissionCheck = (gate, caller, args) => gate.range(caller, 'write', ...boundsOf(readKeyRange(args)))
 
-const mayPut: PermissionCheck = (gate, caller, args) => checkPut(gate, caller, decodeWriteArgs(args))
+const mayPut: PermissionCheck = (gate, caller, args) => {
+  if (!gate.hasExpiry || !isAdd(args)) return checkPut(gate, caller, decodeWriteArgs(args, gate.hasExpiry))
+  const key = latin1(decodeAddArgs(args).key)
+  gate.key(caller, 'write', key)
+  gate.key(caller, 'read', key)
+}
+
+const putOrAdd: CommandRow['handler'] = (context, args) =>
+  isAdd(args) && context.state.hasExpiryFlag() ? kvAdd(context, args) : kvWrite(context, args)
 
 const mayRemove: PermissionCheck = (gate, caller, args) => checkDelete(gate, caller, decodeRemoveArgs(args))
 
@@ -35,7 +45,7 @@ export const kvTable: Table<typeof kvMethods> = {
   commands: {
     put: { number: 1, flag: noFlag, bft: true, permission: mayWriteKey, handler: kvPut },
     delete: { number: 2, flag: noFlag, bft: true, permission: mayDelete, handler: kvDelete },
-    write: { number: 3, flag: noFlag, bft: true, permission: mayPut, handler: kvWrite },
+    write: { number: 3, flag: noFlag, bft: true, permission: mayPut, handler: putOrAdd },
     remove: { number: 4, flag: noFlag, bft: true, permission: mayRemove, handler: kvRemove },
     txn: { number: 5, flag: noFlag, bft: true, permission: mayTransact, handler: kvTxn },
     compact: { number: 6, flag: noFlag, bft: true, permission: rootOnly, handler: kvCompact },

@@ -3,6 +3,7 @@
  * the other commands are checked before they are proposed, and in the machine only with flag 18 or a signature.
  */
 import type { leaseMethods } from '../format/command.ts'
+import { readLeasePage } from '../format/lease-codec.ts'
 import { grantLease, keepAlive, listLeases, revokeLease, timeToLive } from '../programs/lease.ts'
 import { anyUser, checkedBeforeProposal } from './permissions.ts'
 import { noFlag } from './row.ts'
@@ -22,7 +23,8 @@ const mayInspect: PermissionCheck = (gate, caller, args) => {
   if (withKeys) gate.lease(caller, 'read', id)
 }
 
-const mayList: PermissionCheck = (gate, caller) => gate.allLeases(caller)
+const mayList: PermissionCheck = (gate, caller, args) =>
+  gate.listedLeases(caller, ...readLeasePage(args, gate.hasExpiry))
 
 export const leaseTable: Table<typeof leaseMethods> = {
   commands: {

@@ -219,7 +219,7 @@ export class Documents {
     this.add(base, value, { create: revision, version: 0, lease }, revision)
     state.index.add(base)
     if (kind === documentKinds.yjs) this.opaque.add(revision)
-    if (lease !== 0) this.leaseKeys.move(baseKey(name), 0, lease)
+    if (lease !== 0) this.leaseKeys.attach(baseKey(name), lease)
   }
 
   /** Stores an update. `key` is the base key of an existing document. */
@@ -298,7 +298,7 @@ export class Documents {
     const tail = this.tails.get(key)
     const { records } = this.keySpace
     const lease = records.lease(records.keys.record(base))
-    if (lease !== 0) this.leaseKeys.move(key, lease, 0)
+    if (lease !== 0) this.leaseKeys.detach(key, lease)
     this.keySpace.index.remove(base)
     this.opaque.delete(records.create(records.keys.record(base)))
     this.ledgers.forget(key)
@@ -319,7 +319,8 @@ export class Documents {
       if (records.mod(record) < history.freedRevision) records.settle(record)
     }
     for (const base of bases) {
-      this.leaseKeys.move(records.keys.text(base), 0, records.lease(records.keys.record(base)))
+      const lease = records.lease(records.keys.record(base))
+      if (lease !== 0) this.leaseKeys.attach(records.keys.text(base), lease)
       settle(base)
     }
     for (const tail of this.tails.values()) {

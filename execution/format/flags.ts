@@ -64,6 +64,9 @@ export const deviceRevocationFlag = flagNumbers.deviceRevocation
 /** Stricter checks of credentials, of ranges that span the keys of the product, and of unsigned commands on BFT. */
 export const accessFlag = flagNumbers.access
 
+/** Puts with a time to live, counters, and a reserve for the leases of locks. */
+export const expiryFlag = flagNumbers.expiry
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -127,6 +130,11 @@ export const knownFlags: readonly Flag[] = [
     number: accessFlag,
     summary:
       'The machine refuses logins that have ended, also after a restore; OIDC tokens can be revoked; a range that spans the keys of the product needs their permission; and what a BFT member may write unsigned is bounded.',
+  },
+  {
+    number: expiryFlag,
+    summary:
+      'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages.',
   },
 ]
 

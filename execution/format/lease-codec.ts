@@ -113,3 +113,16 @@ function readUints(payload: Uint8Array): number[] {
   reader.finish()
   return values
 }
+
+/** Arguments of lease.list for at most `limit` ids above `after`. They need flag 19; without arguments it gives all ids. */
+export function encodeLeasePageArgs(after: number, limit: number): Uint8Array {
+  const writer = new ByteWriter(16)
+  writer.uint(after)
+  writer.uint(limit)
+  return writer.take()
+}
+
+/** Reads the arguments of lease.list. Throws `MalformedFrame`. */
+export function readLeasePage(reader: ByteReader, hasExpiryFlag: boolean): readonly [after: number, limit: number] {
+  return hasExpiryFlag && reader.remaining > 0 ? [reader.uint(), Math.max(1, reader.uint())] : [0, Infinity]
+}

@@ -6,7 +6,8 @@
  *   remove     delete                                -> uint revision, delete answer
  *   txn        transaction                           -> uint revision, transaction answer
  *
- *   put          u8 bits (1 previous record, 2 keep value, 4 keep lease), uint lease, blob key, blob value
+ *   put          u8 bits (1 previous record, 2 keep value, 4 keep lease, 8 time to live), uint lease, blob key, blob value,
+ *                [uint ttlMs]; `counter-codec.ts` uses the bit 16
  *   delete       u8 bits (1 deleted records), key range
  *   transaction  uint n, n x condition; uint n, n x operation (success); uint n, n x operation (failure)
  *   condition    u8 target, u8 relation, key range, then by target: blob value | uint | u8; held: u8 target, u8 0, resource, uint token;
@@ -38,7 +39,7 @@ export const operationKinds = { put: 1, delete: 2, range: 3, txn: 4, stream: 5 }
 const targets = ['value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'] as const
 const relations: readonly Relation[] = ['=', '!=', '<', '>']
 const streamOperations: readonly StreamOperation['method'][] = ['append', 'move']
-const putBits = { prevKv: 1, ignoreValue: 2, ignoreLease: 4 } as const
+const putBits = { prevKv: 1, ignoreValue: 2, ignoreLease: 4, ttl: 8 } as const
 
 /** A decoder accepts no deeper nesting than this, whatever the limits of the machine: bytes must not overflow its stack. */
 const decodeDepthMax = 64
@@ -80,9 +81,11 @@ export interface TxnParts {
   /** Conditions on documents. */
   readonly documents: boolean
   readonly streams: boolean
+  /** Puts with a time to live. */
+  readonly ttl: boolean
 }
 
-const allParts: TxnParts = { documents: true, streams: true }
+const allParts: TxnParts = { documents: true, streams: true, ttl: true }
 
 /** An answer, and the revision of the state after it. */
 export type Revised<T> = T & { readonly revision: number }
@@ -109,8 +112,8 @@ export function encodeTxnArgs(txn: Txn): Uint8Array {
 }
 
 /** The put of kv.write's arguments; its bytes are views. Throws `MalformedFrame`. */
-export function decodeWriteArgs(reader: ByteReader): PutOperation {
-  const op = readPutOperation(reader)
+export function decodeWriteArgs(reader: ByteReader, allowsTtl = true): PutOperation {
+  const op = readPutOperation(reader, allowsTtl)
   reader.finish()
   return op
 }
@@ -147,20 +150,26 @@ export function decodeTxnResult(payload: Uint8Array): Revised<TxnAnswer> {
   return decodeWithRevision(payload, readTxnAnswer)
 }
 
-function writePutOperation(writer: ByteWriter, op: Omit<PutOperation, 'kind'>): void {
+/** Appends the arguments of kv.write; for callers that write many into one arena. */
+export function writePutOperation(writer: ByteWriter, op: Omit<PutOperation, 'kind'>): void {
   writer.u8(
     (op.prevKv ? putBits.prevKv : 0) |
       (op.ignoreValue ? putBits.ignoreValue : 0) |
-      (op.ignoreLease ? putBits.ignoreLease : 0),
+      (op.ignoreLease ? putBits.ignoreLease : 0) |
+      (op.ttlMs === undefined ? 0 : putBits.ttl),
   )
   writer.uint(op.lease)
   writer.blob(op.key)
   writer.blob(op.value)
+  if (op.ttlMs !== undefined) writer.uint(op.ttlMs)
 }
 
-function readPutOperation(reader: ByteReader): PutOperation {
-  const bits = readBits(reader, putBits.prevKv | putBits.ignoreValue | putBits.ignoreLease)
-  return {
+function readPutOperation(reader: ByteReader, allowsTtl: boolean): PutOperation {
+  const bits = readBits(
+    reader,
+    putBits.prevKv | putBits.ignoreValue | putBits.ignoreLease | (allowsTtl ? putBits.ttl : 0),
+  )
+  const op: { -readonly [Name in keyof PutOperation]: PutOperation[Name] } = {
     kind: 'put',
     prevKv: (bits & putBits.prevKv) !== 0,
     ignoreValue: (bits & putBits.ignoreValue) !== 0,
@@ -169,6 +178,8 @@ function readPutOperation(reader: ByteReader): PutOperation {
     key: reader.blob(),
     value: reader.blob(),
   }
+  if ((bits & putBits.ttl) !== 0) op.ttlMs = reader.uint()
+  return op
 }
 
 function writeDeleteOperation(writer: ByteWriter, op: Omit<DeleteOperation, 'kind'>): void {
@@ -257,7 +268,7 @@ function readCondition(reader: ByteReader, { documents }: TxnParts): Condition {
 function readOperation(reader: ByteReader, depth: number, parts: TxnParts): Operation {
   switch (reader.u8()) {
     case operationKinds.put:
-      return readPutOperation(reader)
+      return readPutOperation(reader, parts.ttl)
     case operationKinds.delete:
       return readDeleteOperation(reader)
     case operationKinds.range:

@@ -57,6 +57,8 @@ export interface PutOperation {
   readonly value: Uint8Array
   /** The lease to attach the key to; 0 for none. */
   readonly lease: number
+  /** Gives the key an automatic lease with this time to live; `lease` must be 0. Needs flag 19. */
+  readonly ttlMs?: number | undefined
   /** Whether to answer with the record before the put. */
   readonly prevKv: boolean
   /** Keep the value that is there and change the rest; the key must exist and `value` must be empty. */
@@ -149,6 +151,8 @@ export function checkPut(op: PutOperation, limits: MachineLimits, withProduct: b
   if (op.value.length > limits.valueBytes) throw tooLarge('ValueTooLarge', op.value.length, limits.valueBytes)
   if (op.ignoreValue && op.value.length > 0) throw invalid('a value is given and to be ignored')
   if (op.ignoreLease && op.lease !== 0) throw invalid('a lease is given and to be ignored')
+  if (op.ttlMs !== undefined && (op.ignoreLease || op.lease !== 0))
+    throw invalid('a time to live and a lease are given')
 }
 
 /** Throws `KeyTooLarge` for a range whose bounds are not valid keys. */

@@ -4,45 +4,86 @@
  * The index is derived from the current records, which name their lease, so the index itself is neither stored nor hashed. The order
  * within a set is the order of attaching, which differs after a restart: code that acts on the keys sorts them first.
  */
-const none: ReadonlySet<string> = new Set()
+import { IdMap } from './id-map.ts'
+import type { KeyId, KeyTable } from './key-table.ts'
+
+/** The number of a key, or the name of a document's base key, which is in another table. */
+type Attached = KeyId | string
+
+export interface LeaseKeysListener {
+  /** A lease without keys has got one. */
+  attached(lease: number): void
+  /** The last key of a lease was written with another lease, or with none. */
+  emptied(lease: number): void
+}
 
 export class LeaseKeys {
-  private readonly byLease = new Map<number, Set<string>>()
+  listener: LeaseKeysListener | undefined
+  private readonly keys: KeyTable
+  /** Most leases have one key, and need no set. A lease is in at most one of these two maps. */
+  private readonly single = new IdMap()
+  private readonly sets = new Map<number, Set<Attached>>()
 
-  /** Moves a key from the lease `from` to the lease `to`; 0 is no lease. */
-  move(key: string, from: number, to: number): void {
-    if (from === to) return
-    if (from !== 0) {
-      const keys = this.byLease.get(from)
-      keys?.delete(key)
-      if (keys?.size === 0) this.byLease.delete(from)
+  constructor(keys: KeyTable) {
+    this.keys = keys
+  }
+
+  /** The memory outside the heap. */
+  get bytes(): number {
+    return this.single.bytes
+  }
+
+  attach(key: Attached, lease: number): void {
+    const set = this.sets.get(lease)
+    const other = this.single.get(lease) as KeyId
+    if (set !== undefined) set.add(key)
+    else if (other !== 0) {
+      this.single.delete(lease)
+      this.sets.set(lease, new Set([other, key]))
+    } else {
+      if (typeof key === 'string') this.sets.set(lease, new Set([key]))
+      else this.single.set(lease, key)
+      this.listener?.attached(lease)
     }
-    if (to === 0) return
-    const keys = this.byLease.get(to)
-    if (keys === undefined) this.byLease.set(to, new Set([key]))
-    else keys.add(key)
+  }
+
+  /** Returns whether the key was the last one of its lease. */
+  detach(key: Attached, lease: number): boolean {
+    const set = this.sets.get(lease)
+    if (set !== undefined) return set.delete(key) && set.size === 0 && this.sets.delete(lease)
+    if (this.single.get(lease) !== key) return false
+    this.single.delete(lease)
+    return true
+  }
+
+  /** A put moves a key from the lease `from` to a different lease `to`; 0 is no lease. */
+  move(key: KeyId, from: number, to: number): void {
+    if (from !== 0 && this.detach(key, from)) this.listener?.emptied(from)
+    if (to !== 0) this.attach(key, to)
   }
 
   count(lease: number): number {
-    return this.byLease.get(lease)?.size ?? 0
-  }
-
-  has(lease: number, key: string): boolean {
-    return this.byLease.get(lease)?.has(key) === true
+    return this.single.get(lease) === 0 ? (this.sets.get(lease)?.size ?? 0) : 1
   }
 
   every(lease: number, holds: (key: string) => boolean): boolean {
-    for (const key of this.byLease.get(lease) ?? none) if (!holds(key)) return false
-    return true
+    return this.namesOf(lease).every(holds)
   }
 
   /** A lease's keys in byte order. */
   sorted(lease: number): string[] {
-    return [...(this.byLease.get(lease) ?? none)].sort()
+    return this.namesOf(lease).sort()
   }
 
   /** Every lease that has keys, in no particular order. */
-  leases(): Iterable<number> {
-    return this.byLease.keys()
+  *leases(): Iterable<number> {
+    yield* this.single.keys()
+    yield* this.sets.keys()
+  }
+
+  private namesOf(lease: number): string[] {
+    const only = this.single.get(lease) as KeyId
+    if (only !== 0) return [this.keys.text(only)]
+    return Array.from(this.sets.get(lease) ?? [], (key) => (typeof key === 'string' ? key : this.keys.text(key)))
   }
 }

@@ -22,7 +22,7 @@ import { Records, recordKinds } from './records.ts'
 import type { RecordId, RecordKind } from './records.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
 
-const noParts: TxnParts = { documents: false, streams: false }
+const noParts: TxnParts = { documents: false, streams: false, ttl: false }
 
 /** The fields of a record other than its key and value. */
 export interface RecordFields {
@@ -53,7 +53,7 @@ export class State {
   readonly history: History
   /** The new locations of the records of the flush in progress. There is one flush at a time. */
   readonly moves: Moves
-  readonly leaseKeys: LeaseKeys = new LeaseKeys()
+  readonly leaseKeys: LeaseKeys
   /** The revision of the last transaction that changed a key. */
   revision = 0
   /** The total length of all current records. */
@@ -77,6 +77,8 @@ export class State {
   hasJobsFlag = (): boolean => false
   /** Whether `accessFlag` is on. */
   hasAccessFlag = (): boolean => false
+  /** Whether `expiryFlag` is on. */
+  hasExpiryFlag = (): boolean => false
   /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
   boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
@@ -88,6 +90,7 @@ export class State {
   /** Makes an empty state; `capacity` is that of the machine. */
   constructor(readStored: BlockReader, cacheBytesMax: number, capacity?: number) {
     this.keys = new KeyTable(bytesFor(capacity))
+    this.leaseKeys = new LeaseKeys(this.keys)
     this.index = new KeyIndex(this.keys, capacity, capacity ?? 1 << 16)
     this.gone = new KeyIndex(this.keys, capacity)
     this.overlay = new Overlay(bytesFor(capacity), capacity)
@@ -104,19 +107,16 @@ export class State {
    */
   put(key: Uint8Array, value: Uint8Array, revision: number, position: number, lease = 0): void {
     const { records } = this
-    const record = this.nextRecord(key, 0, key.length, revision)
+    const record = this.nextRecord(key, 0, key.length, revision, lease)
     records.setPosition(record, position)
-    if (lease !== 0) {
-      records.setLease(record, lease)
-      this.leaseKeys.move(this.keys.text(records.key(record)), 0, lease)
-    }
+    if (lease !== 0) records.setLease(record, lease)
     this.write(record, value)
     this.countCurrent(record, 1)
   }
 
   /** Like {@link put}, for the only change of a revision. `source` holds the key at `at` and the value right behind it. */
   putAt(source: Uint8Array, at: number, keyLength: number, valueLength: number, revision: number): void {
-    const record = this.nextRecord(source, at, at + keyLength, revision)
+    const record = this.nextRecord(source, at, at + keyLength, revision, 0)
     const to = this.begin(record, keyLength, valueLength)
     copyBytes(source, at, at + keyLength + valueLength, this.overlay.chunk.bytes, to)
     this.finish(record)
@@ -144,6 +144,8 @@ export class State {
     this.index.remove(key)
     this.gone.add(key)
     const { records } = this
+    const lease = this.leaseOf(key)
+    if (lease !== 0) this.leaseKeys.detach(key, lease)
     const record = this.changeKey(key, revision)
     records.setKind(record, recordKinds.tombstone)
     records.setCreate(record, 0)
@@ -235,6 +237,11 @@ export class State {
     return key === undefined ? undefined : this.keys.record(key)
   }
 
+  /** The lease of a key, or 0 if it has none or does not exist. */
+  leaseOf(key: KeyId | undefined): number {
+    return key === undefined ? 0 : this.records.lease(this.keys.record(key))
+  }
+
   /** Adds a key for {@link append}, outside the indexes. */
   newKey(text: string): KeyId {
     return this.keys.add(fromLatin1(text))
@@ -277,10 +284,12 @@ export class State {
   }
 
   /** Makes the record of a put of the key in `bytes[start, end)`. */
-  private nextRecord(bytes: Uint8Array, start: number, end: number, revision: number): RecordId {
+  private nextRecord(bytes: Uint8Array, start: number, end: number, revision: number, lease: number): RecordId {
     const known = this.index.find(bytes, start, end)
+    const leaseBefore = this.leaseOf(known)
     const record = known === undefined ? this.createKey(bytes, start, end, revision) : this.changeKey(known, revision)
     this.records.setMod(record, revision)
+    if (lease !== leaseBefore) this.leaseKeys.move(this.records.key(record), leaseBefore, lease)
     return record
   }
 
@@ -303,8 +312,6 @@ export class State {
     const { records } = this
     const before = this.keys.record(key)
     this.countCurrent(before, -1)
-    const lease = records.lease(before)
-    if (lease !== 0) this.leaseKeys.move(this.keys.text(key), lease, 0)
     this.history.count++
     return records.succeed(key, revision)
   }

@@ -1,5 +1,5 @@
 /**
- * A binary min-heap that orders leases and lock grants by deadline. Each item stores its index, so renewing or removing
+ * A binary min-heap that orders lock grants and delayed events by deadline. Each item stores its index, so renewing or removing
  * an item costs O(log n).
  */
 

@@ -4,13 +4,15 @@
  *   key    'l', u64 big-endian id
  *   value  u8 format 1, uint ttlMs, uint deadline, 16 bytes: hash of the id and everything before
  *
- * A lease with an owner has format 2, and the owner's name after the deadline.
+ * A lease with an owner has format 2, and the owner's name after the deadline. An automatic lease has format 3: after the
+ * deadline come the owner's name, which may be empty, and uint full deadline, which is 0 unless the lease is emptied.
  */
 import { ByteReader, ByteWriter, NitroError, hash128Into, isNitroError } from '../../base/index.ts'
-import { Lease } from './lease.ts'
+import type { Hash128 } from '../../base/index.ts'
+import type { Lease } from './lease.ts'
 import { damaged } from '../keys/record.ts'
 
-const formats = { plain: 1, owned: 2 } as const
+const formats = { plain: 1, owned: 2, automatic: 3 } as const
 const prefix = 0x6c
 const idBytes = 8
 const hashBytes = 16
@@ -33,16 +35,15 @@ export function isLeaseKey(key: Uint8Array): boolean {
   return key[0] === prefix && key.length === 1 + idBytes
 }
 
-/** Computes the lease's hash again. */
-export function hashLease(lease: Lease): void {
+/** The hash of a lease's record. The next call overwrites it. */
+export function hashLease(lease: Lease): Hash128 {
   write(lease)
-  hash128Into(lease.hash, 0, writer.bytes, 0, writer.length)
+  hash128Into(lanes, 0, writer.bytes, 0, writer.length)
+  return lanes
 }
 
 export function encodeLease(lease: Lease): Uint8Array {
-  write(lease)
-  hash128Into(lanes, 0, writer.bytes, 0, writer.length)
-  for (const lane of lanes) writer.u32(lane)
+  for (const lane of hashLease(lease)) writer.u32(lane)
   return writer.bytes.slice(idBytes, writer.length)
 }
 
@@ -67,20 +68,26 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): Lease {
 }
 
 function write(lease: Lease): void {
+  const ordinaryFormat = lease.owner === '' ? formats.plain : formats.owned
+  const format = lease.kind === 'ordinary' ? ordinaryFormat : formats.automatic
   writer.clear()
   writer.u64(lease.id)
-  writer.u8(lease.owner === '' ? formats.plain : formats.owned)
+  writer.u8(format)
   writer.uint(lease.ttlMs)
   writer.uint(lease.deadline)
-  if (lease.owner !== '') writer.latin1(lease.owner)
+  if (format !== formats.plain) writer.latin1(lease.owner)
+  if (format === formats.automatic) writer.uint(lease.fullDeadline)
 }
 
 function read(id: number, reader: ByteReader): Lease {
   const format = reader.u8()
-  if (format !== formats.plain && format !== formats.owned)
+  if (format < formats.plain || format > formats.automatic)
     throw new NitroError('UnsupportedFormat', `lease record of format ${format}`)
-  const lease = new Lease(id, reader.uint(), reader.uint(), format === formats.owned ? reader.latin1() : '')
+  const ttlMs = reader.uint()
+  const deadline = reader.uint()
+  const owner = format === formats.plain ? '' : reader.latin1()
+  const fullDeadline = format === formats.automatic ? reader.uint() : 0
   reader.finish()
-  hashLease(lease)
-  return lease
+  const automaticKind = fullDeadline === 0 ? 'automatic' : 'emptied'
+  return { kind: format === formats.automatic ? automaticKind : 'ordinary', id, ttlMs, deadline, fullDeadline, owner }
 }

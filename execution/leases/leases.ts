@@ -1,5 +1,5 @@
 /**
- * The lease table of the state machine: grants, renews and revokes leases, and deletes the attached keys when a lease
+ * Grants, renews and revokes leases, and deletes the attached keys when a lease
  * ends. All time is log time, so every node agrees about every lease at each index of the log.
  *
  * A lease expires when log time reaches its deadline. From then on every operation treats the lease as ended, although
@@ -8,19 +8,22 @@
  *
  * A lease that a signed command grants belongs to its signer. {@link LeaseRights} says what others may do with it.
  */
-import { NitroError, addHash, assert, subtractHash } from '../../base/index.ts'
-import type { Hash128, KvChange } from '../../base/index.ts'
-import { DeadlineHeap } from './deadline-heap.ts'
-import { Lease } from './lease.ts'
-import { decodeLease, encodeLease, hashLease, leaseKey } from './lease-record.ts'
+import { NitroError, assert } from '../../base/index.ts'
+import type { Hash128 } from '../../base/index.ts'
+import type { Lease, LeaseKind } from './lease.ts'
+import { StoredLeases } from './stored-leases.ts'
+import type { LeaseKeysListener } from '../keys/lease-keys.ts'
 import { isDocumentKey } from '../format/document-key.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { damaged } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
 import { isReserved } from '../format/reserved.ts'
 
-/** Bytes that a lease adds to what the next flush writes. */
-const recordBytes = 48
+/** Leases up to this time to live may be those of sessions, so they are still granted when others are refused. */
+export const shortLeaseMsMax = 60_000
+
+/** How long an emptied lease stays, for programs that revoke a key's previous lease or attach another key to it. */
+const emptiedMs = 10_000
 
 /** Notified of the keys that are deleted with a lease. */
 export interface KeyRemovalListener {
@@ -51,7 +54,7 @@ export interface LeaseRights {
   readonly isRestricted: boolean
 }
 
-export class Leases {
+export class Leases implements LeaseKeysListener {
   /** Set once, when the machine is assembled. */
   rights: LeaseRights = { newOwner: '', mayEnd: () => true, mayUse: () => true, isRestricted: false }
   /** Set once, when the machine is assembled. */
@@ -64,35 +67,37 @@ export class Leases {
   logTime = 0
   /** Added to every time to live, because log time may lag by this much when a lease is granted. */
   graceMs = 0
-  /** Roughly what the next seal will write, in bytes. */
-  dirtyBytes = 0
+  /** How many automatic leases the running command has granted. */
+  newAutomatic = 0
+  readonly stored: StoredLeases = new StoredLeases()
   private readonly state: State
   private readonly limits: MachineLimits
-  private readonly byId = new Map<number, Lease>()
-  private readonly heap = new DeadlineHeap<Lease>()
-  private dirty: Lease[] = []
-  private removedIds: number[] = []
-  private stale: Lease[] = []
-  private readonly sum: Hash128 = new Uint32Array(4)
 
   constructor(state: State, limits: MachineLimits) {
     this.state = state
     this.limits = limits
+    state.leaseKeys.listener = this
   }
 
   /** Leases that have not been swept. */
   get count(): number {
-    return this.byId.size
+    return this.stored.size
   }
 
-  /** The earliest log time at which a lease expires. */
-  get nextDeadline(): number | undefined {
-    return this.heap.first?.deadline
+  /** The leases that count against quotas. */
+  get chargedCount(): number {
+    return this.stored.size - this.stored.emptied.size
+  }
+
+  /** The earliest log time at which a lease expires, or Infinity. */
+  get nextDeadline(): number {
+    const { ordinary, automatic, emptied } = this.stored
+    return Math.min(ordinary.nextDeadline, automatic.nextDeadline, emptied.nextDeadline)
   }
 
   /** The lease of this id, unless there is none or it is overdue. */
   find(id: number): Lease | undefined {
-    const lease = this.byId.get(id)
+    const lease = this.stored.get(id)
     return lease !== undefined && lease.deadline > this.logTime ? lease : undefined
   }
 
@@ -105,7 +110,7 @@ export class Leases {
 
   /** The owner of a lease, overdue or not; empty if it has none, or does not exist. */
   ownerOf(id: number): string {
-    return this.byId.get(id)?.owner ?? ''
+    return this.stored.get(id)?.owner ?? ''
   }
 
   /** Throws `PermissionDenied` unless the running command may end this lease. */
@@ -118,28 +123,31 @@ export class Leases {
     if (!this.rights.mayUse(this.ownerOf(id))) throw notOwned(id)
   }
 
-  /** How many leases there may be after a grant by the running command. A member can't take those that signers need. */
+  /** How many ordinary leases there may be after a grant by the running command. A member can't take those that signers need. */
   get countMax(): number {
     const { leases } = this.limits
     return this.rights.isRestricted ? Math.ceil(leases / 2) : leases
   }
 
-  /** The ids of all leases that are not overdue, ascending. */
-  ids(): number[] {
-    const ids: number[] = []
-    for (const lease of this.byId.values()) if (lease.deadline > this.logTime) ids.push(lease.id)
-    return ids.sort((a, b) => a - b)
+  /** The first ids above `after` of the leases that are not overdue, ascending. */
+  ids(after = 0, limit = Infinity): Float64Array {
+    return this.stored.ids(this.logTime, after, limit)
+  }
+
+  /** The time that a lease has left at a log time, as its owner may count on. */
+  remainingMs(lease: Lease, logTime = this.logTime): number {
+    return Math.max(0, lease.deadline - this.graceMs - logTime)
   }
 
   /** Whether there is a lease of this id, overdue or not. */
   has(id: number): boolean {
-    return this.byId.has(id)
+    return this.stored.get(id) !== undefined
   }
 
   /** The id that the machine would choose after `counter`: the first id above it that no lease has and that is not `taken` otherwise. */
   nextId(counter: number, taken: (id: number) => boolean = () => false): number {
     let id = counter + 1
-    while (this.byId.has(id) || taken(id)) id++
+    while (this.has(id) || taken(id)) id++
     return id
   }
 
@@ -157,32 +165,46 @@ export class Leases {
   grant(id: number, requestedMs: number): Lease {
     const ttlMs = this.ttlOf(requestedMs)
     if (id !== 0 && this.find(id) !== undefined) throw leaseExists(id)
-    const known = this.byId.get(id)
+    const known = this.stored.get(id)
     if (known !== undefined) {
       this.end(known)
       this.ended?.settle()
     }
-    if (this.byId.size >= this.countMax) throw tooMany('leases', this.countMax)
-    const chosen = id === 0 ? this.nextId(this.counter) : id
-    if (id === 0) this.counter = chosen
-    const lease = new Lease(chosen, ttlMs, this.logTime + ttlMs + this.graceMs, this.rights.newOwner)
-    this.byId.set(chosen, lease)
-    this.heap.add(lease)
-    this.touch(lease)
-    return lease
+    const hasReserve = ttlMs <= shortLeaseMsMax && !this.rights.isRestricted && this.state.hasExpiryFlag()
+    const reserve = hasReserve ? Math.floor(this.countMax / 10) : 0
+    if (this.stored.ordinary.size >= this.countMax + reserve) throw tooMany('leases', this.countMax)
+    return this.add('ordinary', id, ttlMs)
   }
 
-  /** Renews a lease. Returns its time to live, or 0 if the running command has no such lease. */
+  /** Makes the lease of a put with a time to live that {@link ttlOf} accepts. An id other than 0 must be free. */
+  grantAutomatic(requestedMs: number, id = 0): Lease {
+    this.newAutomatic++
+    return this.add('automatic', id, this.ttlOf(requestedMs))
+  }
+
+  /** Adds a lease of another store. Throws as {@link grant}. */
+  import(id: number, ttlMs: number, deadline: number): void {
+    this.stored.change(this.grant(id, ttlMs), 'ordinary', deadline)
+  }
+
+  /** Renews a lease. Returns for how long, or 0 if the running command has no such lease. */
   keepAlive(id: number): number {
     const lease = this.find(id)
     if (lease === undefined || !this.rights.mayUse(lease.owner)) return 0
-    const deadline = this.logTime + lease.ttlMs + this.graceMs
-    if (deadline !== lease.deadline) {
-      lease.deadline = deadline
-      this.heap.moved(lease)
-      this.touch(lease)
-    }
-    return lease.ttlMs
+    const deadline = this.deadlineAfter(lease.ttlMs)
+    if (lease.kind === 'emptied') this.shorten(lease, deadline)
+    else if (deadline !== lease.deadline) this.stored.change(lease, lease.kind, deadline)
+    return renewalMs(lease)
+  }
+
+  emptied(id: number): void {
+    const lease = this.stored.automatic.get(id)
+    if (lease !== undefined) this.shorten(lease, lease.deadline)
+  }
+
+  attached(id: number): void {
+    const lease = this.stored.emptied.get(id)
+    if (lease !== undefined) this.stored.change(lease, 'automatic', lease.fullDeadline)
   }
 
   /** Ends a lease and deletes its keys in one revision. Returns how many keys it had. Throws `LeaseNotFound`, `PermissionDenied`. */
@@ -196,18 +218,14 @@ export class Leases {
 
   /** Ends a lease that is there, overdue or not. The caller deletes its keys. */
   forget(id: number): void {
-    const lease = this.byId.get(id)
+    const lease = this.stored.get(id)
     assert(lease !== undefined, () => `lease ${id} is there`)
-    this.heap.remove(lease)
-    this.byId.delete(lease.id)
-    subtractHash(this.sum, lease.hash)
-    this.removedIds.push(lease.id)
-    this.dirtyBytes += recordBytes
+    this.stored.remove(lease)
   }
 
-  /** Sweeps the lease that ends first. Returns how many keys it had. */
-  endFirst(): number {
-    const { first } = this.heap
+  /** Sweeps the lease of a kind that ends first. Returns how many keys it had. */
+  endFirst(kind: LeaseKind): number {
+    const { first } = this.stored[kind]
     assert(first !== undefined, 'there is a lease to end')
     return this.end(first)
   }
@@ -220,51 +238,20 @@ export class Leases {
     if (this.state.leaseKeys.count(id) + more > leaseKeys) throw tooMany('leaseKeys', leaseKeys)
   }
 
-  /** The sum of the hashes of all leases; leases that changed since the last call are hashed now. */
+  /** The sum of the hashes of all leases. */
   hash(): Hash128 {
-    for (const lease of this.stale) {
-      lease.isStale = false
-      if (!lease.isOpen) continue
-      subtractHash(this.sum, lease.hash)
-      hashLease(lease)
-      addHash(this.sum, lease.hash)
-    }
-    this.stale.length = 0
-    return this.sum
-  }
-
-  /** Returns the database writes for all changes since the last call. */
-  seal(): KvChange[] {
-    const changes: KvChange[] = []
-    for (const id of this.removedIds) if (!this.byId.has(id)) changes.push({ key: leaseKey(id), value: undefined })
-    for (const lease of this.dirty) {
-      lease.isDirty = false
-      if (lease.isOpen) changes.push({ key: leaseKey(lease.id), value: encodeLease(lease) })
-    }
-    this.removedIds = []
-    this.dirty = []
-    this.dirtyBytes = 0
-    return changes
-  }
-
-  /** Loads a stored lease. Throws `StateDamaged`. */
-  load(key: Uint8Array, value: Uint8Array): void {
-    const lease = decodeLease(key, value)
-    if (this.byId.has(lease.id)) throw damaged('a lease is stored twice')
-    this.byId.set(lease.id, lease)
-    this.heap.add(lease)
-    addHash(this.sum, lease.hash)
+    return this.stored.sum
   }
 
   /** To be called when the keys are loaded, too: every lease that a key names must be there. Throws `StateDamaged`. */
   finishLoad(counter: number): void {
-    for (const id of this.state.leaseKeys.leases()) if (!this.byId.has(id)) throw damaged(`lease ${id} is missing`)
+    for (const id of this.state.leaseKeys.leases()) if (!this.has(id)) throw damaged(`lease ${id} is missing`)
     this.counter = counter
   }
 
   private end(lease: Lease): number {
     const { state } = this
-    this.forget(lease.id)
+    this.stored.remove(lease)
     const keys = state.leaseKeys.sorted(lease.id)
     if (keys.length === 0) return 0
     const revision = state.revision + 1
@@ -278,17 +265,26 @@ export class Leases {
     return keys.length
   }
 
-  private touch(lease: Lease): void {
-    if (!lease.isStale) {
-      lease.isStale = true
-      this.stale.push(lease)
-    }
-    if (!lease.isDirty) {
-      lease.isDirty = true
-      this.dirty.push(lease)
-      this.dirtyBytes += recordBytes
-    }
+  private add(kind: LeaseKind, wanted: number, ttlMs: number): Lease {
+    const id = wanted === 0 ? this.nextId(this.counter) : wanted
+    if (wanted === 0) this.counter = id
+    const lease = { kind, id, ttlMs, deadline: this.deadlineAfter(ttlMs), fullDeadline: 0, owner: this.rights.newOwner }
+    this.stored.add(lease)
+    return lease
   }
+
+  private shorten(lease: Lease, fullDeadline: number): void {
+    this.stored.change(lease, 'emptied', Math.min(fullDeadline, this.deadlineAfter(emptiedMs)), fullDeadline)
+  }
+
+  private deadlineAfter(ttlMs: number): number {
+    return this.logTime + ttlMs + this.graceMs
+  }
+}
+
+/** For how long a renewal keeps a lease. */
+export function renewalMs({ kind, ttlMs }: Lease): number {
+  return kind === 'emptied' ? Math.min(ttlMs, emptiedMs) : ttlMs
 }
 
 /** The error of a grant under an id that is taken. */

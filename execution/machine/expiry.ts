@@ -7,19 +7,37 @@ import type { MachineParts } from './parts.ts'
 
 /**
  * Expires the due leases and grants in deadline order, leases first on a tie, up to the per-entry limits on expiries
- * and keys. Then grants the freed resources to their waiters.
+ * and keys. Automatic leases come last, so that no lock waits for data to expire. Then grants the freed resources to their waiters.
  */
 export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void {
   let ends = limits.leaseExpiriesPerEntry
   let keys = limits.transactionKeys
   while (ends > 0 && keys > 0) {
-    const lease = leases.nextDeadline ?? Number.POSITIVE_INFINITY
+    const lease = leases.stored.ordinary.nextDeadline
     const grant = sync.nextDeadline ?? Number.POSITIVE_INFINITY
     if (Math.min(lease, grant) > leases.logTime) break
     ends--
-    keys -= lease <= grant ? leases.endFirst() : sync.endFirst()
+    keys -= lease <= grant ? leases.endFirst('ordinary') : sync.endFirst()
   }
+  expireAutomatic(leases, ends, keys)
   sync.settle()
+}
+
+/**
+ * Expires as many overdue automatic leases as the last command has granted. An entry can grant more of them than
+ * {@link expire} ends, so under load the backlog would otherwise grow without bound.
+ */
+export function expireAfterGrants({ leases, sync, limits }: MachineParts): void {
+  expireAutomatic(leases, leases.newAutomatic, limits.transactionKeys)
+  leases.newAutomatic = 0
+  sync.settle()
+}
+
+function expireAutomatic(leases: Leases, most: number, keysMax: number): void {
+  const { automatic, emptied } = leases.stored
+  for (let ends = 0, keys = 0; ends < most && keys < keysMax && automatic.nextDeadline <= leases.logTime; ends++)
+    keys += leases.endFirst('automatic')
+  for (let ends = 0; ends < most && emptied.nextDeadline <= leases.logTime; ends++) leases.endFirst('emptied')
 }
 
 const uploadExpiriesPerEntry = 16
@@ -58,7 +76,7 @@ function streamsDueMs({ leases: { logTime }, state, streams }: MachineParts, wal
 export function nextDeadline(parts: MachineParts, configuration: Uint8Array, wallTime: number): number | undefined {
   const { documents, leases, sync, modules, space, trimmer } = parts
   const next = Math.min(
-    leases.nextDeadline ?? Infinity,
+    leases.nextDeadline,
     sync.nextDeadline ?? Infinity,
     modules.nextSwitch(leases.logTime),
     space.shortages.nextDeadline,

@@ -40,7 +40,7 @@ export class ForeignState {
   private flush: StateFlush | undefined
 
   grant(id: number, ttlMs: number, remainingMs: number): void {
-    this.parts.leases.grant(id, ttlMs).deadline = remainingMs
+    this.parts.leases.import(id, ttlMs, remainingMs)
   }
 
   begin(): readonly KvRecord[] {
@@ -76,7 +76,7 @@ export class ForeignState {
       space: encodeSpaceMetadata(this.parts, this.auth),
       nextBlock,
     })
-    return sorted([...changes, ...leases.seal(), { key: metadataKey, value: metadata }])
+    return sorted([...changes, ...leases.stored.seal(), { key: metadataKey, value: metadata }])
   }
 
   private seal(): StateFlush {

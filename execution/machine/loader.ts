@@ -88,7 +88,7 @@ export class Loader {
     else if (key[0] === metadataKey[0] && key.length === metadataKey.length) this.loadMetadata(value)
     else if (key[0] === 0x73) this.sessions.load(key, value)
     else if (isSignedSessionKey(key)) this.signedSessions.load(key, value)
-    else if (isLeaseKey(key)) this.leases.load(key, value)
+    else if (isLeaseKey(key)) this.leases.stored.load(key, value)
     else if (isAuthKey(key)) this.auth.load(key, value)
     else if (isTrustKey(key)) this.trust.load(key, value)
     else if (isStreamKey(key)) this.streams.load(key, value)
@@ -207,7 +207,7 @@ export class Loader {
     if (!isKept) return
     if (kind !== recordKinds.put) return gone.add(key)
     state.countCurrent(record, 1)
-    if (records.lease(record) !== 0) state.leaseKeys.move(keys.text(key), 0, records.lease(record))
+    if (records.lease(record) !== 0) state.leaseKeys.attach(key, records.lease(record))
     if (mod >= freedRevision) return
     if (this.earlyValues.has(record)) this.unsettled.push(record)
     else records.settle(record)

@@ -40,7 +40,7 @@ import { restoredFlags } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
-import { expire, expireForSpace, expireUploads, nextDeadline } from './expiry.ts'
+import { expire, expireAfterGrants, expireForSpace, expireUploads, nextDeadline } from './expiry.ts'
 import type { Rewrite, StateFlush } from '../keys/flush.ts'
 import type { Leases } from '../leases/leases.ts'
 import { limitsWith } from '../format/limits.ts'
@@ -194,6 +194,7 @@ export class Machine {
     this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
     this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
+    this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
     this.trust.keepsDevices = this.state.boundsUnsigned
@@ -336,9 +337,10 @@ export class Machine {
     return this.state.deletionBytes
   }
 
-  /** About how much memory keys and documents take outside the heap. It differs between nodes. */
+  /** About how much memory keys, leases and documents take outside the heap. It differs between nodes. */
   get indexBytes(): number {
-    return this.state.indexBytes + (this.documents.state?.indexBytes ?? 0)
+    const { documents, leases, state } = this
+    return state.indexBytes + state.leaseKeys.bytes + leases.stored.bytes + (documents.state?.indexBytes ?? 0)
   }
 
   get sessionCount(): number {
@@ -544,7 +546,7 @@ export class Machine {
     const garbageBytes = keepsGarbage ? Infinity : this.garbageBytes
     const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, garbageBytes, rewrite))
     const sessions = [...this.sessions.seal(), ...this.parts.signedSessions.seal()]
-    const records = [...sessions, ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
+    const records = [...sessions, ...this.leases.stored.seal(), ...this.auth.seal(), ...this.trust.changes()]
     const metadata = { key: metadataKey, value: encodeMetadata({ ...replicated, ...layout }) }
     const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]
     const flush = { appliedIndex: this.appliedIndex, appliedTerm: this.appliedTerm, changes }
@@ -614,6 +616,7 @@ export class Machine {
       answer = this.resultOf(thrown, false)
     }
     this.reader.check()
+    if (this.leases.newAutomatic > 0) expireAfterGrants(this.parts)
     return answer
   }
 

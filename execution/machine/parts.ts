@@ -144,7 +144,7 @@ export function blocksFlushed({ documents, streams }: MachineParts, state: State
 
 /** Roughly what the next seal would write, in bytes. */
 export function unsealedBytes({ state, documents, streams, sessions, signedSessions, leases }: MachineParts): number {
-  const ofRecords = sessions.dirtyBytes + signedSessions.dirtyBytes + leases.dirtyBytes
+  const ofRecords = sessions.dirtyBytes + signedSessions.dirtyBytes + leases.stored.dirtyBytes
   return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + ofRecords
 }
 

@@ -1,5 +1,6 @@
 /** The handlers of the built-in lease program: grant, revoke, keep alive, inspect and list leases. */
 import { ByteReader, ByteWriter, NitroError, fromLatin1 } from '../../base/index.ts'
+import { readLeasePage } from '../format/lease-codec.ts'
 import { okStatus } from '../format/result.ts'
 import { prices } from '../fuel/prices.ts'
 import type { TxnContext } from './txn.ts'
@@ -50,7 +51,7 @@ export function timeToLive({ state, leases, limits }: TxnContext, args: Uint8Arr
   writer.u8(okStatus)
   writer.uint(lease.id)
   writer.uint(lease.ttlMs)
-  writer.uint(Math.max(0, lease.deadline - leases.graceMs - logTime))
+  writer.uint(leases.remainingMs(lease, logTime))
   writer.uint(state.leaseKeys.count(lease.id))
   writer.u8(shown < keys.length ? 1 : 0)
   writer.uint(shown)
@@ -59,10 +60,15 @@ export function timeToLive({ state, leases, limits }: TxnContext, args: Uint8Arr
 }
 
 /** Answers the query lease.list. */
-export function listLeases({ leases }: TxnContext, args: Uint8Array): Uint8Array {
-  new ByteReader(args).finish()
-  const ids = leases.ids()
-  return ok([ids.length, ...ids])
+export function listLeases({ leases, state }: TxnContext, args: Uint8Array): Uint8Array {
+  const reader = new ByteReader(args)
+  const ids = leases.ids(...readLeasePage(reader, state.hasExpiryFlag()))
+  reader.finish()
+  const writer = new ByteWriter(16 + ids.length * 4)
+  writer.u8(okStatus)
+  writer.uint(ids.length)
+  for (const id of ids) writer.uint(id)
+  return writer.take()
 }
 
 function ok(values: readonly number[]): Uint8Array {

@@ -32,7 +32,11 @@ export interface TxnContext extends StreamContext {
 
 /** Applies kv.write and returns its result. */
 export function kvWrite(context: TxnContext, args: ByteReader): Uint8Array {
-  const op = decodeWriteArgs(args)
+  return applyPut(context, decodeWriteArgs(args, context.state.hasExpiryFlag()))
+}
+
+/** Checks and applies one put, and returns the result of kv.write. */
+export function applyPut(context: TxnContext, op: PutOperation): Uint8Array {
   checkPut(op, context.limits, context.state.takesProductKeys())
   return new TxnRun(context).single(op)
 }
@@ -204,6 +208,12 @@ class TxnRun {
       latin1(op.key),
       op.ignoreValue && entry !== undefined ? valueBytes(state.records, entry) : op.value.length,
     )
+    if (op.ttlMs !== undefined) {
+      leases.ttlOf(op.ttlMs)
+      this.context.meter.charge(prices.writtenRecord)
+      this.growth?.items(1)
+    }
+    if (!op.ignoreLease) this.growth?.move(state.leaseOf(state.index.find(op.key)), op.lease)
     if (op.lease === 0) return
     this.attached ??= new Map()
     const more =
@@ -254,9 +264,10 @@ class TxnRun {
   }
 
   private put(op: PutOperation): void {
-    const { state } = this.context
+    const { leases, state } = this.context
     const entry = needsPrevious(op) ? state.index.find(op.key) : undefined
-    const lease = op.ignoreLease && entry !== undefined ? state.records.lease(state.keys.record(entry)) : op.lease
+    const named = op.ignoreLease ? state.leaseOf(entry) : op.lease
+    const lease = op.ttlMs === undefined ? named : leases.grantAutomatic(op.ttlMs).id
     const value = op.ignoreValue && entry !== undefined ? state.readValue(entry) : op.value
     this.writer.u8(op.prevKv && entry !== undefined ? 1 : 0)
     if (op.prevKv && entry !== undefined) writeEntry(this.writer, state, state.keys.record(entry), true)

@@ -6,6 +6,7 @@
  * a quota may be far below the size. Whatever is released can be used again.
  */
 import { keyTags } from '../../base/index.ts'
+import { shortLeaseMsMax } from '../leases/leases.ts'
 
 /** `bytesWithHistory` bounds rewrites in a shortage. It leaves room for the history that a shortage never trims. */
 const allowed = { bytes: 1 << 20, keys: 4096, bytesWithHistory: 4 << 20 } as const
@@ -19,7 +20,6 @@ export type Baselines = Readonly<Partial<Record<Measure, number>>>
  */
 export const shares = { data: 0, longLease: 1 / 4, coordination: 3 / 4, control: 1 } as const
 
-const shortLeaseMsMax = 60_000
 const controlValueBytesMax = 16 << 10
 /** The records of the registry, of runners and of logins by OIDC. Releases, code, settings and tables are data. */
 const controlKey =

@@ -2,6 +2,7 @@
 import type { KeyId } from '../keys/key-table.ts'
 import { recordHeaderBytes } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
+import type { StoredLeases } from '../leases/stored-leases.ts'
 import { shareOfLease, shareOfPut, shares } from './allowance.ts'
 
 /** The size with which a lease or an empty stream counts against the quota. */
@@ -16,11 +17,15 @@ export class Growth {
   private writes = false
   /** The ranges that one transaction deletes may overlap. */
   private removed: Set<KeyId> | undefined
+  /** For each lease, by how much puts change the number of its keys. */
+  private moves: Map<number, number> | undefined
   private readonly state: State
+  private readonly leases: StoredLeases
   private readonly admit: (growth: Growth) => void
 
-  constructor(state: State, admit: (growth: Growth) => void) {
+  constructor(state: State, leases: StoredLeases, admit: (growth: Growth) => void) {
     this.state = state
+    this.leases = leases
     this.admit = admit
   }
 
@@ -35,9 +40,16 @@ export class Growth {
     return this.add(recordHeaderBytes + bodyBytes, keys)
   }
 
-  /** Counts new streams, or the leases that a program grants for its keys. */
+  /** Counts new streams, or the leases that puts and programs grant for their keys. */
   items(count: number): this {
     return this.add(count * itemBytes, count)
+  }
+
+  /** Notes that a put moves a key from one lease to another, which can empty or revive an automatic lease. */
+  move(from: number, to: number): void {
+    if (from === to) return
+    this.moves ??= new Map()
+    this.moves.set(from, (this.moves.get(from) ?? 0) - 1).set(to, (this.moves.get(to) ?? 0) + 1)
   }
 
   /** Counts a lease that a client asks for, which may be that of a session. */
@@ -65,6 +77,16 @@ export class Growth {
 
   /** Throws `NoSpace` unless there is room. A command that only reads and deletes always passes. */
   check(): void {
+    this.moves?.forEach((change, lease) => this.countMoves(lease, change))
+    this.moves = undefined
     if (this.writes) this.admit(this)
+  }
+
+  private countMoves(lease: number, change: number): void {
+    if (this.leases.emptied.get(lease) !== undefined) this.items(1)
+    else if (this.leases.automatic.get(lease) !== undefined && this.state.leaseKeys.count(lease) + change === 0) {
+      this.freedBytes += itemBytes
+      this.keys--
+    }
   }
 }

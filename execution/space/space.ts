@@ -40,7 +40,7 @@ export class Space {
 
   get bytes(): number {
     const { state, documents, streams, leases } = this.parts
-    return state.bytes + documents.bytes + this.eventBytes + (streams.count + leases.count) * itemBytes
+    return state.bytes + documents.bytes + this.eventBytes + (streams.count + leases.chargedCount) * itemBytes
   }
 
   /** While signatures are required, the audit stream is left out, because a single member can fill it. */
@@ -51,7 +51,7 @@ export class Space {
 
   get keys(): number {
     const { state, documents, streams, leases } = this.parts
-    return state.index.size + documents.count + streams.count + leases.count
+    return state.index.size + documents.count + streams.count + leases.chargedCount
   }
 
   get historyBytes(): number {
@@ -65,7 +65,7 @@ export class Space {
       keys: { count: state.index.size, bytes: state.bytes },
       documents: { count: documents.count, bytes: documents.bytes },
       streams: { count: streams.count, bytes: this.eventBytes + streams.count * itemBytes },
-      leases: { count: leases.count, bytes: leases.count * itemBytes },
+      leases: { count: leases.chargedCount, bytes: leases.chargedCount * itemBytes },
     }
   }
 
@@ -89,7 +89,7 @@ export class Space {
 
   /** Begins to count the growth of a command. Returns undefined if nothing limits it, so that nothing is counted. */
   growth(): Growth | undefined {
-    return this.isLimited ? new Growth(this.parts.state, this.admit) : undefined
+    return this.isLimited ? new Growth(this.parts.state, this.parts.leases.stored, this.admit) : undefined
   }
 
   /** Renews the allowance where there is room again. Called for each entry. */

@@ -79,6 +79,8 @@ export interface LeaseTransaction extends LeaseView {
 export interface PutOptions {
   /** The lease to attach the key to. Default: none, and the key is detached from the lease that it had. */
   readonly lease?: number | undefined
+  /** Milliseconds of log time after which the key is deleted, unless `lease` is given. Needs flag 19. */
+  readonly ttlMs?: number | undefined
 }
 
 /** The state as a method changes it. The method sees its own changes; they take effect together, or not at all. */

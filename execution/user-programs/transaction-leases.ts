@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../base/index.ts'
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
-import { leaseExists } from '../leases/leases.ts'
+import { leaseExists, renewalMs } from '../leases/leases.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { LeaseInfo, LeaseTransaction } from './program.ts'
@@ -23,8 +23,11 @@ export class TransactionLeases implements LeaseTransaction {
   private readonly limits: MachineLimits
   private readonly owner: LeaseOwner
   private readonly granted = new Map<number, number>()
+  /** Those of `granted` that puts have made. */
+  private readonly automatic = new Set<number>()
   private readonly renewed = new Set<number>()
   private readonly ended = new Set<number>()
+  private endedOrdinary = 0
   private counter: number
 
   constructor(leases: Leases, limits: MachineLimits, owner: LeaseOwner) {
@@ -34,9 +37,9 @@ export class TransactionLeases implements LeaseTransaction {
     this.counter = leases.counter
   }
 
-  /** How many more leases there are after the commit. */
+  /** How many more leases count against quotas after the commit, apart from the automatic ones that end. */
   get added(): number {
-    return this.granted.size - this.ended.size
+    return this.granted.size - this.endedOrdinary
   }
 
   get(id: number): LeaseInfo | undefined {
@@ -45,7 +48,7 @@ export class TransactionLeases implements LeaseTransaction {
     if (ttlMs !== undefined) return { id, ttlMs, remainingMs: ttlMs }
     const lease = this.ended.has(id) ? undefined : this.leases.find(id)
     if (lease === undefined) return undefined
-    const remainingMs = this.renewed.has(id) ? lease.ttlMs : lease.deadline - this.leases.logTime
+    const remainingMs = this.renewed.has(id) ? renewalMs(lease) : lease.deadline - this.leases.logTime
     return { id, ttlMs: lease.ttlMs, remainingMs }
   }
 
@@ -56,10 +59,24 @@ export class TransactionLeases implements LeaseTransaction {
     this.owner.mustBeOpen()
     if (id !== 0 && this.leases.has(id) && !this.ended.has(id)) this.end(id)
     const countMax = Math.min(this.limits.leases, this.leases.countMax)
-    if (this.leases.count + this.added >= countMax) throw tooManyLeases(countMax)
+    if (this.leases.stored.ordinary.size + this.added - this.automatic.size >= countMax) throw tooManyLeases(countMax)
     const chosen = id === 0 ? this.choose() : id
     this.granted.set(chosen, granted)
     return chosen
+  }
+
+  /** Makes the lease of a put with a time to live. Throws `InvalidArgument`, `LimitExceeded`. */
+  grantAutomatic(ttlMs: number): number {
+    const granted = this.leases.ttlOf(ttlMs)
+    const limit = this.limits.transactionKeys
+    if (this.automatic.size >= limit) {
+      const details = { name: 'transactionKeys', limit }
+      throw new NitroError('LimitExceeded', `a transaction has at most ${limit} puts with ttlMs`, { details })
+    }
+    const id = this.choose()
+    this.granted.set(id, granted)
+    this.automatic.add(id)
+    return id
   }
 
   revoke(id: number): void {
@@ -68,6 +85,7 @@ export class TransactionLeases implements LeaseTransaction {
     if (this.granted.has(id)) this.owner.deleteKeysOf(id)
     else this.end(id)
     this.granted.delete(id)
+    this.automatic.delete(id)
   }
 
   keepAlive(id: number): void {
@@ -95,9 +113,17 @@ export class TransactionLeases implements LeaseTransaction {
   commit(): void {
     const { leases } = this
     for (const id of this.ended) leases.forget(id)
-    for (const [id, ttlMs] of this.granted) leases.grant(id, ttlMs)
+    for (const [id, ttlMs] of this.granted) {
+      if (this.automatic.has(id)) leases.grantAutomatic(ttlMs, id)
+      else leases.grant(id, ttlMs)
+    }
     for (const id of this.renewed) if (!this.ended.has(id)) leases.keepAlive(id)
     leases.counter = this.counter
+  }
+
+  /** After the keys are committed: lets the automatic leases end whose puts the method has overwritten. */
+  endUnused(hasNoKeys: (lease: number) => boolean): void {
+    for (const id of this.automatic) if (hasNoKeys(id)) this.leases.emptied(id)
   }
 
   /** Deletes a document whose lease was revoked. */
@@ -116,9 +142,10 @@ export class TransactionLeases implements LeaseTransaction {
       }
     }
     writer.uint(this.counter)
+    for (const id of this.automatic) writer.uint(id)
   }
 
-  /** Writes all that {@link commit} needs, in the method's order. */
+  /** Writes all that {@link commit} needs, in the method's order. Nothing may follow it. */
   save(writer: ByteWriter): void {
     for (const ids of [this.ended, this.renewed]) {
       writer.uint(ids.size)
@@ -130,6 +157,7 @@ export class TransactionLeases implements LeaseTransaction {
       writer.uint(ttlMs)
     }
     writer.uint(this.counter)
+    for (const id of this.automatic) writer.uint(id)
   }
 
   restore(reader: ByteReader): void {
@@ -137,12 +165,19 @@ export class TransactionLeases implements LeaseTransaction {
       for (let left = reader.uint(); left > 0; left--) ids.add(reader.uint())
     for (let left = reader.uint(); left > 0; left--) this.granted.set(reader.uint(), reader.uint())
     this.counter = reader.uint()
+    while (reader.remaining > 0) this.automatic.add(reader.uint())
+    for (const id of this.ended) this.countEnd(id)
   }
 
   private end(id: number): void {
     this.owner.deleteKeysOf(id)
     this.ended.add(id)
     this.renewed.delete(id)
+    this.countEnd(id)
+  }
+
+  private countEnd(id: number): void {
+    if (this.leases.stored.ordinary.get(id) !== undefined) this.endedOrdinary++
   }
 
   private choose(): number {

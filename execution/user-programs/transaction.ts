@@ -122,7 +122,9 @@ export class StateTransaction implements Transaction {
   }
 
   put(key: KeyInput, value: string | Uint8Array, options: PutOptions = noOptions): void {
-    if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options)
+    if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options, this.state.hasExpiryFlag())
+    if (this.state.hasExpiryFlag() && options.lease === undefined && options.ttlMs)
+      return this.putWithTtl(this.written(key, value, 0), options.ttlMs)
     const { lease = 0 } = options
     const written = this.written(key, value, lease)
     if (lease !== 0) this.attach(written.key, lease)
@@ -197,6 +199,7 @@ export class StateTransaction implements Transaction {
     for (const { key, bytes } of this.emitted) {
       state.emit(bytes.subarray(0, key.length), bytes.subarray(key.length), revision, position++)
     }
+    this.leases.endUnused((lease) => state.leaseKeys.count(lease) === 0)
     if (position > 0) state.revision = revision
     this.sync.settle()
   }
@@ -246,8 +249,9 @@ export class StateTransaction implements Transaction {
     const growth = this.space.growth()
     if (growth === undefined) return
     for (const [name, pending] of this.pending) {
-      if (pending === undefined) growth.remove(this.state.index.get(name))
-      else growth.put(name, pending.bytes.length - name.length)
+      const entry = this.state.index.get(name)
+      if (pending === undefined) growth.remove(entry)
+      else growth.put(name, pending.bytes.length - name.length).move(this.state.leaseOf(entry), pending.lease)
     }
     // Emitted events are only history, which no quota counts.
     if (this.emitted.length > 0) growth.add(0)
@@ -265,6 +269,12 @@ export class StateTransaction implements Transaction {
     return { key: name, bytes, lease }
   }
 
+  private putWithTtl(written: BufferedWrite, ttlMs: number): void {
+    const lease = this.leases.grantAutomatic(ttlMs)
+    this.attach(written.key, lease)
+    this.change(written.key, { ...written, lease })
+  }
+
   private attach(name: string, lease: number): void {
     this.leases.checkUse(lease)
     if (this.leaseOf(name) === lease) return
@@ -279,8 +289,7 @@ export class StateTransaction implements Transaction {
 
   private leaseOf(name: string): number {
     if (this.pending.has(name)) return this.pending.get(name)?.lease ?? 0
-    const entry = this.state.index.get(name)
-    return entry === undefined ? 0 : this.state.records.lease(this.state.keys.record(entry))
+    return this.state.leaseOf(this.state.index.get(name))
   }
 
   private deleteKeysOf(lease: number): void {

@@ -32,7 +32,7 @@ export interface CollectionEntry<T> extends Pick<Entry, 'createRevision' | 'modR
 export type CollectionPutOptions = Omit<WriteOptions, 'prev' | 'ignoreValue'>
 
 /** Options of {@link CollectionOps.put}. */
-export type CollectionPutOpOptions = Pick<WriteOptions, 'lease' | 'ignoreLease'>
+export type CollectionPutOpOptions = Pick<WriteOptions, 'ttlMs' | 'lease' | 'ignoreLease'>
 
 /** Options of {@link Collection.list}. */
 export interface CollectionListOptions extends GetOptions {

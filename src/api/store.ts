@@ -35,7 +35,7 @@ export interface WriteOptions extends RequestOptions {
   readonly lease?: number | undefined
   /**
    * Milliseconds after which the key is deleted. Less than 1,000 is raised to 1,000, so `30` means one second, not
-   * thirty. The key gets its own lease, which is not renewed.
+   * thirty. The key gets its own lease, which is not renewed, and ends soon after the key is written again.
    */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
@@ -115,6 +115,20 @@ export interface UpdateOptions extends RequestOptions {
   readonly ttl?: number | undefined
   /** The maximum number of attempts. Default 100. */
   readonly attempts?: number | undefined
+}
+
+/** Options of {@link Store.add}. */
+export interface AddOptions extends RequestOptions {
+  /** Milliseconds after which a new counter is deleted, as in {@link WriteOptions}. An existing key keeps its expiry. */
+  readonly ttlMs?: number | undefined
+}
+
+/** The result of {@link Store.add}. */
+export interface AddResult extends WriteResult {
+  /** The sum, which the key now holds. */
+  readonly value: number
+  /** Milliseconds until the key expires; undefined if it has no lease. */
+  readonly remainingMs: number | undefined
 }
 
 /** The result of {@link Store.update}. */
@@ -259,13 +273,19 @@ export interface Store extends DocumentStore {
   /**
    * Reads a key, calls `change` with the record, and writes the result. The update is retried if the key was modified
    * in between, so `change` may be called several times. Throws `Conflict` when `attempts` is exhausted, and rethrows
-   * errors from `change`.
+   * errors from `change`. After a conflict, this store's updates of the key take turns; the wait counts towards `timeoutMs`.
    */
   update(
     key: BytesLike,
     change: (entry: Entry | undefined) => Change | Promise<Change>,
     options?: UpdateOptions,
   ): Promise<UpdateResult>
+  /**
+   * Adds a whole number, which may be negative, to a key that holds a decimal integer, in one command. A missing key counts
+   * as 0. It needs permission to read and write the key. Throws `InvalidArgument` if the key holds anything else, or the
+   * sum is not a safe integer.
+   */
+  add(key: BytesLike, by: number, options?: AddOptions): Promise<AddResult>
   /** Watches keys. Returns while the watch is still being opened; errors are thrown by the iteration, see {@link Watch}. */
   watch(options?: WatchOptions): Watch
   /**

@@ -19,6 +19,7 @@ import {
   readKeyRange,
 } from '../../execution/codec.ts'
 import { decodeAcquireArgs } from '../../execution/format/sync-codec.ts'
+import { decodeAddArgs, decodeAddResult, isAdd } from '../../execution/format/counter-codec.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../../execution/format/txn-codec.ts'
 
 /** The request that a receipt is about, and its answer. */
@@ -64,13 +65,18 @@ const builtinDecoders: ReadonlyMap<string, Decoders> = new Map<string, Decoders>
   ['write sync acquire', [whole(decodeAcquireArgs), decodeAcquireResult]],
 ])
 
+function decodersOf(request: string, args: Uint8Array): Decoders | undefined {
+  if (request === 'write kv write' && isAdd(new ByteReader(args))) return [whole(decodeAddArgs), decodeAddResult]
+  return builtinDecoders.get(request)
+}
+
 /** Throws `MalformedFrame` and `UnsupportedFormat`. */
 export function provenRequest(command: Uint8Array, outcome: Uint8Array): ProvenRequest {
   const outer = decodeCommand(command)
   const kind = outer.program === 'nitro signed' && outer.method === 'query' ? 'read' : 'write'
   const { args: argsBytes, method, program } = kind === 'read' ? decodeSignedQueryArgs(outer.args) : outer
   const [readArgs, readResult] = callsBuiltin(program)
-    ? (builtinDecoders.get(`${kind} ${program} ${method}`) ?? [])
+    ? (decodersOf(`${kind} ${program} ${method}`, argsBytes) ?? [])
     : ofValues
   const answer = decodeResult(outcome)
   const resultBytes = answer.ok ? answer.payload.slice() : undefined

@@ -1,12 +1,11 @@
 /** Implements the store's `putIfRevision` and `update` as compare-and-swap transactions on one key. */
-import { NitroError, isBytes } from '../../base/index.ts'
+import { NitroError, isBytes, latin1 } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import type {
   BytesLike,
   Change,
   ConditionalOptions,
   ConditionalResult,
-  Engine,
   Entry,
   GetOpResult,
   Op,
@@ -17,13 +16,16 @@ import type {
 } from '../api/index.ts'
 import { inTime } from '../waiting/index.ts'
 import { key } from './conditions.ts'
-import { checkNumber, requireNumber } from './input.ts'
+import { checkNumber, keyBytes, requireNumber, ttlOf } from './input.ts'
 import { del, get, put } from './operations.ts'
 import { updateRules } from './options.ts'
-import { writeWithTtl, ttlOf } from './ttl.ts'
+import { UpdateQueue } from './update-queue.ts'
+import type { Turn } from './update-queue.ts'
 
 const defaultAttempts = 100
 const defaultTimeoutMs = 10_000
+/** A function that takes longer than this loses its turn, because it may be waiting for an update that is behind it. */
+const turnMsMax = 250
 
 /** What an `update` needs to keep to its deadline. */
 export interface UpdatePorts {
@@ -33,18 +35,27 @@ export interface UpdatePorts {
   readonly defaultTimeoutMs?: number | undefined
 }
 
+/** What the updates of one store share. */
+export interface Updater {
+  readonly store: Store
+  readonly ports: UpdatePorts
+  /** By key, while calls are waiting. */
+  readonly queues: Map<string, UpdateQueue>
+}
+
 /** See `Store.putIfRevision`. */
 export async function putIfRevision(
   store: Store,
   name: BytesLike,
   value: BytesLike,
   modRevision: number,
-  { lease, signal, timeoutMs }: ConditionalOptions = {},
+  options: ConditionalOptions,
 ): Promise<ConditionalResult> {
+  const { lease, signal, timeoutMs } = options
   const txn = store
     .txn()
     .if(key(name).mod.eq(requireNumber(modRevision, 'modRevision')))
-    .then(put(name, value, { lease }))
+    .then(put(name, value, { lease, ttlMs: ttlOf(options) }))
     .else(get(name))
   const result = await txn.commit({ signal, timeoutMs })
   const { revision } = result
@@ -53,13 +64,13 @@ export async function putIfRevision(
 
 /** See `Store.update`. */
 export async function update(
-  store: Store,
-  engine: Engine,
-  ports: UpdatePorts,
+  updater: Updater,
   name: BytesLike,
   change: (entry: Entry | undefined) => Change | Promise<Change>,
   given: UpdateOptions = {},
+  ttlAppliesTo: 'all keys' | 'new keys' = 'all keys',
 ): Promise<UpdateResult> {
+  const { store, ports } = updater
   updateRules.check(given, 'update')
   const { lease, attempts = defaultAttempts, signal } = given
   const ttlMs = ttlOf(given)
@@ -71,29 +82,47 @@ export async function update(
   // Copied, because the caller may reuse its buffer meanwhile.
   const own = typeof name === 'string' ? name : new Uint8Array(name)
   let before = await store.get(own, { signal, timeoutMs })
+  const late = (): Error => new NitroError('Timeout', `the update was not done in ${timeoutMs} ms`, { executed: 'no' })
   const leftMs = (): number => {
     const ms = untilMs - ports.clock.monotonicMs()
     if (ms > 0) return ms
-    throw new NitroError('Timeout', `the update was not done in ${timeoutMs} ms`, { executed: 'no' })
+    throw late()
   }
-  for (let attempt = 1; attempt <= attempts; attempt++) {
-    const value = await within(ports.scheduler, leftMs(), signal, change(before))
-    const options = { signal, timeoutMs: leftMs() }
-    if (value === undefined || (value === null && before === undefined))
-      return { revision: before?.modRevision ?? 0, entry: before, attempts: attempt }
-    // The lease is granted only now, so that the time that `change` takes does not count against the key's life.
-    const result =
-      ttlMs === undefined || value === null
-        ? await compareAndSwap(store, own, before, value, lease, options)
-        : await writeWithTtl(engine, ports, ttlMs, options, (leased) =>
-            compareAndSwap(store, own, before, value, leased.lease, leased),
-          )
-    if (result.succeeded) return { revision: result.revision, entry: result.entry, attempts: attempt }
-    before = result.entry
+  let turn: Turn | undefined
+  const endTurn = (): void => {
+    turn?.end()
+    turn = undefined
+  }
+  try {
+    for (let attempt = 1; attempt <= attempts; attempt++) {
+      if (turn !== undefined) {
+        await inTime(ports.scheduler, leftMs(), turn.begun, signal, late)
+        before = turn.queue.entry
+      }
+      const value = await within(ports.scheduler, leftMs(), signal, change(before), turn && endTurn)
+      const options = { signal, timeoutMs: leftMs() }
+      if (value === undefined || (value === null && before === undefined))
+        return { revision: before?.modRevision ?? 0, entry: before, attempts: attempt }
+      const expiry = { lease, ttlMs: ttlAppliesTo === 'all keys' || before === undefined ? ttlMs : undefined }
+      const sentMs = ports.clock.monotonicMs()
+      const result = await compareAndSwap(store, own, before, value, expiry, options)
+      if (!result.succeeded) turn ??= queueOf(updater, own).join()
+      turn?.queue.record(result, ports.clock.monotonicMs() - sentMs)
+      if (result.succeeded) return { revision: result.revision, entry: result.entry, attempts: attempt }
+    }
+  } finally {
+    endTurn()
   }
   throw new NitroError('Conflict', `the key was changed by others in between, ${attempts} times`, {
     details: { attempts },
   })
+}
+
+function queueOf({ ports, queues }: Updater, name: BytesLike): UpdateQueue {
+  const text = latin1(keyBytes(name))
+  const queue = queues.get(text) ?? new UpdateQueue(ports.scheduler, () => queues.delete(text))
+  queues.set(text, queue)
+  return queue
 }
 
 /** Waits for the result of the caller's function, unless the deadline passes or the signal aborts first. */
@@ -102,6 +131,7 @@ async function within(
   leftMs: number,
   signal: AbortSignal | undefined,
   value: Change | Promise<Change>,
+  endTurn: (() => void) | undefined,
 ): Promise<Change> {
   if (value === null || typeof value !== 'object' || isBytes(value)) {
     signal?.throwIfAborted()
@@ -109,7 +139,8 @@ async function within(
   }
   const late = (): Error =>
     new NitroError('Timeout', 'the function given to update did not end in time', { executed: 'no' })
-  return inTime(scheduler, leftMs, value, signal, late)
+  const timer = endTurn && scheduler.after(turnMsMax, endTurn)
+  return inTime(scheduler, leftMs, value, signal, late).finally(() => timer?.cancel())
 }
 
 /** Replaces the record if it has not changed since it was read. Resolves with the key's current record. */
@@ -118,11 +149,11 @@ async function compareAndSwap(
   name: BytesLike,
   before: Entry | undefined,
   value: BytesLike | null,
-  lease: number | undefined,
+  { lease, ttlMs }: Pick<UpdateOptions, 'lease' | 'ttlMs'>,
   options: RequestOptions,
 ): Promise<{ readonly succeeded: boolean; readonly revision: number; readonly entry: GetOpResult }> {
-  const keepsLease = lease === undefined && before !== undefined
-  const write: Op = value === null ? del(name) : put(name, value, { lease, ignoreLease: keepsLease })
+  const keepsLease = lease === undefined && ttlMs === undefined && before !== undefined
+  const write: Op = value === null ? del(name) : put(name, value, { lease, ttlMs, ignoreLease: keepsLease })
   const txn = store
     .txn()
     .if(key(name).mod.eq(before?.modRevision ?? 0))

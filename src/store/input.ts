@@ -2,11 +2,11 @@
  * Validates the keys, values and ranges passed to the store, and converts them to bytes. The state machine validates
  * them again, but errors from here are earlier and clearer.
  */
-import { NitroError, equalBytes, fromLatin1, isBytes, latin1, prefixEnd, utf8 } from '../../base/index.ts'
+import { NitroError, durationOf, equalBytes, fromLatin1, isBytes, latin1, prefixEnd, utf8 } from '../../base/index.ts'
 import { defaultLimits, maxValueBytes } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'
-import type { BytesLike, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
-import { deleteRangeRules, keyRangeRules } from './options.ts'
+import type { BytesLike, ConditionalOptions, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
+import { deleteRangeRules, describesLease, keyRangeRules } from './options.ts'
 
 /** The smallest possible key, since keys have at least one byte. */
 const firstKey = Uint8Array.of(0)
@@ -19,8 +19,9 @@ export function keyBytes(key: BytesLike): Uint8Array {
   return checkKeyLength(bytes, 'key')
 }
 
-/** Bytes of a value. Throws `ValueTooLarge`, `InvalidArgument`. */
-export function valueBytes(value: BytesLike, limit: number = defaultLimits.valueBytes): Uint8Array {
+/** Bytes of a value. The cluster decides on one that its setting `valueBytes` may allow. Throws `ValueTooLarge`, `InvalidArgument`. */
+export function valueBytes(value: BytesLike): Uint8Array {
+  const limit = maxValueBytes
   const bytes = toBytes(value, 'value')
   if (bytes.length <= limit) return bytes
   throw new NitroError('ValueTooLarge', `the value has ${bytes.length} bytes; at most ${limit} are allowed`, {
@@ -28,9 +29,18 @@ export function valueBytes(value: BytesLike, limit: number = defaultLimits.value
   })
 }
 
-/** As {@link valueBytes}, for a single put. The cluster decides on a value that its setting `valueBytes` may allow. */
-export function sentValueBytes(value: BytesLike): Uint8Array {
-  return valueBytes(value, maxValueBytes)
+/** Throws `InvalidArgument` unless this is a time to live. */
+export function checkTtl(ttlMs: number | undefined): number {
+  if (ttlMs !== undefined && Number.isSafeInteger(ttlMs) && ttlMs >= 1) return ttlMs
+  throw new NitroError('InvalidArgument', `ttlMs is ${ttlMs}; it must be whole milliseconds from 1 on`)
+}
+
+/** The time to live that a write asks for. Throws `InvalidArgument` if the write names a lease, too. */
+export function ttlOf(options: ConditionalOptions): number | undefined {
+  if ((options.ttlMs ?? options.ttl ?? null) === null) return undefined
+  if (options.lease === undefined) return durationOf(options, 'ttl')
+  if (describesLease(options)) return undefined
+  throw new NitroError('InvalidArgument', 'give either ttlMs or lease')
 }
 
 /** A range in the form that the state machine takes. Throws `InvalidArgument` for contradictions, `KeyTooLarge`. */
@@ -129,13 +139,17 @@ export function rangeRequest(query: RangeQuery): RangeRequest {
   }
 }
 
-/** A put with options in the form that the state machine takes. The bytes are not copied. Throws as `keyBytes` and `sentValueBytes`. */
+/** A put with options in the form that the state machine takes. The bytes are not copied. Throws as `keyBytes` and `valueBytes`. */
 export function putOperation(key: BytesLike, value: BytesLike, options: Omit<WriteOptions, 'signal'>): PutOperation {
+  const ttlMs = ttlOf(options)
+  if (ttlMs !== undefined && options.ignoreLease === true)
+    throw new NitroError('InvalidArgument', 'give either ttlMs or ignoreLease')
   return {
     kind: 'put',
     key: keyBytes(key),
-    value: sentValueBytes(value),
+    value: valueBytes(value),
     lease: checkNumber(options.lease, 'lease'),
+    ttlMs: ttlMs === undefined ? undefined : checkTtl(ttlMs),
     prevKv: options.prev === true,
     ignoreValue: options.ignoreValue === true,
     ignoreLease: options.ignoreLease === true,

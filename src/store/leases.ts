@@ -12,6 +12,7 @@ import {
   defaultLimits,
   encodeKeepAliveArgs,
   encodeLeaseGrantArgs,
+  encodeLeasePageArgs,
   encodeLeaseRevokeArgs,
   encodeTimeToLiveArgs,
 } from '../../execution/codec.ts'
@@ -30,11 +31,12 @@ import type {
 } from '../api/index.ts'
 import { unlessAborted } from '../waiting/index.ts'
 import { owned } from './entry.ts'
-import { checkNumber } from './input.ts'
+import { checkNumber, checkTtl } from './input.ts'
 import { leaseRules, timeToLiveRules } from './options.ts'
 
-export function createLeases(engine: Engine, scheduler: Scheduler): Leases {
-  return new EngineLeases(engine, scheduler)
+/** By default a page of the list has room for all ordinary leases, so that those are read at one moment. */
+export function createLeases(engine: Engine, scheduler: Scheduler, pageIds = 120_000): Leases {
+  return new EngineLeases(engine, scheduler, pageIds)
 }
 
 /** A keep-alive that waits for the end of the turn, or for its answer. */
@@ -47,10 +49,12 @@ interface Renewal {
 class EngineLeases implements Leases {
   private readonly engine: Engine
   private readonly scheduler: Scheduler
+  private readonly pageIds: number
   /** The renewals of this turn, grouped by deadline, because a command has only one deadline. */
   private batches = new Map<number | undefined, Renewal[]>()
 
-  constructor(engine: Engine, scheduler: Scheduler) {
+  constructor(engine: Engine, scheduler: Scheduler, pageIds: number) {
+    this.pageIds = pageIds
     this.engine = engine
     this.scheduler = scheduler
   }
@@ -58,11 +62,8 @@ class EngineLeases implements Leases {
   async grant(options: LeaseOptions | LeaseGrantOptions): Promise<GrantedLease> {
     checkObject(options, 'what grant is given', '{ ttlMs: 30_000 }')
     leaseRules.check(options, 'grant')
-    const ttl = durationOf(options, 'ttl')
+    const ttl = checkTtl(durationOf(options, 'ttl'))
     const id = checkNumber(options.id, 'id')
-    if (ttl === undefined || !(Number.isSafeInteger(ttl) && ttl >= 1)) {
-      throw new NitroError('InvalidArgument', `ttlMs is ${ttl}; it must be whole milliseconds from 1 on`)
-    }
     return decodeLeaseGrantResult(await this.engine.command('lease', 'grant', encodeLeaseGrantArgs(id, ttl), options))
   }
 
@@ -125,7 +126,20 @@ class EngineLeases implements Leases {
   }
 
   async list(options?: ReadOptions): Promise<readonly number[]> {
-    return decodeLeaseListResult(await this.engine.query('lease', 'list', new Uint8Array(), options))
+    const read = async (args: Uint8Array): Promise<readonly number[]> =>
+      decodeLeaseListResult(await this.engine.query('lease', 'list', args, options))
+    let ids: readonly number[] = []
+    try {
+      for (;;) {
+        const page = await read(encodeLeasePageArgs(ids.at(-1) ?? 0, this.pageIds))
+        ids = ids.concat(page)
+        if (page.length < this.pageIds) return ids
+      }
+    } catch (error) {
+      // A cluster without flag 19 has no pages.
+      if (isNitroError(error, 'MalformedFrame')) return read(new Uint8Array())
+      throw error
+    }
   }
 }
 

@@ -15,14 +15,14 @@ import type {
   RangeQuery,
 } from '../api/index.ts'
 import { entriesOf, entryOf, pageOf } from './entry.ts'
-import { checkNumber, keyBytes, putOperation, rangeRequest, rangeToDelete, valueBytes } from './input.ts'
+import { checkNumber, keyBytes, putOperation, rangeRequest, rangeToDelete } from './input.ts'
 import { deleteRules, getRules, putOpRules, rangeOpRules } from './options.ts'
 import type { PutOpOptions } from './options.ts'
 
 /** Writes a key. Throws `KeyTooLarge`, `ValueTooLarge`, `InvalidArgument`. */
 export function put(key: BytesLike, value: BytesLike, options: PutOpOptions = {}): Op<PutOpResult> {
   putOpRules.check(options, 'put in a transaction')
-  const operation = putOperation(key, valueBytes(value), options)
+  const operation = putOperation(key, value, options)
   const own = { key: new Uint8Array(operation.key), value: new Uint8Array(operation.value) }
   return {
     operation: { ...operation, ...own },

@@ -6,6 +6,7 @@ import { OptionRules, expiryNames } from '../../base/index.ts'
 import type { UnsupportedOptions } from '../../base/index.ts'
 import { readRules, requestRules } from '../api/codec.ts'
 import type {
+  AddOptions,
   AppendUpdateOptions,
   CollectionListOptions,
   CollectionOptions,
@@ -128,11 +129,18 @@ const retention: UnsupportedOptions = {
 }
 const writing = { unsupported: [conditions, guards] }
 
-export type PutOpOptions = Pick<WriteOptions, 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
+export type PutOpOptions = Pick<WriteOptions, 'ttlMs' | 'ttl' | 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
 
 export const putOpRules = new OptionRules<PutOpOptions>(
-  { lease: 'number!', prev: 'boolean', ignoreValue: 'boolean!', ignoreLease: 'boolean!' },
-  { unsupported: [conditions, guards, expiry] },
+  {
+    ttlMs: 'number!',
+    lease: 'number!',
+    prev: 'boolean',
+    ignoreValue: 'boolean!',
+    ignoreLease: 'boolean!',
+    ttl: 'number!',
+  },
+  writing,
 )
 export const conditionalRules = new OptionRules<ConditionalOptions>(
   { ttlMs: 'number!', lease: 'number!', ...request, ttl: 'number!' },
@@ -140,9 +148,11 @@ export const conditionalRules = new OptionRules<ConditionalOptions>(
 )
 export const putRules = new OptionRules<WriteOptions>({ ...conditionalRules.types, ...putOpRules.types }, writing)
 export const updateRules = new OptionRules<UpdateOptions>({ ...conditionalRules.types, attempts: 'number' }, writing)
+export const addRules = new OptionRules<AddOptions>({ ttlMs: 'number', ...request }, { critical: true, ...writing })
 /** An object that also has a deadline, a signal or a lease may be shared with a lock or a put. */
 const commitExpiry: UnsupportedOptions = {
   ...expiry,
+  advice: 'give ttlMs to each put',
   unless: (options) => 'timeoutMs' in options || 'signal' in options || 'lease' in options,
 }
 export const commitRules = new OptionRules<RequestOptions>(request, { unsupported: [conditions, guards, commitExpiry] })
@@ -224,7 +234,7 @@ export const collectionPutRules = new OptionRules<CollectionPutOptions>(
   { critical: true, unsupported: [untypedWrites] },
 )
 export const collectionPutOpRules = new OptionRules<CollectionPutOpOptions>(
-  { lease: 'number', ignoreLease: 'boolean' },
+  { ttlMs: 'number', lease: 'number', ignoreLease: 'boolean' },
   { critical: true, unsupported: [untypedWrites] },
 )
 export const collectionDeleteRules = new OptionRules<RequestOptions>(request, {

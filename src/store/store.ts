@@ -1,6 +1,6 @@
 /**
  * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
- * and decodes the responses into entries. Its only state is a buffer for arguments.
+ * and decodes the responses into entries. Its only state is a buffer for arguments, and the queues of conflicting updates.
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../base/index.ts'
 import {
@@ -10,6 +10,7 @@ import {
   decodePutResult,
   decodeRangeResult,
   decodeRemoveResult,
+  decodeWriteArgs,
   decodeWriteResult,
   defaultLimits,
   encodeCompactArgs,
@@ -17,11 +18,13 @@ import {
   encodeHistoryArgs,
   encodeRangeArgs,
   encodeRemoveArgs,
-  encodeWriteArgs,
   writePutArgs,
+  writePutOperation,
 } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, RangeRequest } from '../../execution/codec.ts'
 import type {
+  AddOptions,
+  AddResult,
   BytesLike,
   Change,
   Collection,
@@ -64,7 +67,8 @@ import type {
 } from '../api/index.ts'
 import { createCollection } from './collections/collection.ts'
 import { putIfRevision, update } from './conditional.ts'
-import type { UpdatePorts } from './conditional.ts'
+import type { UpdatePorts, Updater } from './conditional.ts'
+import { add } from './counter.ts'
 import { deleteInSteps, hasTooManyKeys } from './delete-steps.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, owned, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
@@ -77,12 +81,11 @@ import {
   putOperation,
   rangeRequest,
   rangeToDelete,
-  sentValueBytes,
   valueBytes,
 } from './input.ts'
 import { ownRange } from './operations.ts'
 import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
-import { writeWithTtl, ttlOf } from './ttl.ts'
+import { LeasedWrite, sendOrFallBack } from './ttl.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
 
@@ -112,11 +115,13 @@ export class EngineStore implements Store {
   private readonly engine: StoreEngine
   private readonly ports: UpdatePorts
   private readonly documents: DocumentStore
+  private readonly updater: Updater
 
   constructor(engine: StoreEngine, ports: UpdatePorts, documents: DocumentStore) {
     this.engine = engine
     this.ports = ports
     this.documents = documents
+    this.updater = { store: this, ports, queues: new Map() }
   }
 
   put(key: BytesLike, value: BytesLike, options?: WriteOptions): Promise<PutResult> {
@@ -124,11 +129,9 @@ export class EngineStore implements Store {
     try {
       if (options !== undefined) {
         putRules.check(options, 'put')
-        const ttlMs = ttlOf(options)
-        if (ttlMs !== undefined) return this.putFor(key, value, ttlMs, options)
         if (hasWriteOptions(options)) return this.write(key, value, options)
       }
-      args = this.putArgs(keyBytes(key), sentValueBytes(value))
+      args = this.putArgs(keyBytes(key), valueBytes(value))
     } catch (error) {
       return Promise.reject(error)
     }
@@ -140,24 +143,25 @@ export class EngineStore implements Store {
 
   /** A put with options. */
   private async write(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
-    const args = encodeWriteArgs(putOperation(key, value, options))
-    const { revision, previous } = decodeWriteResult(owned(await this.engine.command('kv', 'write', args, options)))
+    const { engine, ports } = this
+    const op = putOperation(key, value, options)
+    const out = arenaWith(op.key.length + op.value.length + 32)
+    const start = out.length
+    writePutOperation(out, op)
+    const args = out.bytes.subarray(start, out.length)
+    const send = (): Promise<Uint8Array> => engine.command('kv', 'write', args, options)
+    const payload = await (op.ttlMs === undefined
+      ? send()
+      : sendOrFallBack(engine, ports, options, send, (remaining) =>
+          // By now the caller may have reused the buffers of `op`.
+          new LeasedWrite(engine, ports, remaining).put(decodeWriteArgs(new ByteReader(args))),
+        ))
+    const { revision, previous } = decodeWriteResult(op.prevKv ? owned(payload) : payload)
     return options.prev === true ? { revision, previous: entryOf(previous) } : { revision }
   }
 
-  /** A put with a time to live, which gives the key a lease of its own. */
-  private async putFor(key: BytesLike, value: BytesLike, ttlMs: number, options: WriteOptions): Promise<PutResult> {
-    if (options.ignoreLease === true) throw new NitroError('InvalidArgument', 'give either ttlMs or ignoreLease')
-    // Checked first, so that a key or value that can't be written costs no lease.
-    const ownKey = new Uint8Array(keyBytes(key))
-    const ownValue = new Uint8Array(sentValueBytes(value))
-    return writeWithTtl(this.engine, this.ports, ttlMs, options, (leased) => this.write(ownKey, ownValue, leased))
-  }
-
   private putArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
-    const room = key.length + value.length + 8
-    if (arena.length + room > arenaBytes) arena = new ByteWriter(Math.max(arenaBytes, room))
-    const out = arena
+    const out = arenaWith(key.length + value.length + 8)
     const start = out.length
     writePutArgs(out, key, value)
     return out.bytes.subarray(start, out.length)
@@ -277,13 +281,7 @@ export class EngineStore implements Store {
     options: ConditionalOptions = {},
   ): Promise<ConditionalResult> {
     conditionalRules.check(options, modRevision === 0 ? 'putIfAbsent' : 'putIfRevision')
-    const ttlMs = ttlOf(options)
-    if (ttlMs === undefined) return putIfRevision(this, key, value, modRevision, options)
-    const ownKey = new Uint8Array(keyBytes(key))
-    const ownValue = new Uint8Array(valueBytes(value))
-    return writeWithTtl(this.engine, this.ports, ttlMs, options, (leased) =>
-      putIfRevision(this, ownKey, ownValue, modRevision, leased),
-    )
+    return putIfRevision(this, key, value, modRevision, options)
   }
 
   update(
@@ -291,7 +289,11 @@ export class EngineStore implements Store {
     change: (entry: Entry | undefined) => Change | Promise<Change>,
     options?: UpdateOptions,
   ): Promise<UpdateResult> {
-    return update(this, this.engine, this.ports, key, change, options)
+    return update(this.updater, key, change, options)
+  }
+
+  add(key: BytesLike, by: number, options?: AddOptions): Promise<AddResult> {
+    return add(this.engine, this.updater, key, by, options)
   }
 
   watch(options: WatchOptions = {}): Watch {
@@ -354,6 +356,11 @@ export class EngineStore implements Store {
   }
 }
 
+function arenaWith(room: number): ByteWriter {
+  if (arena.length + room > arenaBytes) arena = new ByteWriter(Math.max(arenaBytes, room))
+  return arena
+}
+
 /** As {@link decodePutResult}, but reads a part of a frame. */
 function readPutResult(frame: Uint8Array, start: number, end: number): PutResult {
   const reader = new ByteReader(frame, start, end)
@@ -368,8 +375,8 @@ function suggestSteps(error: unknown): never {
   throw new NitroError(code, `${message}; { atomic: false } deletes them in several revisions`, { details, executed })
 }
 
-function hasWriteOptions({ lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
-  return (lease ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
+function hasWriteOptions({ ttlMs, ttl, lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
+  return (ttlMs ?? ttl ?? lease ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
 }
 
 /** The smallest key greater than `key`. */

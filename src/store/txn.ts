@@ -4,7 +4,7 @@
  */
 import { NitroError, shareAcrossCopies } from '../../base/index.ts'
 import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution/codec.ts'
-import type { Operation, OperationAnswer, TxnAnswer } from '../../execution/codec.ts'
+import type { Operation, OperationAnswer, Txn as CodedTxn, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { completeTruncatedReads } from './truncated-reads.ts'
@@ -13,6 +13,7 @@ import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
 import { explainTxnError } from './stream-operations.ts'
 import { hasTraces, maySendTraces, withTraces } from './stream-traces.ts'
+import { LeasedWrite, hasTtl, sendOrFallBack } from './ttl.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
 export function txn(): Txn {
@@ -50,6 +51,23 @@ function checkOps(ops: readonly Op[]): void {
 interface TxnStore {
   readonly engine: Engine
   readonly ports: UpdatePorts
+}
+
+async function send(engine: Engine, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
+  const args = encodeTxnArgs(request)
+  const tracedArgs = hasTraces(request) ? encodeTxnArgs(withTraces(request)) : undefined
+  const isTraced = tracedArgs !== undefined && (await maySendTraces(engine, tracedArgs, options))
+  return engine.command('kv', 'txn', isTraced ? tracedArgs : args, options)
+}
+
+function sendWithTtl({ engine, ports }: TxnStore, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
+  return sendOrFallBack(
+    engine,
+    ports,
+    options,
+    () => send(engine, request, options),
+    (remaining) => new LeasedWrite(engine, ports, remaining).txn(request, (leased, rest) => send(engine, leased, rest)),
+  )
 }
 
 interface Outcome {
@@ -145,10 +163,7 @@ class TxnBuilder implements Op<Outcome> {
     const { txn: request } = this.operation
     let payload: Uint8Array
     try {
-      const args = encodeTxnArgs(request)
-      const tracedArgs = hasTraces(request) ? encodeTxnArgs(withTraces(request)) : undefined
-      const isTraced = tracedArgs !== undefined && (await maySendTraces(engine, tracedArgs, options))
-      payload = await engine.command('kv', 'txn', isTraced ? tracedArgs : args, options)
+      payload = await (hasTtl(request) ? sendWithTtl(store, request, options) : send(engine, request, options))
     } catch (error) {
       throw explainTxnError(error, request)
     }

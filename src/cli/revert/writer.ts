@@ -4,7 +4,6 @@
  */
 import { emptyBytes, isNitroError } from '../../../base/index.ts'
 import { defaultLimits } from '../../../execution/index.ts'
-import type { PutOperation } from '../../../execution/index.ts'
 import type { Op } from '../../api/index.ts'
 import { del, key as keyIs, put, range, txn } from '../../store/index.ts'
 import { isChange, noCounts } from './plan.ts'
@@ -138,7 +137,5 @@ interface Guarded {
 function guarded({ action, key, value, modRevision, lease }: Change): Op {
   const guard = txn().if(keyIs(key).mod.eq(modRevision))
   if (action === 'delete') return guard.then(del(key)).else(range({ key, countOnly: true }))
-  // `put` refuses values above 1 MiB, which the setting `valueBytes` can allow.
-  const { operation, result } = put(key, emptyBytes, { lease })
-  return guard.then({ operation: { ...(operation as PutOperation), value }, result })
+  return guard.then(put(key, value, { lease }))
 }

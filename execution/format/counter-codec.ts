@@ -1,0 +1,88 @@
+/**
+ * The format of counters, and of the command that adds to one.
+ *
+ *   arguments  u8 16, blob key, integer addend, uint ttlMs (0 for none)
+ *   result     uint revision, integer sum, uint remaining ms + 1 (0 without a lease)
+ *   integer    u8 whether it is negative, uint magnitude
+ *
+ * The command is a form of kv.write and has no number of its own. So a cluster without flag 19 answers it with an ordinary
+ * `MalformedFrame`, which affects no other command of a signed frame, and the client can fall back at once.
+ */
+import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
+
+const addBits = 16
+const counterBytesMax = 32
+
+export interface AddRequest {
+  readonly key: Uint8Array
+  readonly by: number
+  readonly ttlMs: number | undefined
+}
+
+export interface AddAnswer {
+  readonly revision: number
+  readonly value: number
+  readonly remainingMs: number | undefined
+}
+
+/** Whether the arguments of a kv.write add to a counter. */
+export function isAdd({ bytes, at, end }: ByteReader): boolean {
+  return at < end && bytes[at] === addBits
+}
+
+export function encodeAddArgs({ key, by, ttlMs = 0 }: AddRequest): Uint8Array {
+  const writer = new ByteWriter(key.length + 24)
+  writer.u8(addBits)
+  writer.blob(key)
+  writeInteger(writer, by)
+  writer.uint(ttlMs)
+  return writer.take()
+}
+
+/** The key is a view. Throws `MalformedFrame`. */
+export function decodeAddArgs(reader: ByteReader): AddRequest {
+  reader.u8()
+  const request = { key: reader.blob(), by: readInteger(reader), ttlMs: reader.uint() || undefined }
+  reader.finish()
+  return request
+}
+
+export function writeAddResult(writer: ByteWriter, { revision, value, remainingMs = -1 }: AddAnswer): void {
+  writer.uint(revision)
+  writeInteger(writer, value)
+  writer.uint(remainingMs + 1)
+}
+
+export function decodeAddResult(payload: Uint8Array): AddAnswer {
+  const reader = new ByteReader(payload)
+  const revision = reader.uint()
+  const value = readInteger(reader)
+  const remainingMs = reader.uint() - 1
+  reader.finish()
+  return { revision, value, remainingMs: remainingMs < 0 ? undefined : remainingMs }
+}
+
+/** Adds to a stored counter, which is 0 if it is missing. Throws `InvalidArgument`. */
+export function counterSum(stored: Uint8Array | undefined, by: number): number {
+  if (stored === undefined) return by
+  // A value that came from a file or a pipe may end in a line break.
+  const text = stored.length > counterBytesMax ? '' : latin1(stored)
+  if (!/^[ \t]*[+-]?\d+[ \t\r\n]*$/.test(text)) {
+    const message = 'add needs a key that holds a decimal integer, such as 42'
+    throw new NitroError('InvalidArgument', message, { details: { reason: 'notAnInteger' } })
+  }
+  const before = Number(text)
+  if (Number.isSafeInteger(before) && Number.isSafeInteger(before + by)) return before + by
+  throw new NitroError('InvalidArgument', 'a counter must stay between -(2^53 - 1) and 2^53 - 1', {
+    details: { reason: 'overflow' },
+  })
+}
+
+function writeInteger(writer: ByteWriter, value: number): void {
+  writer.u8(value < 0 ? 1 : 0)
+  writer.uint(Math.abs(value))
+}
+
+function readInteger(reader: ByteReader): number {
+  return reader.u8() === 0 ? reader.uint() : 0 - reader.uint()
+}
