@@ -1,5 +1,5 @@
 /** Maps names of any length and content to keys under a prefix. */
-import { NitroError, OptionRules, hex, sha256, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, hex, portableSha256, utf8 } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 
 /** Says where a store keeps its keys. */
@@ -31,7 +31,7 @@ export class KeySpace {
   /** Different names get different keys. Lone surrogates are escaped, because UTF-8 would make them all the same. */
   key(name: string | number): string {
     const escaped = String(name).replace(/[%/#\p{Surrogate}]/gu, (unit) => `%${unit.charCodeAt(0).toString(16)}`)
-    return this.prefix + (escaped.length > longestName ? `#${hex(sha256(utf8(escaped)))}` : escaped)
+    return this.prefix + (escaped.length > longestName ? `#${hex(portableSha256(utf8(escaped)))}` : escaped)
   }
 
   within(name: string): KeySpace {

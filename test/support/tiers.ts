@@ -77,6 +77,7 @@ export const slow = [
 
 /** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
 export const long = [
+  'test/stores/{keyv,keyv-suite,nest}.test.ts',
   'test/sim/{cluster,activation,byzantine,gray}.test.ts',
   'test/sim/mesh/*.test.ts',
   'test/sim/receipts/runs.test.ts',
