@@ -1,5 +1,4 @@
 /** One of the three processes of the comparison with Redis. It calls the stores as their middleware does, but without HTTP. */
-import { promisify } from 'node:util'
 import type { Request as HttpRequest } from 'express'
 import type { Options } from 'express-rate-limit'
 import session from 'express-session'
@@ -30,11 +29,10 @@ async function open({ node, syncedPort, unsyncedPort }: Open): Promise<Reply> {
 }
 
 async function prepare({ sessions, counters, lock }: Stores): Promise<Requests> {
-  const get = promisify(sessions.get.bind(sessions))
-  const set = promisify(sessions.set.bind(sessions))
-  const touch = promisify(sessions.touch.bind(sessions))
+  const set = (user: string, data: SessionData) => called((done) => sessions.set(user, data, done))
+  const touch = (user: string, data: SessionData) => called((done) => sessions.touch(user, data, done))
   const load = async (user: string): Promise<SessionData> => {
-    const found = await get(user)
+    const found = await called<SessionData | null>((done) => sessions.get(user, done))
     if (!found) throw new Error(`the session of ${user} is lost`)
     const live = sessions.createSession({ sessionID: user } as HttpRequest, found)
     live.touch()
@@ -49,6 +47,11 @@ async function prepare({ sessions, counters, lock }: Stores): Promise<Requests> 
     counter: async (user) => counters.increment(user),
     lock: async (user) => (await lock(user)).unlock(),
   }
+}
+
+/** `promisify` would slow connect-redis down by a warning for each call, since its methods also return promises. */
+function called<T>(call: (done: (error?: Error, result?: T) => void) => void): Promise<T | undefined> {
+  return new Promise((resolve, reject) => call((error, result) => (error ? reject(error) : resolve(result))))
 }
 
 async function run({ system, load, lanes, forMs }: Run): Promise<Reply> {

@@ -14,10 +14,11 @@ const time = (ms: number): string => new Date(ms).toUTCString()
 const contents = (lines: readonly Line[], catalogue: Catalogue): string =>
   lines.map(({ product, quantity }) => `${quantity} × ${catalogue.get(product)?.name ?? product}`).join('; ')
 
-function page({ user }: Visitor, title: string, content: Html | readonly Html[], problem?: string): string {
+function page(visitor: Visitor | undefined, title: string, content: Html | readonly Html[], problem?: string): string {
+  const user = visitor?.user
   const account = user
     ? html`<form method="post" action="/logout"><bdi id="user">${user.name}</bdi> <button>Log out</button></form>`
-    : html`<a href="/login">Log in or sign up</a>`
+    : visitor && html`<a href="/login">Log in or sign up</a>`
   return html`<!doctype html>
     <html lang="en">
       <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -34,7 +35,7 @@ function page({ user }: Visitor, title: string, content: Html | readonly Html[],
 }
 
 export function messagePage(title: string, message: string): string {
-  return page({}, title, html`<p>${message}</p>`)
+  return page(undefined, title, html`<p>${message}</p>`)
 }
 
 export function loginPage(problem?: string): string {

@@ -53,7 +53,7 @@ export class Crowd {
     expect(!this.isOver, 'the traffic has ended')
   }
 
-  private act(customer: Customer, staysLoggedIn: boolean): Promise<void> {
+  private async act(customer: Customer, staysLoggedIn: boolean): Promise<void> {
     if (customer.requests === 0) return customer.signUp()
     const percent = this.random.u32() % 100
     const quantity = 1 + (this.random.u32() % 3)
@@ -64,7 +64,8 @@ export class Crowd {
       ])
     if (percent < 5) return customer.buy([{ product: 'tea', quantity }])
     if (percent < 9 && !staysLoggedIn) return customer.logOutAndIn()
-    return percent < 15 ? customer.tryEndedCookie() : customer.browse()
+    if (percent < 15) await customer.tryEndedCookie()
+    return customer.browse()
   }
 
   /** A new visitor asks until the shop has refused ten times. */
