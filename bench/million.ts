@@ -2,7 +2,9 @@
  * Benchmarks a durable node with a million keys: the time to load them, their memory, saving a snapshot, and a cold
  * start.
  *
- *   npm run bench -- million [--keys 1000000 --key-bytes 64 --value-bytes 256 --overwrites 100000]
+ *   npm run bench -- million [--keys 1000000 --key-bytes 64 --value-bytes 256 --overwrites 100000] [--expiring]
+ *
+ * With `--expiring`, it measures a second time with keys that have a day to live, and prints the ratios.
  *
  * Each part runs in its own process, so that leftovers of the load are not counted as the node's memory. It needs about
  * 1.5 GB of disk in the temporary directory.
@@ -24,6 +26,7 @@ const { values } = scriptArgs('bench/million.ts', {
     'key-bytes': { type: 'string', default: '64' },
     'value-bytes': { type: 'string', default: '256' },
     overwrites: { type: 'string', default: '100000' },
+    expiring: { type: 'boolean', default: false },
     part: { type: 'string' },
     'data-dir': { type: 'string', default: '' },
   },
@@ -48,6 +51,18 @@ async function measure(directory: string): Promise<void> {
   const started = (await inProcess('start', dataDir)) as StartedPart
   if (started.keys !== plan.keys) throw new Error(`${started.keys} keys came back of ${plan.keys}`)
   process.stdout.write(`\n${millionTable(plan, empty, loaded, started)}\n`)
+  if (!values.expiring) return
+  const expiring = (await inProcess('load-expiring', join(directory, 'expiring'))) as LoadedPart
+  const restarted = (await inProcess('start', join(directory, 'expiring'))) as StartedPart
+  process.stdout.write(`\nWith a time to live\n\n${millionTable(plan, empty, expiring, restarted)}\n\n`)
+  const ratios = {
+    'rate of new keys': loaded.seconds / expiring.seconds,
+    'rate of overwrites': expiring.overwritten.perSecond / loaded.overwritten.perSecond,
+    'resident memory after loading': expiring.memory.residentBytes / loaded.memory.residentBytes,
+    'resident memory after a start': restarted.memory.residentBytes / started.memory.residentBytes,
+  }
+  for (const [what, ratio] of Object.entries(ratios))
+    process.stdout.write(`${what}: ${significant(ratio)}x of plain keys\n`)
 }
 
 /** Runs a part and returns what it measured. */

@@ -17,9 +17,7 @@ const limiter = defineProgram({
       const next = Math.max(freeAt, tx.logTime) + perMs / limit
       const waitMs = Math.ceil(next - perMs - tx.logTime)
       if (waitMs > 0) return waitMs
-      const lease = record?.lease ?? tx.leases.grant(Math.ceil(perMs))
-      tx.leases.keepAlive(lease)
-      tx.put(key, String(next), { lease })
+      tx.put(key, String(next), { ttlMs: Math.ceil(perMs) })
       return 0
     },
   },

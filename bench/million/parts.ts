@@ -15,6 +15,7 @@ export interface Plan {
   readonly valueBytes: number
   /** Keys that are written once more, in the full store. */
   readonly overwrites: number
+  readonly ttlMs?: number
 }
 
 /** Memory of the process after a full collection. */
@@ -59,7 +60,7 @@ const inFlight = 1000
 const stepOfKeys = 7_919
 const startTimeoutMs = 600_000
 
-/** Runs a part by its name: `load` or `start`. */
+/** Runs a part by its name: `load`, `load-expiring` or `start`. */
 export async function runPart(part: string, dataDir: string, plan: Plan): Promise<LoadedPart | StartedPart> {
   const started = systemClock.monotonicMs()
   const node = await openNode({ dataDir })
@@ -67,6 +68,7 @@ export async function runPart(part: string, dataDir: string, plan: Plan): Promis
     await node.ready({ timeoutMs: startTimeoutMs })
     const seconds = (systemClock.monotonicMs() - started) / 1000
     if (part === 'load') return await load(node, dataDir, plan)
+    if (part === 'load-expiring') return await load(node, dataDir, { ...plan, ttlMs: 86_400_000 })
     return { seconds, keys: node.status().keys, memory: await memory() }
   } finally {
     await node.close()
@@ -100,7 +102,7 @@ async function write(node: Node, plan: Plan, from: number, count: number): Promi
     clock: systemClock,
     send: (sequence) => {
       const number = ((from + sequence) * stepOfKeys) % plan.keys
-      return node.store.put(numberedKey(number, plan.keyBytes), value, { timeoutMs: startTimeoutMs })
+      return node.store.put(numberedKey(number, plan.keyBytes), value, { ttlMs: plan.ttlMs, timeoutMs: startTimeoutMs })
     },
   }).result
   const cpu = process.cpuUsage(before)

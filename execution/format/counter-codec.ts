@@ -9,6 +9,7 @@
  * `MalformedFrame`, which affects no other command of a signed frame, and the client can fall back at once.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
+import { defaultMessage } from './error-messages.ts'
 
 const addBits = 16
 const counterBytesMax = 32
@@ -67,15 +68,14 @@ export function counterSum(stored: Uint8Array | undefined, by: number): number {
   if (stored === undefined) return by
   // A value that came from a file or a pipe may end in a line break.
   const text = stored.length > counterBytesMax ? '' : latin1(stored)
-  if (!/^[ \t]*[+-]?\d+[ \t\r\n]*$/.test(text)) {
-    const message = 'add needs a key that holds a decimal integer, such as 42'
-    throw new NitroError('InvalidArgument', message, { details: { reason: 'notAnInteger' } })
-  }
+  if (!/^[ \t]*[+-]?\d+[ \t\r\n]*$/.test(text)) throw refusal('notAnInteger')
   const before = Number(text)
   if (Number.isSafeInteger(before) && Number.isSafeInteger(before + by)) return before + by
-  throw new NitroError('InvalidArgument', 'a counter must stay between -(2^53 - 1) and 2^53 - 1', {
-    details: { reason: 'overflow' },
-  })
+  throw refusal('overflow')
+}
+
+function refusal(reason: string): NitroError {
+  return new NitroError('InvalidArgument', defaultMessage('InvalidArgument', { reason }), { details: { reason } })
 }
 
 function writeInteger(writer: ByteWriter, value: number): void {

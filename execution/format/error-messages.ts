@@ -101,13 +101,15 @@ const adviceByFailure: ReadonlyMap<unknown, string> = new Map([
 const moreMemberFuel = 'let the operator raise the rate with "nitrostate member fuel"'
 
 /** Why a command of a signed frame was refused, by `details.reason`. */
-const faultsInFrame: ReadonlyMap<unknown, string> = new Map([
+const invalidByReason: ReadonlyMap<unknown, string> = new Map([
   ['notForFrames', 'only members send this command, and never in a signed frame'],
   ['namesCaller', 'a signed command runs as its signer, and can name no caller'],
   ['needsSession', 'this signed command needs a session, or a replay would run it twice'],
   ['takesNoSession', 'this signed command takes no session'],
   ['numberTaken', 'another command of the session has this number'],
   ['notVerifiable', 'members answer this query outside the log, so it cannot be verified: ask it without verify'],
+  ['notAnInteger', 'add needs a key that holds a decimal integer, such as 42'],
+  ['overflow', 'a counter must stay between -(2^53 - 1) and 2^53 - 1'],
 ])
 
 type Describe = (details: ErrorDetails) => string | undefined
@@ -125,7 +127,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     `the cluster requires signatures${role === undefined ? '' : `, and the role ${formatDetail(role)} of unsigned commands does not allow this one`}; ` +
     'only the command line and programs that connect with verify can sign',
   NoSpace: lackOfSpace,
-  InvalidArgument: (details) => faultsInFrame.get(details['reason']) ?? exceededLimit(details),
+  InvalidArgument: (details) => invalidByReason.get(details['reason']) ?? exceededLimit(details),
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),

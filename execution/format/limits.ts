@@ -45,7 +45,7 @@ export interface MachineLimits {
   readonly transactionOps: number
   /** The nesting depth of transactions. Beyond: `LimitExceeded`. */
   readonly transactionDepth: number
-  /** Leases. One more gets `LimitExceeded`. */
+  /** Leases, without those of puts with `ttlMs`. One more gets `LimitExceeded`; those of up to a minute have a tenth more. */
   readonly leases: number
   /** Keys attached to one lease. Beyond: `LimitExceeded`. */
   readonly leaseKeys: number

@@ -1,5 +1,5 @@
 /**
- * A binary min-heap that orders lock grants and delayed events by deadline. Each item stores its index, so renewing or removing
+ * A binary min-heap that orders lock grants and delayed events by deadline. Each item stores its index, so removing
  * an item costs O(log n).
  */
 
@@ -23,11 +23,6 @@ export class DeadlineHeap<T extends Expirable> {
   add(item: T): void {
     this.place(item, this.items.length)
     this.siftUp(item)
-  }
-
-  /** Restores the heap order after an item's deadline was extended. */
-  moved(item: T): void {
-    this.siftDown(item)
   }
 
   /** Removes an item from any position. */

@@ -99,6 +99,9 @@ const machineRules = new OptionRules<MachineOptions>({
 /** Limits the entries that a BFT member asks for because its wall clock is ahead of the others. */
 const wallEntryEveryMs = 1000
 
+/** Log time is stored only with entries. While anything waits for it, this is the most that a crash of all members forgets. */
+const timeEntryEveryMs = 30_000
+
 /** One node's machine. See the module header for the order of calls. */
 export class Machine {
   appliedIndex = 0
@@ -320,12 +323,23 @@ export class Machine {
    * delayed events that became due while log time stood still.
    */
   needsEntry(logTime: number, wallTime: number): boolean {
-    if ((this.nextDeadline ?? Infinity) <= logTime) return true
+    const deadline = this.nextDeadline
+    if (deadline !== undefined && Math.min(deadline, this.logTime + timeEntryEveryMs) <= logTime) return true
     return this.streams.delayed.nextDueMs <= wallTime && logTime - this.logTime >= wallEntryEveryMs
+  }
+
+  /** Whether more leases were due than the last entry could end. */
+  get hasOverdueLeases(): boolean {
+    return this.leases.nextDeadline <= this.logTime
   }
 
   get leaseCount(): number {
     return this.leases.count
+  }
+
+  /** The leases that count against the limit `leases`. */
+  get ordinaryLeaseCount(): number {
+    return this.leases.stored.ordinary.size
   }
 
   get keyCount(): number {

@@ -13,11 +13,6 @@ type Mistakes = Readonly<Record<string, RegExp>>
 
 const putMistakes: Mistakes = { lease: /^(?:leaseid|ignorelease|keepttl|ex|px|timetolive|ttl.*|expir.*)$/ }
 
-const expiringPutMistakes: Mistakes = {
-  lease: /^(?:leaseid|ignorelease|keepttl)$/,
-  ttlMs: /^(?:ex|px|timetolive|ttl.*|expir.*)$/,
-}
-
 const rangeMistakes: Mistakes = {
   end: /^(?:prefix|rangeend|endkey|lt|lte)$/,
   limit: /^(?:max|take)$/,
@@ -25,10 +20,9 @@ const rangeMistakes: Mistakes = {
 }
 
 /** Throws a `ProgramError` with the code `InvalidArgument`. */
-export function checkPutOptions(options: unknown, hasExpiryFlag: boolean): void {
+export function checkPutOptions(options: unknown): void {
   if (typeof options === 'number' || typeof options === 'string') throw refusal('options', '{ lease }')
-  if (typeof options !== 'object' || options === null || 'lease' in options) return
-  checkNames(options, hasExpiryFlag ? expiringPutMistakes : putMistakes)
+  if (typeof options === 'object' && options !== null) checkNames(options, putMistakes)
 }
 
 /** Throws a `ProgramError` with the code `InvalidArgument`. */

@@ -122,9 +122,9 @@ export class StateTransaction implements Transaction {
   }
 
   put(key: KeyInput, value: string | Uint8Array, options: PutOptions = noOptions): void {
-    if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options, this.state.hasExpiryFlag())
     if (this.state.hasExpiryFlag() && options.lease === undefined && options.ttlMs)
       return this.putWithTtl(this.written(key, value, 0), options.ttlMs)
+    if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options)
     const { lease = 0 } = options
     const written = this.written(key, value, lease)
     if (lease !== 0) this.attach(written.key, lease)

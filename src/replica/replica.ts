@@ -23,6 +23,7 @@ import { AddressBook } from './members/address-book.ts'
 import { Bootstrap, askToJoin } from './members/formation.ts'
 import { AlarmFile } from './divergence/alarm-file.ts'
 import { Group } from './group/group.ts'
+import { storeLogTime } from './group/store-log-time.ts'
 import type { MemberData } from './data/member-data.ts'
 import { ReportFile } from './interruptions/report-file.ts'
 import { Handshakes } from './members/handshakes.ts'
@@ -519,6 +520,8 @@ export class Replica {
 
   /** Hands leadership over if this node leads, and the vote of a discovered replica. Then flushes and stops. */
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
+    const storing = this.group && storeLogTime(this.group, this.ports.scheduler)
+    if (storing !== undefined) await storing
     const autopilot = options.transfer === false ? undefined : this.group?.autopilot
     if (autopilot !== undefined && (await autopilot.leave())) return this.end(undefined)
     if (this.ending === undefined && options.transfer !== false && this.group?.isLeader === true) {

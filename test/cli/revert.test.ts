@@ -247,6 +247,17 @@ describe('leases', () => {
     expect(await leases()).toEqual({ ended: 0 })
   })
 
+  test.each(['attach', 'permanent'])('--leased %s gives a rewritten key its present lease', async (policy) => {
+    const { revert, node, store } = await openRevertNode()
+    const { revision } = await store.put('k', 'old', { ttlMs: longTtlMs })
+    const { previous } = await store.put('k', 'new', { ttlMs: longTtlMs, prev: true })
+    await node.leases.revoke(previous.lease)
+    const { lease } = await store.get('k')
+    await revert(`--all --rev ${revision} --leased ${policy}`)
+    const entry = await store.get('k')
+    expect([entry.text(), entry.lease]).toEqual(['old', lease])
+  })
+
   test('our own locks and the keys of the platform stay as they are', async () => {
     const { revert, backup, node, store } = await openRevertNode()
     const lease = (await node.leases.grant({ ttlMs: longTtlMs })).id

@@ -26,6 +26,7 @@ import { browser } from './engine/browser.ts'
 import { devices } from './engine/devices.ts'
 import { documentValues } from './engine/document-values.ts'
 import { editors } from './engine/editors.ts'
+import { expiry } from './engine/expiry.ts'
 import { logins } from './engine/logins.ts'
 import { raft } from './engine/raft.ts'
 import { replicas } from './engine/replicas.ts'
@@ -63,6 +64,7 @@ const parts: Readonly<Record<string, Part>> = {
   stored: { run: stored, isShort: true },
   exchange: { run: exchange },
   logins: { run: logins },
+  expiry: { run: expiry, since: '0.3.0' },
   state: { run: state, since: '0.3.0' },
   signed: { run: signed, since: '0.3.0' },
   replicas: { run: replicas, since: '0.3.0' },

@@ -202,7 +202,7 @@ export function txnSuite(opened: () => Store): void {
 
     test('keys and values out of bounds are refused when they are named', () => {
       expect(() => key('')).toThrow(expect.objectContaining({ code: 'KeyTooLarge' }))
-      expect(() => put('a', new Uint8Array(1024 * 1024 + 1))).toThrow(
+      expect(() => put('a', new Uint8Array(1528 * 1024 + 1))).toThrow(
         expect.objectContaining({ code: 'ValueTooLarge' }),
       )
       expect(() => key('a').version.eq(-1)).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))

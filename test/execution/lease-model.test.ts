@@ -12,7 +12,6 @@ import {
   encodeWriteArgs,
 } from '../../execution/index.ts'
 import { DeadlineHeap } from '../../execution/leases/deadline-heap.ts'
-import { Lease } from '../../execution/leases/lease.ts'
 import { MachineHarness, call, codeOf, payloadOf, put } from './harness.ts'
 
 const sweepMax = 2
@@ -210,24 +209,25 @@ describe('the heap of deadlines', () => {
     const action = fc.record({ at: fc.nat(), what: fc.constantFrom('add', 'add', 'move', 'remove'), ms: fc.nat(20) })
     fc.assert(
       fc.property(fc.array(action, { maxLength: 60, size: 'max' }), (actions) => {
-        const heap = new DeadlineHeap<Lease>()
-        const all: Lease[] = []
+        const heap = new DeadlineHeap()
+        const all = []
         for (const { at, what, ms } of actions) {
           const chosen = all[at % Math.max(1, all.length)]
           if (what === 'add' || chosen === undefined) {
-            const lease = new Lease(all.length + at * 100, 1, ms)
+            const lease = { id: all.length + at * 100, deadline: ms, heapAt: -1 }
             all.push(lease)
             heap.add(lease)
           } else if (what === 'move') {
+            heap.remove(chosen)
             chosen.deadline += ms
-            heap.moved(chosen)
+            heap.add(chosen)
           } else {
             heap.remove(chosen)
             all.splice(all.indexOf(chosen), 1)
           }
           const first = [...all].sort((a, b) => a.deadline - b.deadline || a.id - b.id)[0]
           expect(heap.first === first || heap.first?.id === first?.id).toBe(true)
-          expect(all.every((lease) => lease.isOpen)).toBe(true)
+          expect(all.every((lease) => lease.heapAt >= 0)).toBe(true)
         }
       }),
     )

@@ -46,6 +46,7 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
       put: ['k', 1],
       putIfAbsent: ['k', 1],
       update: ['k', nothing],
+      add: ['counter', 1],
       delete: ['k'],
       list: [],
       watch: [],

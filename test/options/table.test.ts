@@ -25,11 +25,11 @@ const strict =
 
 /** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
 const critical = [
-  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.collection|recoverCluster)/,
+  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.(collection|add)|recoverCluster)/,
   / (key|prefix|start|end|filter|except|(min|max)\w*Revision|createRevision|guard|number|schema)$/,
   / (lease|ignoreLease|ignoreValue|maxHold(Ms)?|retain(Ms|Bytes))$/,
   / (identity|trust|as|encryption|agree|verify|believes|insecure|linksPages|admitConnection|hosts|onBehalfOf|noPassword)$/,
-  /^(\w*Store|Collection)\.\w+ ttl/,
+  /^((\w*Store|Collection)\.\w+|put) ttl/,
   /^(\w*Sync\.\w+|plainSync) (namespace|session)$/,
   /^Trust.invite (user|service|role|uses|ttl)/,
   /^EventStreams.(remove group|read partitions)/,

@@ -17,7 +17,7 @@ import type { DurableLog } from '../../src/storage/index.ts'
 import { ManualClock, settled } from './support.ts'
 
 describe('the log clock', () => {
-  test('a step counts at most the cap, so a pause makes log time late and never early', () => {
+  test('a step of up to a second counts whole, and a longer pause makes log time late', () => {
     const time = new ManualClock()
     const clock = new LogClock(time, 100)
     time.nowMs = 60
@@ -26,6 +26,10 @@ describe('the log clock', () => {
     expect(clock.now()).toBe(160)
     time.nowMs = 10_100
     expect(clock.now()).toBe(200)
+    time.nowMs += 1000
+    expect(clock.now()).toBe(1200)
+    time.nowMs += 1001
+    expect(clock.now()).toBe(1300)
   })
 
   test('a follower sets its estimate to what it hears, forward and back, and goes on from there', () => {
@@ -69,7 +73,7 @@ describe('the log clock', () => {
           time.nowMs += step
           const now = clock.now()
           expect(now).toBeGreaterThanOrEqual(before)
-          expect(now - before).toBeLessThanOrEqual(Math.min(step, 100))
+          expect(now - before).toBeLessThanOrEqual(step > 1000 ? 100 : step)
           before = now
         }
       }),

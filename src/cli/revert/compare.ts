@@ -17,6 +17,8 @@ export interface Rules {
   readonly leased: (typeof leasePolicies)[number]
   /** The largest value that the cluster takes. */
   readonly valueBytes: number
+  /** Whether the source comes from this cluster, so that its revisions and lease ids mean the same. */
+  readonly isOwn: boolean
   /** Whether a lease of the source still exists in the cluster. */
   readonly isAlive: (lease: number) => Promise<boolean>
 }
@@ -64,11 +66,14 @@ async function decide({ key, old, now }: Pair, rules: Rules): Promise<Step | 'un
   if (isLockKey(key, oldLease) || isLockKey(key, nowLease)) return step('lock')
   if (rules.leased === 'skip' && (oldLease !== 0 || nowLease !== 0)) return step('leased')
   const hasEnded = oldLease !== 0 && !(await rules.isAlive(oldLease))
-  if (hasEnded && rules.leased !== 'permanent') return step('lease-ended')
+  // The lease of a put with a time to live ends soon after the next such put, and the key lives on.
+  const isRewritten = hasEnded && rules.isOwn && nowLease !== 0 && (now?.createRevision ?? 0) <= (old?.modRevision ?? 0)
+  if (hasEnded && !isRewritten && rules.leased !== 'permanent') return step('lease-ended')
   if (hasEnded && hasSameValue) return 'unchanged'
   if (now !== undefined && now.modRevision > rules.startRevision) return step('conflict')
   if (old === undefined) return step('delete')
   if (old.value.length > rules.valueBytes) return step('too-large')
+  if (isRewritten) return step('update', nowLease)
   return step(now === undefined ? 'create' : 'update', hasEnded ? 0 : oldLease)
 }
 

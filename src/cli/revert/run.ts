@@ -79,7 +79,7 @@ class Run {
     const { keepNew, onlyMissing, leased } = this.request
     // The same id in another cluster names another lease.
     const isAlive = isOwn ? this.leaseLookup() : async () => false
-    const rules = { startRevision, keepNew, onlyMissing, leased, isAlive, valueBytes: await this.valueLimit() }
+    const rules = { startRevision, keepNew, onlyMissing, leased, isOwn, isAlive, valueBytes: await this.valueLimit() }
     await this.step('comparing', () => compare(this.scope, rules, this.work.plan))
   }
 

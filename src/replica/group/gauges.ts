@@ -56,7 +56,7 @@ export function setGauges(parts: MeasuredParts, metrics: Metrics, reported: Repo
   metrics.set('nitrostate_store_keys', machine.keyCount)
   metrics.set('nitrostate_store_revision', machine.revision)
   metrics.set('nitrostate_store_sessions', machine.sessionCount)
-  metrics.set('nitrostate_store_leases', machine.leaseCount)
+  metrics.set('nitrostate_store_leases', machine.ordinaryLeaseCount)
   metrics.set('nitrostate_store_streams', machine.streams.count)
   metrics.set('nitrostate_store_stream_bytes', machine.streams.bytes)
   const { space, settings } = machine

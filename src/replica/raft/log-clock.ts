@@ -2,9 +2,9 @@
  * The log clock: a node's estimate of log time, which is the timestamp on log entries and drives the expiry of leases
  * and sessions.
  *
- * The leader adds its monotonic elapsed time, at most `stepMaxMs` (two heartbeat intervals) per step, so that a pause
- * makes log time late and never early. A follower *sets* its estimate to the time in heartbeats, and advances it with
- * its own clock in between, under the same cap. A new leader starts from its estimate or from the newest timestamp that
+ * The leader adds its monotonic elapsed time. A step of over a second is a pause, and counts as `pauseCountsMs` (two
+ * heartbeat intervals), so that it makes log time late and never early. A follower *sets* its estimate to the time in
+ * heartbeats, and advances it in the same way in between. A new leader starts from its estimate or from the newest timestamp that
  * it has applied, whichever is larger. So log time is never below that timestamp, even if entries on the bulk link
  * overtook a heartbeat.
  *
@@ -15,25 +15,32 @@
  */
 import type { Clock } from '../../../base/index.ts'
 
+/** The longest step that is still taken for a busy event loop. */
+const busyStepMsMax = 1000
+
 /** One node's view of log time, in whole milliseconds. */
 export class LogClock {
   private readonly clock: Clock
-  private readonly stepMaxMs: number
+  private readonly pauseCountsMs: number
+  private readonly busyCountsMs: number
   private estimateMs = 0
   /** Newest stamp that was applied. */
   private stampMs = 0
   private readAtMs: number
 
-  constructor(clock: Clock, stepMaxMs: number) {
+  /** `busyCountsMs` is the most that a step counts which is no pause. */
+  constructor(clock: Clock, pauseCountsMs: number, busyCountsMs = busyStepMsMax) {
+    this.busyCountsMs = Math.max(busyCountsMs, pauseCountsMs)
     this.clock = clock
-    this.stepMaxMs = stepMaxMs
+    this.pauseCountsMs = pauseCountsMs
     this.readAtMs = clock.monotonicMs()
   }
 
-  /** Log time now. Must be called at least once per tick, or elapsed time beyond the cap is lost (on purpose). */
+  /** Log time now. Must be called at least once per tick, or the time since the last call is taken for a pause. */
   now(): number {
     const nowMs = this.clock.monotonicMs()
-    this.estimateMs += Math.min(Math.max(nowMs - this.readAtMs, 0), this.stepMaxMs)
+    const stepMs = Math.max(nowMs - this.readAtMs, 0)
+    this.estimateMs += Math.min(stepMs, stepMs > busyStepMsMax ? this.pauseCountsMs : this.busyCountsMs)
     this.readAtMs = nowMs
     return Math.floor(this.estimateMs)
   }

@@ -77,6 +77,7 @@ export class Proposer {
     if (memberStatus.isLeader) {
       this.proposeActivation()
       this.proposeWaiting()
+      if (memberStatus.machine?.hasOverdueLeases === true) this.proposeTime(memberStatus.machine)
     } else if (proposals.queued > 0 && this.reachesLeader) {
       proposals.drain((command, owner, tag) => this.forwarder.add(leaderId, command, owner, tag))
       this.forwarder.flush()

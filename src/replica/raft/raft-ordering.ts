@@ -238,6 +238,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   entryApplied(machine: Machine): void {
     this.logClock.applied(machine.logTime)
     this.members.applied(machine.appliedIndex, machine.appliedTerm)
+    if (this.isLeader && machine.hasOverdueLeases) this.driver.wake()
   }
 
   configure(machine: Machine, entry: Entry): void {

@@ -51,7 +51,7 @@ import type { Signing } from './signatures.ts'
 import { BftStateChecks } from './bft-state-checks.ts'
 import { Ticker } from './ticker.ts'
 import { UnpaidBatches } from './unpaid-batches.ts'
-import { voteClock } from './vote-clock.ts'
+import { busyTurnCountsMs, voteClock } from './vote-clock.ts'
 
 export interface SimplexOrderingOptions extends RaftOptions, Signing, VoteLogLocation {
   readonly smallFiles: SmallFiles
@@ -108,7 +108,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       },
     })
     this.signatures = new Signatures(options, () => this.voterSet.epochs)
-    this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
+    this.logClock = new LogClock(ports.clock, 2 * timing.tickMs, busyTurnCountsMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
     this.quorum = new QuorumMonitor({
       selfId: raftId,

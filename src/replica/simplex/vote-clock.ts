@@ -10,6 +10,12 @@ import type { LogClock } from '../raft/log-clock.ts'
 const aheadMsMax = 250
 
 /**
+ * The most that one turn of a busy event loop adds to log time. A leader proposes only with a timestamp that is at most half a
+ * second old, so members whose turns counted more could never order a block.
+ */
+export const busyTurnCountsMs = 400
+
+/**
  * Keeps members' clocks close, so that log time does not jump when a different quorum votes. A clock that is behind
  * catches up with each applied entry; one that is ahead is set back here.
  */

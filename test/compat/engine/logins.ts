@@ -6,7 +6,7 @@ import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
 
-const load = ({ project }: Build) =>
+export const load = ({ project }: Build) =>
   import(pathToFileURL(createRequire(join(project, 'package.json')).resolve('nitrostate')).href)
 
 const requests = {

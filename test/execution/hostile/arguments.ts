@@ -45,6 +45,7 @@ function kv({ gen, machine, revision, lease, value }, ofStreams) {
     key: key(),
     value: value(),
     lease: gen.pick(0, 0, lease()),
+    ttlMs: gen.pick(undefined, undefined, gen.number(1000, 60_000)),
     ...rarely('prevKv', 'ignoreValue', 'ignoreLease'),
   })
   const remove = () => ({ range: range(), ...rarely('prevKv') })
@@ -85,7 +86,10 @@ function kv({ gen, machine, revision, lease, value }, ofStreams) {
     commands: {
       put: () => codec.encodePutArgs(key(), value()),
       delete: () => codec.encodeDeleteArgs(range()),
-      write: () => codec.encodeWriteArgs(put()),
+      write: () =>
+        gen.flag(0.3)
+          ? codec.encodeAddArgs({ ...put(), by: gen.pick(1, -1) * gen.number(1, 7) })
+          : codec.encodeWriteArgs(put()),
       remove: () => codec.encodeRemoveArgs(remove()),
       txn: () => codec.encodeTxnArgs(txn()),
       compact: () => codec.encodeCompactArgs(revision()),

@@ -23,8 +23,8 @@ export const leases: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/leases/leases.ts',
-        find: '    if (deadline !== lease.deadline) {',
-        replace: '    if (deadline < lease.deadline) {',
+        find: 'if (deadline !== lease.deadline)',
+        replace: 'if (deadline < lease.deadline)',
       },
     ],
     breaks: ['lease bound'],
@@ -35,9 +35,10 @@ export const leases: readonly Mutant[] = [
     climate: 'clocks',
     patches: [
       {
-        file: 'execution/leases/leases.ts',
-        find: '      lease.deadline = deadline\n      this.heap.moved(lease)\n      this.touch(lease)\n',
-        replace: '      lease.deadline = deadline\n      this.heap.moved(lease)\n      lease.isStale = false\n',
+        file: 'execution/leases/stored-leases.ts',
+        find: '    this.remove(lease)\n',
+        replace:
+          'const wasChanged = this.changedIds.has(lease.id); this.remove(lease); if (!wasChanged) this.changedIds.delete(lease.id)\n',
       },
     ],
     breaks: ['lease bound', 'one history', 'equal state', 'state survives crashes'],
@@ -50,7 +51,7 @@ export const leases: readonly Mutant[] = [
       {
         file: 'execution/leases/leases.ts',
         find: '    const lease = this.find(id)\n    if (lease === undefined ||',
-        replace: '    const lease = this.byId.get(id)\n    if (lease === undefined ||',
+        replace: '    const lease = this.stored.get(id)\n    if (lease === undefined ||',
       },
     ],
     breaks: ['ended leases stay ended'],
@@ -62,11 +63,20 @@ export const leases: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/machine/loader.ts',
-        find: 'state.leaseKeys.move(keys.text(key), 0, records.lease(record))',
-        replace: 'state.leaseKeys.move(keys.text(key), 0, 0)',
+        find: 'state.leaseKeys.attach(key, records.lease(record))',
+        replace: 'void 0',
       },
     ],
     breaks: ['one history', 'equal state'],
+  },
+  {
+    name: 'rewrite-keeps-the-old-lease',
+    why: 'a key that is written again with a time to live is deleted when its previous lease ends',
+    climate: 'engine',
+    patches: [
+      { file: 'execution/keys/lease-keys.ts', find: 'from !== 0 && this.detach', replace: 'to === 0 && this.detach' },
+    ],
+    breaks: ['lease bound', 'one history', 'equal state'],
   },
   {
     name: 'keys-outlive-their-lease',

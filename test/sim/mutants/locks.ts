@@ -105,7 +105,9 @@ export const locks: readonly Mutant[] = [
     name: 'expiry-forgets-the-queue',
     why: 'what becomes free because a time is up is granted to nobody',
     climate: 'holders',
-    patches: [{ file: 'execution/machine/expiry.ts', find: '  sync.settle()\n', replace: '' }],
+    patches: [
+      { file: 'execution/machine/expiry.ts', find: 'ends, keys)\n  sync.settle()\n', replace: 'ends, keys)\n' },
+    ],
     breaks: ['no lost waiter'],
   },
   {

@@ -170,7 +170,7 @@ describe('writes', () => {
     expect(() => store.collection('u/', User)).toThrow('{ schema }')
     expect(() => store.collection('u/', { schema: {} })).toThrow('Standard Schema')
     expect(() => store.collection('u/', { ttlMs: 5 })).toThrow('each write')
-    expect(() => users.op.put('a', { name: '' }, { ttlMs: 5 })).toThrow('lease')
+    expect(() => users.op.put('a', { name: '' }, { ttlMs: 0 })).toThrow('whole milliseconds')
     await expect(store.put('a', { a: 1 })).rejects.toThrow('store.collection()')
   })
 })

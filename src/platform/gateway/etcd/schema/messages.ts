@@ -1,7 +1,7 @@
 /** The protobuf codecs of the etcd API's messages. protobufjs generates them from the schema tables. */
 import protobuf from 'protobufjs/light.js'
 import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
-import { encodeHeaderAlone, encodeRangeResponse, encodeSnapshotResponse } from './range-encoder.ts'
+import { encodeHeaderAlone, encodeLeaseList, encodeRangeResponse, encodeSnapshotResponse } from './range-encoder.ts'
 import { enumOf, enums, fieldsOf, messages } from './index.ts'
 import type { Decoded, Encodable, FieldSpec, MessageName } from './index.ts'
 
@@ -112,6 +112,7 @@ const encoders: {
   readonly [Name in MessageName]?: (message: Encodable<Name>, leaseIds: EtcdLeaseIds) => Uint8Array | undefined
 } = {
   RangeResponse: encodeRangeResponse,
+  LeaseLeasesResponse: encodeLeaseList,
   SnapshotResponse: encodeSnapshotResponse,
   PutResponse: ({ header, prev_kv }) => (header && !prev_kv ? encodeHeaderAlone(header) : undefined),
 }

@@ -28,6 +28,7 @@ const tags = {
   lease: 0x30,
   more: 0x18,
   count: 0x20,
+  leaseId: 0x08,
   blob: 0x1a,
   serverVersion: 0x22,
 } as const
@@ -36,6 +37,8 @@ const tags = {
 const growthBytesMax = 16
 /** The most bytes that follow the records. */
 const endBytesMax = 12
+/** Two tags, a length and an id. */
+const leaseBytesMax = 13
 
 /** A buffer that is reused for answers that are sent at once; undefined while an answer is in it. */
 let sharedBuffer: Buffer | undefined = Buffer.allocUnsafeSlow(64 * 1024)
@@ -133,6 +136,23 @@ export function encodeHeaderAlone(header: Encodable<'ResponseHeader'>): Buffer {
   const into = Buffer.allocUnsafe(1 + sizeOf(sizeBytes) + sizeBytes)
   putHeader(into, header, sizeBytes)
   return into
+}
+
+/** There is a lease for each key that expires, so this list can be as long as a range. */
+export function encodeLeaseList(
+  { header, leases = [] }: Encodable<'LeaseLeasesResponse'>,
+  leaseIds: EtcdLeaseIds,
+): Buffer | undefined {
+  if (!header) return undefined
+  const headBytes = headerBytes(header)
+  const into = Buffer.allocUnsafe(1 + sizeOf(headBytes) + headBytes + leases.length * leaseBytesMax)
+  let at = putHeader(into, header, headBytes)
+  for (const { ID = 0 } of leases) {
+    const end = putNumber(into, at + 2, tags.leaseId, leaseIds.toEtcd(ID))
+    put(into, at, tags.record, end - at - 2)
+    at = end
+  }
+  return into.subarray(0, at)
 }
 
 /** protobufjs would copy the blob each time that its buffer grows. */

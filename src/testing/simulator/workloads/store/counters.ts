@@ -1,6 +1,6 @@
 /**
- * The simulator's counter workload. Its program reads and increments a key, so that any repeated execution of a command
- * shows.
+ * The simulator's counter workload. A program increments one key and `store.add` another, so that any repeated execution of
+ * a command shows.
  */
 import { ProgramError } from '../../../../../execution/index.ts'
 import type { Program } from '../../../../../execution/index.ts'
@@ -29,7 +29,11 @@ export const incrementOperation: WorkloadOperation = {
   async run(context) {
     const key = context.world.random.pick(keys)
     await context.record('increment', key, undefined, async () => {
-      const sum = await context.connection.programs.call('counter', 'increment', key, context.options)
+      const { programs, store } = context.connection
+      const sum =
+        key === keys[0]
+          ? await programs.call('counter', 'increment', key, context.options)
+          : (await store.add(key, 1, context.options)).value
       return { result: String(sum) }
     })
   },

@@ -1,11 +1,13 @@
 /**
  * The simulator's lease workload. Leases are granted, get keys, are kept alive for a while, and are then revoked or
- * left to expire.
+ * left to expire. Some come from a put with a time to live, whose key is written again and again.
  */
+import { get, put as putOp } from '../../../../store/index.ts'
 import { leasePrefix } from '../../../checkers/store/lease-bound.ts'
 import type { OperationContext, WorkloadOperation } from './operation.ts'
 
-const ttlsMs = [1_000, 1_500, 3_000, 8_000]
+const slidingTtlMs = 3_000
+const ttlsMs = [1_000, 1_500, slidingTtlMs, 8_000]
 const leasesMax = 4
 
 /** One step in the life of one of the client's leases. */
@@ -44,6 +46,7 @@ async function grant(context: OperationContext): Promise<void> {
   const { random, shared, coverage } = context.world
   const ttl = random.pick(ttlsMs)
   shared.ttlMsMax = Math.max(shared.ttlMsMax, ttl)
+  if (ttl === slidingTtlMs) return slide(context)
   const begun = facts(context)
   const granted = await context.attempt('grants', () => context.connection.leases.grant({ ttl, ...context.options }))
   if (granted === undefined || 'refused' in granted) return
@@ -66,6 +69,23 @@ async function grant(context: OperationContext): Promise<void> {
     const none = { condition: [], succeeded: true, before: [], after: [] } as const
     context.world.tell({ kind: 'write', client: context.client.name, known, revision, changes, ...none })
   }
+}
+
+async function slide(context: OperationContext): Promise<void> {
+  const { client, connection, options, world } = context
+  const key = `${leasePrefix}sliding`
+  const begun = facts(context)
+  const write = putOp(key, world.freshValue(), { ttlMs: slidingTtlMs })
+  // Without flag 19 the lease is granted first, and can end before the put.
+  const written = await context.attempt(
+    'puts with a time to live',
+    () => connection.store.txn().then(write, get(key)).commit(options),
+    ['LeaseNotFound'],
+  )
+  if (written === undefined || 'refused' in written) return
+  const lease = { id: written.value.results[1]?.lease ?? 0, ttlMs: slidingTtlMs }
+  world.tell({ ...begun, what: 'granted', ...lease })
+  world.shared.leasesOf(client.name).push(lease)
 }
 
 async function renew(context: OperationContext, id: number, ttlMs: number): Promise<void> {
