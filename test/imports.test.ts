@@ -99,6 +99,7 @@ const furtherEntries = new Set([
   'consensus/simplex/index.ts',
   'consensus/simplex/types.ts',
   'crdt/internal.ts',
+  'execution/format/counter-codec.ts',
   'execution/format/document-codec.ts',
   'execution/format/document-parts-codec.ts',
   'execution/format/document-sizes-codec.ts',

@@ -59,7 +59,7 @@ export const metricTable = {
   nitrostate_store_keys: ['gauge', 'Keys in the store.'],
   nitrostate_store_revision: ['gauge', 'Current revision.'],
   nitrostate_store_sessions: ['gauge', 'Sessions known to the machine.'],
-  nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
+  nitrostate_store_leases: ['gauge', 'Leases that count against the limit, which those of expiring keys do not.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
   nitrostate_store_stream_bytes: ['gauge', 'Total size of the events that all streams retain.'],
   nitrostate_store_size_bytes: ['gauge', 'Size of the state without its history, as the quota counts it.'],

@@ -14,12 +14,14 @@ import { defaultMessage } from './error-messages.ts'
 const addBits = 16
 const counterBytesMax = 32
 
+/** An addition to a counter. The time to live is that of a new key. */
 export interface AddRequest {
   readonly key: Uint8Array
   readonly by: number
   readonly ttlMs: number | undefined
 }
 
+/** The sum, and the time that its key has left. */
 export interface AddAnswer {
   readonly revision: number
   readonly value: number
@@ -31,6 +33,7 @@ export function isAdd({ bytes, at, end }: ByteReader): boolean {
   return at < end && bytes[at] === addBits
 }
 
+/** Arguments of a kv.write that adds to a counter. They need flag 19. */
 export function encodeAddArgs({ key, by, ttlMs = 0 }: AddRequest): Uint8Array {
   const writer = new ByteWriter(key.length + 24)
   writer.u8(addBits)
@@ -54,6 +57,7 @@ export function writeAddResult(writer: ByteWriter, { revision, value, remainingM
   writer.uint(remainingMs + 1)
 }
 
+/** The payload of an addition's result. */
 export function decodeAddResult(payload: Uint8Array): AddAnswer {
   const reader = new ByteReader(payload)
   const revision = reader.uint()

@@ -245,7 +245,7 @@ function put(into: Buffer, from: number, tag: number, value: number | bigint): n
   into[at++] = tag
   if (typeof value === 'bigint' || value < 0) return putBigInt(into, at, BigInt(value))
   let rest = value
-  for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) into[at++] = (rest % 0x80) | 0x80
+  for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) into[at++] = (rest & 0x7f) | 0x80
   for (; rest >= 0x80; rest >>>= 7) into[at++] = (rest & 0x7f) | 0x80
   into[at++] = rest
   return at
