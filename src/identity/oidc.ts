@@ -66,21 +66,21 @@ export class OidcVerifier {
 
   /** Whether a token claims to come from this provider. */
   isFor(token: string): boolean {
-    const [, body = ''] = token.split('.', 2)
-    try {
-      const { iss } = Object(JSON.parse(Buffer.from(body, 'base64url').toString())) as { readonly iss?: unknown }
-      return typeof iss === 'string' && bare(iss) === bare(this.service.issuer)
-    } catch {
-      return false
-    }
+    const { iss } = unverifiedClaims(token)
+    return typeof iss === 'string' && bare(iss) === bare(this.service.issuer)
   }
 
-  /** Verifies a token. Throws `InvalidAuthToken`, or `Unavailable` if the provider's keys cannot be fetched. */
-  async check(token: string): Promise<OidcLogin> {
+  /**
+   * Verifies a token. With `mayBeExpired`, one that has expired is judged as in its last second. Throws `InvalidAuthToken`,
+   * or `Unavailable` if the provider's keys cannot be fetched.
+   */
+  async check(token: string, mayBeExpired = false): Promise<OidcLogin> {
     const jose = await import('jose')
     const keys = await this.keys(jose)
     const { audience, user: name = 'sub', roles } = this.service
-    const currentDate = new Date(this.wallMs())
+    const { exp } = unverifiedClaims(token)
+    const lastMs = mayBeExpired && typeof exp === 'number' && exp > 0 ? exp * 1_000 : Infinity
+    const currentDate = new Date(Math.min(this.wallMs(), lastMs))
     const wanted = { issuer: keys.issuer, audience, algorithms, currentDate, clockTolerance }
     const { payload } = await jose
       .jwtVerify(token, (header) => this.keyFor(header, keys), { ...wanted, requiredClaims: ['exp'] })
@@ -149,6 +149,15 @@ export class OidcVerifier {
   private unreachable(cause: unknown): NitroError {
     const message = `the login service ${this.service.issuer} can't be asked for its keys: ${messageOf(cause)}`
     return new NitroError('Unavailable', message, { executed: 'no', cause })
+  }
+}
+
+function unverifiedClaims(token: string): Readonly<Record<string, unknown>> {
+  const [, body = ''] = token.split('.', 2)
+  try {
+    return Object(JSON.parse(Buffer.from(body, 'base64url').toString())) as Readonly<Record<string, unknown>>
+  } catch {
+    return {}
   }
 }
 

@@ -323,7 +323,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       },
       engineFor: (principal) => this.as(principal).engine,
       runAudited: this.auditRecorder.ofProcess,
-      userAt: (connection, mayBeExpired) => this.nodeTrust.userAt(connection, mayBeExpired)?.user,
+      userAt: (connection) => this.nodeTrust.userAt(connection),
       certificateRefusal: (certified) => this.nodeTrust.refusal(certified),
       ofCertificate: (certificate) => this.nodeTrust.authority.userOfCertificate(certificate),
       secret: () => this.nodeTrust.authority.secret(),

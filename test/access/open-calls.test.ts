@@ -1,4 +1,4 @@
-/** What callers with certificates see on their open connections, in the cases that the matrix does not tell apart. */
+/** What callers see on their open connections, in the cases that the matrix does not tell apart. */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent, request } from 'node:https'
@@ -68,17 +68,77 @@ test("a waiter for a lock of etcd's API keeps its place when its user's password
 })
 
 test('a streaming call outlasts an outage and the expiry of its certificate, but not a later revocation', async () => {
-  const { node, ports, time } = world
+  const { node, time } = world
   const who = vi.fn((shown) => node.auth.who(shown)).mockRejectedValueOnce(new NitroError('Timeout', 'no answer'))
-  const auth = { who, allows: node.auth.allows }
-  const authorizer = createAuthorizer({ ...ports, auth, logger: silentLogger, namespace: 'default', user: undefined })
-  const credentials = { certificate: new X509Certificate(tls.cert).raw, remote: '' }
-  const end = vi.fn()
-  world.atEnd(authorizer.follow({ credentials, service: 'news', endpoint: 'follow', user }, end))
+  const { end } = openCall({ who, allows: node.auth.allows }, { certificate: new X509Certificate(tls.cert).raw })
   time.wallAheadMs = certificateTtlMs + 1_000
   await time.skip(10_000)
   expect(end).not.toHaveBeenCalled()
   await node.trust.revoke(user)
   await time.skip(5_000)
   expect(end.mock.calls[0]).toMatchObject([{ code: 'CertificateRevoked', executed: 'maybe' }])
+})
+
+/** Follows an open call of the user, as an app that asks through `auth` does. */
+function openCall(auth, credentials) {
+  const authorizer = createAuthorizer({ ...world.ports, auth, logger: silentLogger, namespace: 'default' })
+  const end = vi.fn()
+  world.atEnd(authorizer.follow({ credentials, service: 'news', endpoint: 'follow', user }, end))
+  return { end, admit: async () => authorizer.admit(credentials, 'news', 'follow') }
+}
+
+test.each([
+  ['the authority is replaced', 'Unavailable', ({ trust }) => trust.replaceAuthority()],
+  ['the app is revoked', 'CertificateRevoked', ({ trust }) => trust.revoke('default/news')],
+])('an app ends open calls and refuses known callers after %s', async (_, code, shutOut) => {
+  const { node, time, trust } = world
+  const app = await world.connect({ identity: await trust.identity(node, { service: 'default/news' }) })
+  const { end, admit } = openCall(app.auth, { certificate: new X509Certificate(tls.cert).raw })
+  expect(await admit()).toBe(user)
+  await shutOut(node)
+  await time.skip(30_000)
+  expect(end.mock.calls[0]).toMatchObject([{ code }])
+  await expect(time.until(admit())).rejects.toMatchObject({ code })
+})
+
+test('an app that embeds a member ends the calls with certificates of a replaced authority', async () => {
+  const { node, time } = world
+  const { end } = openCall(node.auth, { certificate: new X509Certificate(tls.cert).raw })
+  await node.trust.replaceAuthority()
+  await time.skip(5_000)
+  expect(end.mock.calls[0]).toMatchObject([{ code: 'CertificateInvalid' }])
+})
+
+test('a streaming call outlasts a rotation of the authority, but not a later revocation', async () => {
+  const { node, time } = world
+  const { end } = openCall(node.auth, { certificate: new X509Certificate(tls.cert).raw })
+  const { rotation } = node.nodeTrust
+  await rotation.begin({})
+  for (const step of ['switch', 'retire']) await rotation.step(step, 2, true, {})
+  await time.skip(5_000)
+  expect(end).not.toHaveBeenCalled()
+  await node.trust.revoke(user)
+  await time.skip(5_000)
+  expect(end.mock.calls[0]).toMatchObject([{ code: 'CertificateRevoked' }])
+})
+
+test('a revocation ends what a certificate has open, also when the cluster has forgotten its expired holder', async () => {
+  const { node, time } = world
+  const { end } = openCall(node.auth, { certificate: new X509Certificate(tls.cert).raw })
+  const { id: ID } = await node.leases.grant({ ttl: 600_000 })
+  const renewals = callerWith(tls).open('etcdserverpb.Lease/LeaseKeepAlive', 'LeaseKeepAliveRequest')
+  const renews = () => {
+    renewals.send({ ID })
+    return renewals.next().then(
+      (answer) => answer?.TTL > 0,
+      () => false,
+    )
+  }
+  expect(await renews()).toBe(true)
+  time.wallAheadMs = 30 * 86_400_000
+  await node.trust.invite({ user: 'bob' })
+  expect([node.replica.group.machine.trust.holders.has(`user/${user}`), await renews()]).toEqual([false, true])
+  await node.trust.revoke(user)
+  await time.skip(5_000)
+  expect([end.mock.calls[0]?.[0].code, await renews()]).toEqual(['CertificateRevoked', false])
 })

@@ -194,7 +194,7 @@ export class ClientLogin {
     }
   }
 
-  /** The token that may be passed to services. The owner's token is a member token, which only nodes may see. */
+  /** The token that may be passed to services. Only nodes may see the owner's token. */
   get usersToken(): string | undefined {
     return 'owner' in this.credentials ? undefined : this.token
   }

@@ -11,6 +11,7 @@ import type { Machine, Principal } from '../../../execution/index.ts'
 import { memberByName } from '../../replica/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
+import type { OwnedMember } from './tokens.ts'
 import { nameOf } from './user-name.ts'
 
 export interface Credential {
@@ -27,17 +28,21 @@ export interface TokenCredential extends Credential {
   hasOtherKey(): boolean
 }
 
-export interface OwnerCredential extends Credential {
+export interface OwnerCredential extends Credential, OwnedMember {
   /** Whether the proof was that of this member's directory, which no entry in the log can end. */
   readonly isOwn: boolean
 }
 
+export interface TokenChecks {
+  /** Throws unless the token is valid or has merely expired. */
+  readonly verify: () => void
+  readonly leftMs: () => number
+}
+
 export interface CredentialsOptions {
   readonly replica: Replica
-  /** Throws unless a token is valid or has merely expired. */
-  readonly verify: (token: string) => void
-  /** Returns a function that tells how long a verified token will last. */
-  readonly timerOf: (token: string) => () => number
+  /** Returns the checks of a token that has just been verified. */
+  readonly checksOf: (token: string) => TokenChecks
   readonly certificateRefusal: (certified: CertifiedUser) => NitroError | undefined
 }
 
@@ -57,7 +62,7 @@ export class Credentials {
   /** A token that has just been verified, and has given this principal. */
   token(token: string, { user, authRevision }: Principal): TokenCredential {
     const name = nameOf(user)
-    const leftMs = this.options.timerOf(token)
+    const { leftMs, verify } = this.options.checksOf(token)
     const passwordNow = (): Uint8Array | undefined => this.guarded?.auth.users.get(name)?.credential
     const password = passwordNow()
     const key = this.guarded?.auth.signingKey
@@ -71,7 +76,7 @@ export class Credentials {
       if (auth.revision === verifiedAt && trust.authority === verifiedUnder) return undefined
       if (auth.hasEnded(name, authRevision)) return invalidToken()
       try {
-        this.options.verify(token)
+        verify()
       } catch (error) {
         return asNitroError(error)
       }
@@ -94,23 +99,28 @@ export class Credentials {
       ended: () => certificateRefusal(certified),
       expired: () =>
         replica.ports.clock.wallMs() > certified.endMs
-          ? new NitroError('CertificateInvalid', 'the certificate of this connection has expired')
+          ? new NitroError('CertificateInvalid', 'the certificate of this connection has expired', {
+              details: { reason: 'expired' },
+            })
           : undefined,
     }
   }
 
   /** The proof of a member's data directory. It ends when that member is removed or replaced. */
-  owner(member: string): OwnerCredential {
-    const { replica } = this.options
-    const isOwn = member === replica.options.name
-    const keysNow = (): Uint8Array =>
-      (replica.group && memberByName(replica.group.configuration, member)?.keys) ?? emptyBytes
-    const keys = keysNow()
+  owner(member: string, keys: Uint8Array = this.keysOf(member)): OwnerCredential {
+    const isCurrent = (): boolean => equalBytes(keys, this.keysOf(member))
+    const isOwn = member === this.options.replica.options.name && isCurrent()
     const ended = (): NitroError | undefined =>
-      isOwn || equalBytes(keys, keysNow())
+      isOwn || isCurrent()
         ? undefined
         : new NitroError('PermissionDenied', `the data directory of ${member} no longer belongs to a member`)
-    return { isOwn, ended, expired: () => undefined }
+    return { member, keys, isOwn, ended, expired: () => undefined }
+  }
+
+  private keysOf(member: string): Uint8Array {
+    const { dataDirectory, group, options } = this.options.replica
+    if (member === options.name) return dataDirectory.keys.pair.publicKeys
+    return (group && memberByName(group.configuration, member)?.keys) ?? emptyBytes
   }
 }
 

@@ -7,7 +7,7 @@ import { CommandHeader, anonymous, builtinCommand, callerOf, decodeCommandHeader
 import type { Caller, Principal } from '../../../execution/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Session } from '../../../net/index.ts'
-import type { CallParams, CallValue } from '../../wire/index.ts'
+import type { CallParams, CallRow, CallValue } from '../../wire/index.ts'
 import type { Actor, Deed, RequestOptions } from '../../api/index.ts'
 import { auditedCommand } from '../admin/audit-recorder.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
@@ -92,11 +92,11 @@ export class ConnectionLogin {
   }
 
   /**
-   * As {@link invalid}. Clients ask for the members in the background, as part of staying connected. Where a refusal would
-   * make a client connect anew, that outlasts an expiry, or one that cannot log in again would lose its watches.
+   * As {@link invalid}. A call that keeps a client connected outlasts an expiry where a refusal would make the client
+   * connect anew, or one that cannot log in again would lose its watches.
    */
-  invalidForCall(method: string): NitroError | undefined {
-    return method === 'members' && (this.token === undefined || !this.renews) ? this.ended : this.invalid
+  invalidForCall({ keepsConnected }: CallRow): NitroError | undefined {
+    return keepsConnected === true && (this.token === undefined || !this.renews) ? this.ended : this.invalid
   }
 
   /** Tells a client that renews its token when that is due. */
@@ -189,7 +189,8 @@ export class ConnectionLogin {
   actorOf({ token }: CallParams): Actor {
     const { actor } = this
     if (typeof token !== 'string' || !this.auth.enabled || this.isOwner) return actor
-    if (this.auth.isMember(token)) return { ...actor, user: '', by: 'owner' }
+    if (this.auth.isMember(token) || this.auth.ownerBehind(token) !== undefined)
+      return { ...actor, user: '', by: 'owner' }
     return { ...actor, user: this.auth.principalNow(token).user, by: 'token' }
   }
 
@@ -347,7 +348,7 @@ export class ConnectionLogin {
     }
     this.isOwner = true
     this.owner = this.auth.credentials.owner(member)
-    return { token: this.auth.ownerToken() }
+    return { token: this.auth.ownerToken(this.owner) }
   }
 }
 

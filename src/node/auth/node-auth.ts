@@ -27,14 +27,15 @@ import { OidcUsers } from './oidc-users.ts'
 import { LocalDevices } from './devices.ts'
 import type { LocalDevicesOptions } from './devices.ts'
 import type { RunAudited } from '../admin/audit-recorder.ts'
+import type { CertifiedUser } from '../trust/authority.ts'
 import { Credentials, invalidToken, isSame } from './credentials.ts'
-import type { CredentialsOptions } from './credentials.ts'
+import type { CredentialsOptions, OwnerCredential, TokenChecks } from './credentials.ts'
 import { TokenCache } from './token-cache.ts'
 import type { TokenIssuer } from './token-issuer.ts'
 import { Passwords } from './passwords.ts'
 import { Rights } from './rights.ts'
 import type { RightsOptions } from './rights.ts'
-import type { TokenClaims } from './tokens.ts'
+import type { OwnedMember, TokenClaims } from './tokens.ts'
 import { nameOf } from './user-name.ts'
 
 const loginRules = new OptionRules<LoginOptions>({ address: 'string', ...requestRules.types })
@@ -58,7 +59,7 @@ export interface NodeAuthOptions {
   /** Runs and audits the operations of this process. */
   readonly runAudited: RunAudited
   /** The user whose certificate a connection shows; undefined for none. */
-  readonly userAt: (connection: object, mayBeExpired: boolean) => string | undefined
+  readonly userAt: (connection: object) => CertifiedUser | undefined
   readonly certificateRefusal: CredentialsOptions['certificateRefusal']
   readonly ofCertificate: RightsOptions['ofCertificate']
   readonly secret: RightsOptions['secret']
@@ -103,8 +104,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     this.makerOfOwner = maker
     this.credentials = new Credentials({
       ...options,
-      verify: (token) => this.principalNow(token, true),
-      timerOf: (token) => this.timerOf(token),
+      checksOf: (token) => this.oidc?.checksOf(token) ?? this.checksOf(token),
     })
     const { ofCertificate, secret } = options
     const ofToken = (token: string, mayBeExpired: boolean): Promise<Principal> =>
@@ -266,11 +266,9 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     }
   }
 
-  private timerOf(token: string): () => number {
-    const wallEndMs = this.oidc?.endOf(token)
-    if (wallEndMs !== undefined) return () => wallEndMs - this.options.clock.wallMs()
+  private checksOf(token: string): TokenChecks {
     const endMs = this.claimsOf(token)?.endMs ?? 0
-    return () => endMs - this.logTime()
+    return { verify: () => this.principalNow(token, true), leftMs: () => endMs - this.logTime() }
   }
 
   /** Management on behalf of a caller. No password is hashed for a principal that may not manage users. */
@@ -352,8 +350,12 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 
   private certifiedAt(connection: object, mayBeExpired: boolean): Principal {
-    const user = this.options.userAt(connection, mayBeExpired)
-    return user === undefined ? anonymous : this.certified(user)
+    const certified = this.options.userAt(connection)
+    if (certified === undefined) return anonymous
+    const credential = this.credentials.certificate(certified)
+    const refusal = credential.ended() ?? (mayBeExpired ? undefined : credential.expired())
+    if (refusal !== undefined) throw refusal
+    return this.certified(certified.user)
   }
 
   /** The principal of a user whose certificate was checked. A changed password does not matter to it. */
@@ -418,13 +420,15 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 
   /**
-   * The token for an owner who has logged in, or an empty one. A Byzantine member can withhold the cluster secret, and the owner must
+   * The token for the streams of an owner, or an empty one. A Byzantine member can withhold the cluster secret, and the owner must
    * still be able to log in and remove that member.
    */
-  ownerToken(): string {
+  ownerToken(owned: OwnedMember): string {
     const { replica, tokenIssuer } = this.options
-    if (replica.options.consensus === 'bft' && this.enabled && !tokenIssuer.canIssue(this.machine())) return ''
-    return this.memberToken() ?? ''
+    if (!this.enabled || (replica.options.consensus === 'bft' && !tokenIssuer.canIssue(this.machine()))) return ''
+    // Behind a load balancer the stream may reach an older member, which knows only the tokens of members.
+    const named = this.hasAccessFlag ? owned : undefined
+    return tokenIssuer.issueForMember(this.machine(), this.logTime() + memberTokenMs, named)
   }
 
   /** Returns a random challenge for an owner login. */
@@ -452,8 +456,19 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
 
   /** Whether a token was made by a member for {@link memberToken}. */
   isMember(token: string): boolean {
+    const claims = this.claimsWithoutUser(token)
+    return claims !== undefined && claims.owned === undefined
+  }
+
+  /** The proof for which {@link ownerToken} has made a token; undefined for another token, or one that has expired. */
+  ownerBehind(token: string): OwnerCredential | undefined {
+    const owned = this.claimsWithoutUser(token)?.owned
+    return owned && this.credentials.owner(owned.member, owned.keys)
+  }
+
+  private claimsWithoutUser(token: string): TokenClaims | undefined {
     const claims = this.enabled ? this.claimsOf(token) : undefined
-    return claims !== undefined && claims.user === '' && claims.endMs > this.logTime()
+    return claims?.user === '' && claims.endMs > this.logTime() ? claims : undefined
   }
 
   /** The claims of a token; undefined if it was not signed with the current key. */

@@ -27,20 +27,23 @@ interface NewestToken {
 export class OidcRoles {
   private readonly options: OidcRolesOptions
   private readonly claim: string
+  private readonly mustNotBeRevoked: (login: OidcLogin) => void
 
   /** `claim` is the name of the claim with the groups. */
-  constructor(options: OidcRolesOptions, claim: string) {
+  constructor(options: OidcRolesOptions, claim: string, mustNotBeRevoked: (login: OidcLogin) => void) {
     this.options = options
     this.claim = claim
+    this.mustNotBeRevoked = mustNotBeRevoked
   }
 
   /** Creates the user if necessary, and sets its roles unless a newer token is known. Throws `InvalidAuthToken`, and what a write throws. */
-  async update({ user, groups, issuedMs }: OidcLogin): Promise<void> {
-    if (groups === undefined) return this.admitWithoutClaim(user)
+  async update(login: OidcLogin): Promise<void> {
+    const { user, groups, issuedMs } = login
+    if (groups === undefined) return this.admitWithoutClaim(login)
     const roles = this.rolesAmong(groups)
     try {
       const isNewest = await this.record(user, issuedMs, roles)
-      if (isNewest || this.rolesOf(user) === undefined) await this.applyNewest(user)
+      if (isNewest || this.rolesOf(user) === undefined) await this.applyNewest(login)
     } catch (error) {
       // A login that changes no role must also work while nothing can be written: its user may have come to clean up a full store.
       if (!isNitroError(error) || !this.hasExactly(user, roles)) throw error
@@ -51,10 +54,11 @@ export class OidcRoles {
    * Providers omit the claim when the user has no groups, but also when the client did not ask for them. So such a token may neither
    * remove the user's roles nor use them.
    */
-  private async admitWithoutClaim(user: string): Promise<void> {
+  private async admitWithoutClaim(login: OidcLogin): Promise<void> {
+    const { user } = login
     if (this.rolesOf(user) === undefined) {
       await this.record(user, undefined, [])
-      await this.applyNewest(user)
+      await this.applyNewest(login)
     }
     if (this.hasExactly(user, [])) return
     const message =
@@ -77,13 +81,16 @@ export class OidcRoles {
   }
 
   /** Reads the key again after each change, because a concurrent login may have been newer. Each read also brings this member up to date. */
-  private async applyNewest(user: string): Promise<void> {
+  private async applyNewest(login: OidcLogin): Promise<void> {
+    const { user } = login
     const { engine, store } = this.options
     for (let appliedRevision = 0; ;) {
       const entry = await store.get(keyOf(user))
       if (entry === undefined || entry.modRevision === appliedRevision) return
       const { roles } = entry.json<NewestToken>()
       if (this.hasExactly(user, roles)) return
+      // This member may only just have learned that the user was deleted.
+      this.mustNotBeRevoked(login)
       await engine.command('nitro trust', 'account', encodeTrustArgs({ user, roles }))
       appliedRevision = entry.modRevision
     }

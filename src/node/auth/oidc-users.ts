@@ -1,6 +1,7 @@
 /** Authenticates users by tokens from an OpenID Connect provider, and caches the verified tokens. */
 import { NitroError } from '../../../base/index.ts'
 import type { OidcLogin, OidcVerifier } from '../../identity/index.ts'
+import type { TokenChecks } from './credentials.ts'
 import { OidcRoles } from './oidc-roles.ts'
 import type { OidcRolesOptions } from './oidc-roles.ts'
 import { nameOf } from './user-name.ts'
@@ -24,7 +25,8 @@ export class OidcUsers {
   constructor(options: OidcUsersOptions) {
     this.options = options
     const claim = options.tokens.service.roles
-    this.roles = claim === undefined ? undefined : new OidcRoles(options, claim)
+    this.roles =
+      claim === undefined ? undefined : new OidcRoles(options, claim, (login) => this.mustNotBeRevoked(login))
   }
 
   isFor(token: string): boolean {
@@ -34,21 +36,24 @@ export class OidcUsers {
   /** Returns the user of a cached token that is still valid, or undefined. */
   userNow(token: string, mayBeExpired: boolean): string | undefined {
     const login = this.known.get(token)
-    const isGood =
-      login !== undefined && (mayBeExpired || login.endMs > this.options.wallMs()) && this.exists(login.user)
-    return isGood && !this.isRevoked(login) ? login.user : undefined
+    const isInTime = login !== undefined && (mayBeExpired || login.endMs > this.options.wallMs())
+    return isInTime && this.exists(login.user) && !this.isRevoked(login) ? login.user : undefined
   }
 
   /**
    * Verifies a token, and creates its user if a roles claim is configured. Throws `InvalidAuthToken`, `Unavailable`.
+   * `mayBeExpired` accepts only a cached token. For another one, the error then has the reason `expired` if nothing else is wrong.
    */
   async verify(token: string, mayBeExpired: boolean): Promise<void> {
     if (this.userNow(token, mayBeExpired) !== undefined) return
-    const login = await this.options.tokens.check(token)
+    const login = await this.options.tokens.check(token, mayBeExpired)
     const { user } = login
     if (!this.exists(user)) await this.options.catchUp()
-    if (this.isRevoked(login))
-      throw new NitroError('InvalidAuthToken', `${user} was revoked or deleted after this OIDC token was issued`)
+    this.mustNotBeRevoked(login)
+    if (login.endMs <= this.options.wallMs()) {
+      const details = this.exists(user) ? { reason: 'expired' } : {}
+      throw new NitroError('InvalidAuthToken', 'the OIDC token has expired', { details })
+    }
     await this.roles?.update(login)
     if (!this.exists(user)) {
       const message = `there is no user ${user}: make it with "nitrostate user add ${user} --no-password"`
@@ -58,9 +63,15 @@ export class OidcUsers {
     this.known.set(token, login)
   }
 
-  /** The wall-clock time at which a cached token expires. */
-  endOf(token: string): number | undefined {
-    return this.known.get(token)?.endMs
+  /** Returns the checks of a cached token, which go on working when the cache has dropped it. */
+  checksOf(token: string): TokenChecks | undefined {
+    const login = this.known.get(token)
+    return login && { verify: () => this.mustNotBeRevoked(login), leftMs: () => login.endMs - this.options.wallMs() }
+  }
+
+  private mustNotBeRevoked(login: OidcLogin): void {
+    if (!this.isRevoked(login)) return
+    throw new NitroError('InvalidAuthToken', `${login.user} was revoked or deleted after this OIDC token was issued`)
   }
 
   private isRevoked({ user, endMs, issuedMs = endMs - assumedLifetimeMs }: OidcLogin): boolean {

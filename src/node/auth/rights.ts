@@ -50,7 +50,7 @@ export class Rights {
     const { ofToken } = this.options
     await ofToken(token, true).catch((error: unknown) => {
       if (!isNitroError(error, 'InvalidAuthToken')) throw error
-      throw new NitroError(error.code, error.message, { details: { ...error.details, reason: 'ended' } })
+      throw new NitroError(error.code, error.message, { details: { reason: 'ended', ...error.details } })
     })
     return (await ofToken(token, false)).user
   }

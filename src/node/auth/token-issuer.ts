@@ -13,7 +13,7 @@ import type { LoginKey } from '../../api/index.ts'
 import { isJwt, jwtKey, namesKey, readJwt, signJwt } from './jwt.ts'
 import type { JwtKey } from './jwt.ts'
 import { readToken, signToken } from './tokens.ts'
-import type { TokenClaims } from './tokens.ts'
+import type { OwnedMember, TokenClaims } from './tokens.ts'
 
 /** Derives keys from the cluster secret. */
 interface KeySource {
@@ -72,10 +72,10 @@ export class TokenIssuer {
   }
 
   /**
-   * Issues a token that authenticates this member to other members until the log time `endMs`. Throws `Unavailable`.
+   * Issues a token that authenticates this member, or the owner of `owned`, to members until the log time `endMs`. Throws `Unavailable`.
    */
-  issueForMember(machine: Machine, endMs: number): string {
-    const claims = { user: '', authRevision: machine.auth.revision, endMs }
+  issueForMember(machine: Machine, endMs: number, owned?: OwnedMember): string {
+    const claims = { user: '', authRevision: machine.auth.revision, endMs, owned }
     // Until the switch, a member that lags may know only the previous secret.
     const keys = this.memberKeys(machine, machine.auth.signingKey)
     const key = keys.at(machine.trust.authority?.previous?.isInUse === true ? -1 : 0)

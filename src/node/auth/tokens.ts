@@ -6,6 +6,7 @@
  *   base64url(HMAC-SHA-256 of the first part)
  *
  * A token with an empty user name belongs to a member. Nodes use it to forward calls that they have authorized.
+ * With flag 18, that of an owner has two more fields: string member, blob public keys of that member.
  */
 import { ByteReader, ByteWriter, isNitroError, sameSecret, utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'
@@ -14,12 +15,19 @@ const format = 1
 /** The greatest length of a token. No valid token is longer. */
 const tokenLengthMax = 1_024
 
+/** The member whose data directory an owner has shown. */
+export interface OwnedMember {
+  readonly member: string
+  readonly keys: Uint8Array
+}
+
 export interface TokenClaims {
   readonly user: string
   /** The auth revision at which the token was made. */
   readonly authRevision: number
   /** The log time at which the token expires, in milliseconds. */
   readonly endMs: number
+  readonly owned?: OwnedMember | undefined
 }
 
 export function signToken(secrets: Secrets, signingKey: Uint8Array, claims: TokenClaims): string {
@@ -28,6 +36,10 @@ export function signToken(secrets: Secrets, signingKey: Uint8Array, claims: Toke
   writer.string(claims.user)
   writer.uint(claims.authRevision)
   writer.uint(claims.endMs)
+  if (claims.owned !== undefined) {
+    writer.string(claims.owned.member)
+    writer.blob(claims.owned.keys)
+  }
   const body = base64url(writer.view())
   return `${body}.${base64url(secrets.mac(signingKey, utf8(body)))}`
 }
@@ -42,8 +54,10 @@ export function readToken(secrets: Secrets, signingKey: Uint8Array, token: strin
     const reader = new ByteReader(Buffer.from(body, 'base64url'))
     if (reader.u8() !== format) return undefined
     const claims = { user: reader.string(), authRevision: reader.uint(), endMs: reader.uint() }
+    if (reader.remaining === 0) return claims
+    const owned = { member: reader.string(), keys: reader.blob() }
     reader.finish()
-    return claims
+    return { ...claims, owned }
   } catch (thrown) {
     if (isNitroError(thrown, 'MalformedFrame')) return undefined
     throw thrown

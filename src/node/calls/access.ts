@@ -9,6 +9,7 @@ import { Fields, NitroError, isNitroError } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import { memberById } from '../../replica/index.ts'
 import type { CallRow, CallValue } from '../../wire/index.ts'
+import type { OwnerCredential } from '../auth/credentials.ts'
 import { readOnly } from '../auth/proxied-pages.ts'
 import type { ProxiedPage } from '../auth/proxied-pages.ts'
 import type { CallParts, ControlCall } from './call.ts'
@@ -22,6 +23,8 @@ export class CallAccess {
   private readonly row: CallRow
   private readonly call: ControlCall
   private readonly parts: CallParts
+  /** The proof behind the token of an owner's stream. No other call takes such a token. */
+  private owner: OwnerCredential | undefined
 
   constructor(row: CallRow, call: ControlCall, parts: CallParts) {
     this.row = row
@@ -53,8 +56,7 @@ export class CallAccess {
     const { auth } = this.parts
     // The leader cannot check an owner, and one of an older release takes this member's word for any caller.
     const isLastCheck = isLeader || this.call.caller === 'owner' || (auth.enabled && !auth.hasAccessFlag)
-    // In a cluster that is open to all, leadership can be taken from a member whose disk hangs, and which passes no barrier.
-    const isUrgent = this.call.method === 'transferLeadership' && !auth.enabled
+    const isUrgent = this.row.isUrgent === true && !auth.enabled
     if (isLastCheck && !isUrgent) await this.catchUpWithLeader()
     this.checkSender()
     const caller = this.decide()
@@ -66,7 +68,7 @@ export class CallAccess {
     if (this.isFree) return () => undefined
     const caller = this.decide()
     return () => {
-      const ended = this.call.connection?.login.ended
+      const ended = this.call.connection?.login.ended ?? this.owner?.ended()
       if (ended !== undefined) throw ended
       if (caller !== 'owner') this.parts.auth.require(this.row.privilege, caller)
     }
@@ -98,7 +100,7 @@ export class CallAccess {
   private decide(): Caller {
     const { privilege } = this.row
     const { auth } = this.parts
-    const invalid = this.call.connection?.login.invalidForCall(this.call.method)
+    const invalid = this.call.connection?.login.invalidForCall(this.row)
     if (invalid !== undefined) throw invalid
     // A client must not escape the check of its proof by logging in anew while the call waits.
     if (this.call.caller === 'owner' && this.call.connection?.login.owns === undefined)
@@ -109,13 +111,17 @@ export class CallAccess {
     return caller
   }
 
-  /** A stream brings the token of its user. A forwarded call brings that of a member, who names the user. */
+  /** A stream brings the token of its user or owner. A forwarded call brings that of a member, who names the user. */
   private caller(): Caller {
     const { auth } = this.parts
     const { caller, connection, params } = this.call
     const { token, forUser } = params
     if (caller === 'owner' || connection === undefined || this.row.privilege === 'delegated') return caller
     if (typeof token !== 'string') return caller
+    if (this.row.kind === 'stream') this.owner = auth.ownerBehind(token)
+    const ended = this.owner?.ended()
+    if (ended !== undefined) throw ended
+    if (this.owner !== undefined) return 'owner'
     if (!auth.isMember(token)) return auth.principalNow(token)
     if (forUser === undefined || forUser === null) return 'owner'
     const fields = new Fields(forUser, 'the user of the call')

@@ -11,12 +11,11 @@ import { watchList } from '../admin/watch-list.ts'
 import { allowSecret, secretIsForOwner } from '../backups/with-secret.ts'
 import { noAddressChanges, noLearners } from '../bft-refusals.ts'
 import type { CallParts, ControlCall, Handlers } from './call.ts'
-import { refusingSecrets } from './secret-names.ts'
 
 const votesAreAssigned =
   'the leader assigns the votes while all members have the option discover: raise the option voters to get more voters'
 
-export const adminHandlers: Handlers<typeof adminCalls> = refusingSecrets({
+export const adminHandlers: Handlers<typeof adminCalls> = {
   status: (_, { admin }) => statusValue(admin.status()),
   members: (_, { admin }) => admin.members().map((member) => ({ ...member })),
   card: (_, { admin }) => ({ ...admin.card() }),
@@ -68,7 +67,7 @@ export const adminHandlers: Handlers<typeof adminCalls> = refusingSecrets({
       index: wholeNumber(params, 'index'),
       position: wholeNumber(params, 'position'),
     }),
-})
+}
 
 function signedOf({ signed }: CallParams): Uint8Array | undefined {
   return isBytes(signed) ? signed : undefined

@@ -1,8 +1,9 @@
 /** Runs control calls as their rows say: it checks the caller, audits, forwards to the leader, and calls the handler. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, holdsSecret, secretAsName } from '../../../base/index.ts'
 import { callRow, isControlCall } from '../../wire/index.ts'
 import type { CallRow, CallValue, ControlCalls } from '../../wire/index.ts'
 import { auditedCall } from '../admin/audit-recorder.ts'
+import { nameOf } from '../auth/user-name.ts'
 import { CallAccess } from './access.ts'
 import { adminHandlers } from './admin.ts'
 import { authHandlers } from './auth.ts'
@@ -47,11 +48,23 @@ export class CallDispatcher {
     const { parts } = this
     const access = new CallAccess(row, call, parts)
     const options = access.isFree ? call.options : await this.afterCheck(access, call.options)
+    this.checkNames(row, call)
     const handler = handlerOf(call) as ReplyHandler
     const handle = async (params = call.params): Promise<CallValue> =>
       (await handler({ ...call, params, options }, parts)) ?? null
     if (!row.onLeader) return handle()
     return parts.admin.onLeader(call.method, call.params, { handle, confirm: (isLeader) => access.confirm(isLeader) })
+  }
+
+  /** Refuses a secret in place of a name, before it can reach the log. The names are the parameters that the row audits. */
+  private checkNames({ audit }: CallRow, { params }: ControlCall): void {
+    for (const field of audit || []) {
+      const name = params[field]
+      if (!holdsSecret(name)) continue
+      // An earlier release may have given a user or role this name, and it must be possible to delete that.
+      const auth = this.parts.replica.group?.machine?.auth
+      if (auth?.users.has(nameOf(name)) !== true && auth?.roles.has(nameOf(name)) !== true) throw secretAsName()
+    }
   }
 
   /** Checks the caller, and returns the options with the time that is left. */

@@ -4,9 +4,8 @@ import { userDevices } from '../../store/index.ts'
 import type { trustCalls } from '../../wire/index.ts'
 import type { CallParts, ControlCall, Handlers } from './call.ts'
 import { lastingOptions, paramsOf } from './fields.ts'
-import { refusingSecrets } from './secret-names.ts'
 
-export const trustHandlers: Handlers<typeof trustCalls> = refusingSecrets({
+export const trustHandlers: Handlers<typeof trustCalls> = {
   async 'trust.status'(_, { trust }) {
     const { members, ...status } = await trust.service.status()
     return { ...status, members: members.map((one) => ({ ...one })) }
@@ -34,7 +33,7 @@ export const trustHandlers: Handlers<typeof trustCalls> = refusingSecrets({
     const { required } = paramsOf(call, (fields) => ({ required: fields.isTrue('required') }))
     return parts.trust.service.require(engineOf(call, parts), required, lastingOptions(call))
   },
-})
+}
 
 /** The engine that acts as the caller. */
 function engineOf({ caller, connection }: ControlCall, { auth, trustEngine }: CallParts): Engine {

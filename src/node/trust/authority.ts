@@ -318,7 +318,12 @@ export class Authority {
     const issuerEpoch = trust?.authority && this.epochOf(own, trust.authority)
     if (issuerEpoch !== undefined) {
       const { holder = '', serial, device } = facts
-      if (trust?.isRevoked(holder, serial, device) === true) throw revoked(trust, holder, device ?? serial)
+      if (
+        trust !== undefined &&
+        (trust.isRevoked(holder, serial, device) || isRevokedAfterExpiry(machine, holder, facts.endMs))
+      )
+        throw revoked(trust, holder, device ?? serial)
+      if (issuerEpoch === 'retired') throw notRenewed()
       if (!holder.startsWith('user/')) return undefined
       const user = holder.slice('user/'.length)
       if (machine !== undefined) checkRevocable(machine, user, serial)
@@ -332,7 +337,8 @@ export class Authority {
     if (!isIssued && this.mayBeAhead(facts)) {
       throw new NitroError('Unavailable', 'this member has not heard of the new authority yet', { executed: 'no' })
     }
-    if (!isIssued) throw invalid('another authority than that of this cluster has issued the certificate')
+    if (!isIssued)
+      throw invalid('another authority than that of this cluster has issued the certificate', { reason: 'ended' })
     // The handshake may have been made under an authority of this cluster that was replaced since.
     if (trustedCaUser !== undefined && facts.holder === undefined)
       return { user: trustedCaUser, holder: '', serial: 0, epoch, endMs: facts.endMs }
@@ -341,14 +347,16 @@ export class Authority {
     return user === '' ? undefined : { user, holder: '', serial: 0, epoch, endMs: facts.endMs }
   }
 
-  /** The epoch of the trusted authority that has issued a certificate, if any. Throws `CertificateInvalid` if a retired one has. */
-  private epochOf(own: Uint8Array, { certificate, epoch, lineage, previous }: StoredAuthority): number | undefined {
+  /** The epoch of the trusted authority that has issued a certificate, if any. */
+  private epochOf(
+    own: Uint8Array,
+    { certificate, epoch, lineage, previous }: StoredAuthority,
+  ): number | 'retired' | undefined {
     const { certificates } = this.options
     if (certificates.isIssuedBy(own, certificate)) return epoch
     if (previous !== undefined && certificates.isIssuedBy(own, previous.certificate)) return epoch - 1
-    if (lineage?.succession.some((one, at) => at % 2 === 1 && certificates.isIssuedBy(own, one)) !== true)
-      return undefined
-    throw notRenewed()
+    const isRetired = lineage?.succession.some((one, at) => at % 2 === 1 && certificates.isIssuedBy(own, one)) === true
+    return isRetired ? 'retired' : undefined
   }
 
   /** Whether a certificate may be from a rotation that this member has not applied: it has our trust domain, and a later serial. */
@@ -394,14 +402,20 @@ function noSecret(): NitroError {
   return new NitroError('Unavailable', message, { executed: 'no' })
 }
 
-function invalid(why: string): NitroError {
-  return new NitroError('CertificateInvalid', why)
+function invalid(why: string, details: NitroError['details'] = {}): NitroError {
+  return new NitroError('CertificateInvalid', why, { details })
 }
 
 /** Formats a duration for a message, in its largest unit. */
 function spanOf(ms: number): string {
   if (ms >= 2 * dayMs) return `${Math.floor(ms / dayMs)} days`
   return ms >= 2 * hourMs ? `${Math.floor(ms / hourMs)} hours` : `${Math.ceil(ms / 1000)} s`
+}
+
+/** The machine forgets a holder whose certificates have expired, although what they have opened may go on. */
+export function isRevokedAfterExpiry(machine: Machine | undefined, holder: string, endMs: number): boolean {
+  if (machine === undefined || machine.trust.holders.has(holder) || !holder.startsWith('user/')) return false
+  return (machine.auth.revocations.get(latin1(utf8(holder.slice('user/'.length)))) ?? 0) > endMs
 }
 
 /** Names the device if that was revoked by itself. */

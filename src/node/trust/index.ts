@@ -2,15 +2,14 @@
  * Combines the parts of a node that handle certificates: the authority, the invite service and background renewal. It
  * identifies connections by their client certificates, and closes them on revocation.
  */
-import { NitroError } from '../../../base/index.ts'
-import type { Certificates, Keys } from '../../../base/index.ts'
+import type { Certificates, Keys, NitroError } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
 import { offersOf } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
-import { Authority, notRenewed, revoked } from './authority.ts'
+import { Authority, isRevokedAfterExpiry, notRenewed, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
@@ -133,9 +132,9 @@ export class NodeTrust {
 
   /**
    * Returns the user of a connection's client certificate, or undefined. Throws `CertificateInvalid`,
-   * `CertificateRevoked`. `mayBeExpired` accepts a certificate that was still valid when the connection first used it.
+   * `CertificateRevoked`, but only at its first use: `Credentials` follows it from then on.
    */
-  userAt(connection: object, mayBeExpired: boolean): CertifiedUser | undefined {
+  userAt(connection: object): CertifiedUser | undefined {
     this.options.encryption.mustBeFounded()
     const security = securityOf(connection)
     if (security === undefined) return undefined
@@ -145,12 +144,7 @@ export class NodeTrust {
       this.seen.set(security, user)
       if (user !== 'nobody') this.follow(connection as ClosableConnection, user)
     }
-    if (user === 'nobody') return undefined
-    const refusal = this.refusal(user)
-    if (refusal !== undefined) throw refusal
-    if (mayBeExpired || this.options.ports.clock.wallMs() <= user.endMs) return user
-    const details = { reason: 'expired' }
-    throw new NitroError('CertificateInvalid', 'the certificate of this connection has expired', { details })
+    return user === 'nobody' ? undefined : user
   }
 
   private follow(connection: ClosableConnection, user: CertifiedUser): void {
@@ -160,10 +154,12 @@ export class NodeTrust {
   }
 
   /** Returns an error if a previously verified certificate has been revoked or its authority replaced. */
-  refusal({ holder, serial, device, epoch }: CertifiedUser): NitroError | undefined {
-    const trust = this.options.replica.group?.machine?.trust
-    if (trust === undefined || holder === '') return undefined
-    if (trust.isRevoked(holder, serial, device)) return revoked(trust, holder, device ?? serial)
+  refusal({ holder, serial, device, epoch, endMs }: CertifiedUser): NitroError | undefined {
+    const machine = this.options.replica.group?.machine
+    if (machine === undefined || holder === '') return undefined
+    const { trust } = machine
+    if (trust.isRevoked(holder, serial, device) || isRevokedAfterExpiry(machine, holder, endMs))
+      return revoked(trust, holder, device ?? serial)
     const { epoch: newest = 0, lineage, previous } = trust.authority ?? {}
     if (epoch === newest || (epoch === newest - 1 && previous !== undefined)) return undefined
     return lineage === undefined ? revoked(trust, holder, device ?? serial) : notRenewed()

@@ -26,6 +26,7 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     pages: 'all',
     audit: false,
     onLeader: false,
+    keepsConnected: true,
     request: noParams,
     result(value) {
       if (!Array.isArray(value)) throw malformed('members')
@@ -145,6 +146,8 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     pages: 'writable',
     audit: ['to'],
     onLeader: true,
+    // Leadership must be taken from a member whose disk hangs, and which passes no barrier.
+    isUrgent: true,
     request: (to, options) => [to === undefined ? {} : { to }, options],
     result(leader) {
       if (typeof leader !== 'string') throw malformed('transferLeadership')

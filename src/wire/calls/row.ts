@@ -22,6 +22,10 @@ export interface CallRow {
   readonly audit: readonly string[] | false
   /** Whether other members forward the call to the leader. */
   readonly onLeader: boolean
+  /** Set if clients make the call in the background to stay connected, so that it may outlast an expiry. */
+  readonly keepsConnected?: true
+  /** Set if the leader waits for no read barrier while authentication is disabled. */
+  readonly isUrgent?: true
 }
 
 /** Checks the arguments of a public method, and returns the parameters and the options of its call. */

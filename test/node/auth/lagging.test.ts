@@ -1,7 +1,8 @@
 /** What a member allows while it is cut off from the others, or has no state yet. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { flagNumbers } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
+import { ConnectionLogin } from '../../../src/node/auth/login.ts'
 import { controlCalls } from '../../../src/wire/calls/all.ts'
 import { CallsWorld, addUsers, methodSamples, outcomeOf, protocolSamples } from '../calls/samples.ts'
 import { codeOf } from './users.ts'
@@ -182,4 +183,59 @@ test('a member that waits for its first state answers nothing that could need a 
   expect((await local).filter((outcome) => !refused.test(outcome))).toEqual([
     expect.stringMatching(/^EncryptionRequired: the key of a namespace/),
   ])
+})
+
+describe("the owner's token", () => {
+  async function ownerOfFollower({ nodes, follower, leader, world, open }) {
+    await leader.auth.enable()
+    await world.pass(300)
+    const { identity, keys } = nodes.find((node) => node.status().name === follower).replica.dataDirectory
+    const sign = (message) => keys.pair.sign(message)
+    const owner = { member: follower, clusterId: identity.clusterId, sign, refusalOf: () => undefined }
+    return (at = follower) => open({ owner }, at)
+  }
+  /** Virtual addresses are not on loopback, which an owner needs without TLS. */
+  const asIfLocal = () => vi.spyOn(ConnectionLogin.prototype, 'isInsecure', 'get').mockReturnValue(false)
+  const backup = (client) => outcomeOf(client, 'snapshot', [])
+
+  test('ends with its member, and so does its backup, which outlasts an expiry', async () => {
+    using _ = asIfLocal()
+    await using three = await cluster()
+    const { leader, follower, world } = three
+    const client = await (await ownerOfFollower(three))(leader.status().name)
+    const backupAround = (event) => {
+      leader.service.snapshot = async function* () {
+        for (let step = 0; step < 4; step++) {
+          await event(step)
+          yield Uint8Array.of(step)
+        }
+      }
+      return backup(client)
+    }
+    expect(await backupAround(() => world.pass(20_000))).toBe('[bytes]')
+    expect(await backupAround((step) => step === 1 && leader.admin.removeMember(follower))).toMatch(/no longer belongs/)
+  })
+
+  test('of a member that has missed its removal works there, and nowhere else', async () => {
+    using _ = asIfLocal()
+    await using three = await cluster()
+    const { leader, follower } = three
+    const client = await (await ownerOfFollower(three))()
+    const { token } = client.login
+    const atLeader = await three.open({ token: '' }, leader.status().name)
+    atLeader.login.token = token
+    expect(await backup(atLeader)).toBe('[bytes]')
+    three.cut()
+    await leader.admin.removeMember(follower)
+    expect(await backup(client)).toBe('[bytes]')
+    expect(await backup(atLeader)).toMatch(/no longer belongs/)
+    expect(await codeOf(atLeader.call('removeMember', { name: 'z', token }))).toBe('InvalidAuthToken')
+  })
+
+  test('is that of a member until all members can read the other kind', async () => {
+    using _ = asIfLocal()
+    await using three = await cluster({ flagsUpTo: flagNumbers.access - 1 })
+    const client = await (await ownerOfFollower(three))()
+    expect([await backup(client), three.leader.auth.isMember(client.login.token)]).toEqual(['[bytes]', true])
+  })
 })

@@ -6,6 +6,7 @@ import { OidcVerifier } from '../../../src/identity/index.ts'
 import type { OidcProvider } from '../../../src/identity/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
+import { checkAccess } from '../../../src/platform/service/auth/access-check.ts'
 import { startIssuer } from '../../support/issuer.ts'
 import type { Issuer } from '../../support/issuer.ts'
 import { codeOf } from './users.ts'
@@ -206,4 +207,40 @@ test.each([
   expect(await codeOf(eve.store.put('app/x', '1'))).toBe('InvalidAuthToken')
   expect(await codeOf(node.auth.principalOf(unseen))).toBe('InvalidAuthToken')
   expect(await codeOf(logIn(node, { ...claims, iat: 2 ** 32 }))).toBe('ok')
+})
+
+test('an expired token that the member has never seen keeps a call open until a revocation, and does nothing else', async () => {
+  const { auth, trust } = await open({ roles: 'groups' })
+  const expired = (user, more = {}) => issuer.token(user, { endsIn: -60, claims: { groups: [] }, ...more })
+  const check = async (token, admitted?) =>
+    (await checkAccess({ credentials: { token }, key: 'app/x', admitted }, auth)).refusal?.code ?? 'ok'
+  const token = await expired('ada')
+  expect(await check(token, { user: 'ada' })).toBe('ok')
+  const anew = [await check(token), await codeOf(auth.principalOf(token)), await codeOf(auth.keeperOf(token))]
+  expect(anew).toEqual(Array(3).fill('InvalidAuthToken'))
+  for (const wrong of [expired('eve'), expired('ada', { by: 'a stranger' }), expired('ada', { audience: 'other' })])
+    expect(await check(await wrong, { user: 'ada' })).toBe('InvalidAuthToken')
+  expect([await auth.userList(), (await auth.userGet('ada')).roles]).toEqual([['ada', 'root'], ['app']])
+  await trust.revoke('ada')
+  expect(await check(token, { user: 'ada' })).toBe('InvalidAuthToken')
+})
+
+test("a connection's login outlasts the member's cache of tokens", async () => {
+  const { auth, trust } = await open()
+  const token = await issuer.token('ada')
+  const credential = auth.credentials.token(token, await auth.principalOf(token))
+  auth.oidc.known.clear()
+  await auth.roleAdd('another')
+  expect(credential.ended()).toBeUndefined()
+  await trust.revoke('ada')
+  expect(credential.ended()?.code).toBe('InvalidAuthToken')
+})
+
+test('a member that learns of a deletion during a login does not bring the user back', async () => {
+  const node = await open({ roles: 'groups' })
+  const update = node.store.update.bind(node.store)
+  node.store.update = (...args) => node.auth.userDelete('ada').then(() => update(...args))
+  const token = await issuer.token('ada', { claims: { groups: ['app'] } })
+  expect(await codeOf(node.auth.principalOf(token))).toBe('InvalidAuthToken')
+  expect(await node.auth.userList()).toEqual(['root'])
 })

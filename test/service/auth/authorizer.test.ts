@@ -204,6 +204,15 @@ describe('an answer', () => {
   })
 })
 
+test('an app whose cluster was replaced keeps only its anonymous callers', async () => {
+  const askAll = () => Promise.all([by('ada'), login('ada'), { remote: 'x' }].map((caller) => ask(caller)))
+  cluster.isOpen = true
+  await askAll()
+  cluster.down = 'WrongCluster'
+  cluster.nowMs = 5_000
+  expect(await askAll()).toEqual(['Unavailable', 'Unavailable', undefined])
+})
+
 describe('an app whose user may not ask about others', () => {
   test('hears at its start what it needs', async () => {
     await rights.check()

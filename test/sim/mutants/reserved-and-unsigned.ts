@@ -80,7 +80,7 @@ export const reservedAndUnsigned: readonly TestedMutant[] = [
   {
     name: 'secret-name-proposed',
     why: 'a member puts an invite that is given as a name into the log',
-    patches: [{ file: 'src/node/calls/secret-names.ts', find: '!holdsSecret(name)', replace: 'true' }],
+    patches: [{ file: 'src/node/calls/dispatcher.ts', find: '!holdsSecret(name)', replace: 'true' }],
     tests: tests.secrets,
   },
   {

@@ -50,6 +50,9 @@ export async function checkAccess(request: AccessRequest, auth: AuthLookups): Pr
     return await decide(request, auth)
   } catch (error) {
     if (isNitroError(error, 'PermissionDenied')) return { refusal: lookupDenied() }
+    // Unlike an outage, this does not pass, and no revocation would ever arrive. Anonymous callers have nothing to revoke.
+    const { token, certificate } = request.credentials
+    if (isNitroError(error, 'WrongCluster') && (token ?? certificate) !== undefined) return { refusal: shutOut(error) }
     if (!isNitroError(error) || !callerErrors.has(error.code)) throw error
     return { refusal: error.code === 'UserNotFound' ? denied(error.message) : error }
   }
@@ -90,12 +93,12 @@ async function decide({ credentials, own, key, name, admitted }: AccessRequest, 
 }
 
 /**
- * Members up to release 0.3.0 do not say whether a token has ended. A certificate is also invalid after a rotation of the
+ * Members up to release 0.3.0 do not say whether a credential has ended. A certificate is also invalid after a rotation of the
  * authority, which open connections outlast.
  */
 function mayHaveExpired(error: unknown): boolean {
-  if (isNitroError(error, 'InvalidAuthToken')) return error.details['reason'] !== 'ended'
-  return isNitroError(error, 'CertificateInvalid')
+  const isInvalid = isNitroError(error, 'InvalidAuthToken') || isNitroError(error, 'CertificateInvalid')
+  return isInvalid && error.details['reason'] !== 'ended'
 }
 
 /** Builds a `PermissionDenied` error with the command that grants the missing permission. */
@@ -114,4 +117,10 @@ function denied(message: string): NitroError {
 
 function lookupDenied(): NitroError {
   return new NitroError('Unavailable', 'this instance may not ask who may call: it needs the identity of a service')
+}
+
+function shutOut(cause: NitroError): NitroError {
+  const message =
+    'this instance cannot ask who may call until it is restarted: its cluster or the authority was replaced'
+  return new NitroError('Unavailable', message, { cause })
 }

@@ -154,10 +154,10 @@ class CachingAuthorizer implements ClusterAuthorizer {
           const verdict = await checkAccess(request, auth)
           isCacheable = verdict.refusal?.code !== 'InvalidAuthToken'
           // `Unavailable` means that this app may not look up permissions.
-          this.warnOnce(verdict.refusal?.code === 'Unavailable' ? verdict.refusal : undefined)
+          this.warnOnce(verdict.refusal?.code === 'Unavailable' ? verdict.refusal : undefined, 'callers are refused')
           return verdict
         } catch (error) {
-          this.warnOnce(error)
+          this.warnOnce(error, 'cached decisions are used for up to an hour')
           throw error
         } finally {
           if (!isCacheable) this.decisions.delete(name)
@@ -171,12 +171,9 @@ class CachingAuthorizer implements ClusterAuthorizer {
   }
 
   /** Logs a failed lookup once, until a lookup succeeds again. */
-  private warnOnce(error: unknown): void {
+  private warnOnce(error: unknown, consequence: string): void {
     if (error !== undefined && !this.isSilent) {
-      this.options.logger.warn(
-        { reason: messageOf(error) },
-        'cannot check permissions; cached decisions are used for up to an hour',
-      )
+      this.options.logger.warn({ reason: messageOf(error) }, `cannot check permissions; ${consequence}`)
     }
     this.isSilent = error !== undefined
   }

@@ -47,7 +47,7 @@ export class OpenCalls {
   private async check(group: Group): Promise<void> {
     this.checkLater(group, intervalMs)
     const refusal = (await group.check().catch(() => undefined))?.refusal
-    if (refusal === undefined || refusal.code === 'Unavailable') return
+    if (refusal === undefined) return
     const { code, message, details } = refusal
     for (const end of group.ends) end(new NitroError(code, message, { details, executed: 'maybe' }))
   }
