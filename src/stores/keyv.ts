@@ -1,5 +1,5 @@
 /** The storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. */
-import { NitroError, systemClock } from '../../base/index.ts'
+import { NitroError, systemClock, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
@@ -30,6 +30,8 @@ export function keyvStore(store: Store, options: PrefixOptions = {}): KeyvStore 
   return new NitroKeyvStore(new KeySpace(store, options.prefix ?? 'cache/'))
 }
 
+const sharedMessage = 'another Keyv uses this store; call keyvStore once for each namespace'
+
 /** Keyv 6 leaves namespaces to an adapter only if it has all of these methods. */
 class NitroKeyvStore implements KeyvStore {
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
@@ -39,6 +41,7 @@ class NitroKeyvStore implements KeyvStore {
   #namespace: string | undefined
   #instances = 0
   #isKeyv6 = false
+  #isShared = false
 
   constructor(root: KeySpace) {
     this.#root = root
@@ -56,8 +59,12 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   set namespace(namespace: string | undefined) {
-    if (this.#instances > 1 && namespace !== this.#namespace)
-      throw new NitroError('InvalidArgument', 'another Keyv uses this store; call keyvStore once for each namespace')
+    if (this.#instances > 1 && namespace !== this.#namespace) {
+      if (this.#isKeyv6) throw new NitroError('InvalidArgument', sharedMessage)
+      // The test suite of Keyv 5 requires that the last Keyv works. Calls that may come from another are refused.
+      this.#isShared = true
+      warnOnce('keyvStore', () => sharedMessage)
+    }
     this.#namespace = namespace
     this.#space = this.#root.within(namespace ?? '')
   }
@@ -69,7 +76,7 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    return unexpired<Value>(await this.#space.store.get(this.#space.key(key)))?.value
+    return unexpired<Value>(await this.#space.store.get(this.#key(key)))?.value
   }
 
   async has(key: string): Promise<boolean> {
@@ -80,12 +87,12 @@ class NitroKeyvStore implements KeyvStore {
     if (typeof value !== 'string')
       throw new NitroError('InvalidArgument', 'keyvStore keeps text, so leave the serialization of Keyv on')
     const text = JSON.stringify({ name, expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined, value })
-    await this.#space.store.put(this.#space.key(name), text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
+    await this.#space.store.put(this.#key(name), text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
     return true
   }
 
   async delete(key: string): Promise<boolean> {
-    const { previous } = await this.#space.store.delete(this.#space.key(key), { prev: true })
+    const { previous } = await this.#space.store.delete(this.#key(key), { prev: true })
     return unexpired(previous?.[0]) !== undefined
   }
 
@@ -107,11 +114,18 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async clear(): Promise<void> {
+    if (this.#isShared) throw new NitroError('InvalidArgument', sharedMessage)
     await this.#space.clear()
   }
 
   iterator(): AsyncGenerator<[string, string], void> {
     return allUnexpired(this.#space)
+  }
+
+  #key(name: string): string {
+    if (this.#isShared && !name.startsWith(`${this.#namespace}:`))
+      throw new NitroError('InvalidArgument', sharedMessage)
+    return this.#space.key(name)
   }
 }
 

@@ -70,16 +70,17 @@ export class SessionRecords {
     const expiresAtMs = this.#deadline(session)
     const slackMs = Math.min((expiresAtMs - systemClock.wallMs()) / 10, longestSkippedTouchMs)
     // express-session computes the age anew from the clock, so it drifts by milliseconds.
-    const onlyRenews = seen !== undefined && Math.abs(maxAgeOf(session) - seen.maxAgeMs) < 100
-    if (onlyRenews && Math.abs(expiresAtMs - seen.expiresAtMs) < slackMs) return
+    const hasSameAge = (other: Seen): boolean => Math.abs(maxAgeOf(session) - other.maxAgeMs) < 100
+    const isRecent = (other: Seen): boolean => Math.abs(expiresAtMs - other.expiresAtMs) < slackMs
+    const onlyRenews = seen !== undefined && hasSameAge(seen)
+    if (onlyRenews && isRecent(seen)) return
     for (;;) {
       const stored = await this.get(id)
-      if (stored === null) return
-      const revision = this.#seenAs(id, stored)?.revision ?? 0
-      // Another request has renewed the session meanwhile, perhaps with another age.
-      if (onlyRenews && revision !== seen.revision) return
+      const current = stored && this.#seenAs(id, stored)
+      // Another request may have ended the session, renewed it, or given it another age.
+      if (!current || (onlyRenews && (isRecent(current) || !hasSameAge(current)))) return
       const touched = { ...stored, ...(session.cookie && { cookie: session.cookie }) }
-      if (await this.#write(id, touched, 'if', key(this.#space.key(id)).mod.eq(revision)))
+      if (await this.#write(id, touched, 'if', key(this.#space.key(id)).mod.eq(current.revision)))
         return this.copied(touched, session)
     }
   }

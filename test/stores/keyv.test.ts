@@ -4,6 +4,7 @@ import { Keyv as Keyv6 } from 'keyv6'
 import { describe, expect, test } from 'vitest'
 import { put } from '../../src/index.ts'
 import { keyvStore } from '../../src/stores/index.ts'
+import { captureWarnings } from '../support/warnings.ts'
 import { begin, passWallTime } from './world.ts'
 
 async function contentOf(keyv) {
@@ -28,16 +29,6 @@ describe.each([
       await cache.clear()
       expect(await cache.has('k')).toBe(false)
     }
-  })
-
-  // jaredwray/keyv#1142 and #1495
-  test('one store refuses a second namespace, but its only Keyv may change the namespace', async () => {
-    const adapter = keyvStore((await begin()).store)
-    const first = new Keyv(adapter, { namespace: 'a' })
-    first.namespace = 'b'
-    await first.set('k', 1)
-    expect(() => new Keyv(adapter, { namespace: 'c' })).toThrow('once for each namespace')
-    expect(await first.get('k')).toBe(1)
   })
 
   test('long and odd keys stay apart', async () => {
@@ -104,4 +95,26 @@ test('cache-manager shares a result among replicas until it expires or is delete
   expect(await c.wrap('k', () => 3)).toBe(3)
   await a.del('k')
   expect(await b.wrap('k', () => 4)).toBe(4)
+})
+
+// jaredwray/keyv#1142
+test('a store refuses a second Keyv 6 with another namespace, but its only Keyv may change the namespace', async () => {
+  const adapter = keyvStore((await begin()).store)
+  const first = new Keyv6(adapter, { namespace: 'a' })
+  first.namespace = 'b'
+  await first.set('k', 1)
+  expect(() => new Keyv6(adapter, { namespace: 'c' })).toThrow('once for each namespace')
+  expect(await first.get('k')).toBe(1)
+})
+
+// jaredwray/keyv#1495
+test('a Keyv 5 cannot clear or write the namespace of another that has taken its store', async () => {
+  const adapter = keyvStore((await begin()).store)
+  const warnings = captureWarnings()
+  const [first, second] = ['a', 'b'].map((namespace) => new Keyv5(adapter, { namespace, throwOnErrors: true }))
+  expect(warnings()).toEqual([expect.stringContaining('once for each namespace')])
+  await second.set('k', 1)
+  await expect(first.clear()).rejects.toThrow('once for each namespace')
+  await expect(first.set('k', 2)).rejects.toThrow('once for each namespace')
+  expect(await second.get('k')).toBe(1)
 })

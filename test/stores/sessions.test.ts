@@ -160,6 +160,16 @@ test('a slow touch keeps the content and the age that another request has set', 
   expect(await user()).toBe('bob')
 })
 
+test('a slow touch renews a session that another request wrote long ago', async () => {
+  const { send, cookie, user } = await logIn(await onExpress((await begin()).store))
+  const finish = await hold(send, 'touch', cookie)
+  await send('/?user=bob', cookie)
+  passWallTime(hour / 2)
+  await finish()
+  passWallTime(hour - 1)
+  expect(await user()).toBe('bob')
+})
+
 test('a touch that shortens the age takes effect, and keeps newer content', async () => {
   const { send, cookie, user } = await logIn(await onExpress((await begin()).store))
   const finish = await hold(send, 'age=5000', cookie)

@@ -2,6 +2,7 @@
 
 /** `npm run test:slow`, a step of the gate: files that take more than a second or two. */
 export const slow = [
+  'test/stores/sessions.test.ts',
   'test/{api-reference,build,docs,imports,type-assertions}.test.ts',
   'test/access/matrix.test.ts',
   'test/cli/{bft-status,call,draws,help,locks,manifest,moved}.test.ts',
