@@ -73,7 +73,7 @@ function sampleOf(type: string): unknown {
   if (type === 'number') return 1_000
   if (type === 'boolean') return true
   if (type === 'AbortSignal') return new AbortController().signal
-  if (type.startsWith('(')) return () => undefined
+  if (/^(\(|abstract new )/.test(type)) return () => undefined
   return /^(string|"|BytesLike|Consistency|RangeOrder|SyncKind|Expand)/.test(type) ? 'text' : {}
 }
 

@@ -43,7 +43,7 @@ test('later hits and decrements do not prolong a window', async () => {
   await hit()
   await counters.decrement('k')
   const { totalHits, resetTime } = await counters.get('k')
-  expect([totalHits, Math.round((resetTime.getTime() - Date.now()) / 1000)]).toEqual([1, 2])
+  expect([totalHits, Math.round((resetTime.getTime() - vi.getMockedSystemTime().getTime()) / 1000)]).toEqual([1, 2])
   await pass(2_100)
   expect(await hit()).toBe(1)
 })
@@ -66,7 +66,10 @@ test('a window may be shorter than the shortest lease, or longer than the longes
   const [short, long] = [counting(store, 200), counting(store, 1e13)]
   expect([await short.hit(), await short.hit(), await long.hit()]).toEqual([1, 2, 1])
   await pass(250)
-  expect(await short.counters.increment('k')).toEqual({ totalHits: 1, resetTime: new Date(Date.now() + 150) })
+  expect(await short.counters.increment('k')).toEqual({
+    totalHits: 1,
+    resetTime: new Date(vi.getMockedSystemTime().getTime() + 150),
+  })
   await pass(3_000)
   expect([await keyCount(), await long.hit()]).toEqual([1, 2])
 })

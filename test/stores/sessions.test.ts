@@ -5,7 +5,7 @@ import fastifySession from '@fastify/session'
 import express from 'express'
 import session from 'express-session'
 import fastify from 'fastify'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { sessionStore } from '../../src/stores/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin, passWallTime, serve } from './world.ts'
@@ -48,7 +48,7 @@ async function onFastify(store, cookie: object = { maxAge: hour }, options = {})
     cookie: { secure: false, ...cookie },
     store: sessionStore(store, options),
   })
-  await app.get('/', handle).ready()
+  await app.route({ method: 'GET', url: '/', handler: handle }).ready()
   return serve(app.server)
 }
 
@@ -187,7 +187,7 @@ test('a touch stores the new expiry of the cookie', async () => {
   passWallTime(hour / 2)
   await user()
   const [stored] = Object.values(await call(sessionStore(store), 'all'))
-  expect(Date.parse(stored.cookie.expires)).toBe(Date.now() + hour)
+  expect(Date.parse(stored.cookie.expires)).toBe(vi.getMockedSystemTime().getTime() + hour)
 })
 
 test('neither a touch in flight nor a copy of a session undoes destroy', async () => {

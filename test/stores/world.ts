@@ -49,7 +49,7 @@ export async function begin(size = 1) {
 
 /** Lets time pass that the cluster does not count, as in an outage. */
 export function passWallTime(ms: number) {
-  vi.setSystemTime(Date.now() + ms)
+  vi.setSystemTime(vi.getMockedSystemTime().getTime() + ms)
 }
 
 /** Serves an app on a free port, and returns a function that sends it a request. */
