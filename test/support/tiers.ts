@@ -2,6 +2,7 @@
 
 /** `npm run test:slow`, a step of the gate: files that take more than a second or two. */
 export const slow = [
+  'test/stores/sessions.test.ts',
   'test/{api-reference,build,docs,imports,type-assertions}.test.ts',
   'test/access/matrix.test.ts',
   'test/cli/{bft-status,call,draws,help,locks,manifest,moved}.test.ts',
@@ -77,6 +78,7 @@ export const slow = [
 
 /** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
 export const long = [
+  'test/stores/{keyv,keyv-suite,nest}.test.ts',
   'test/sim/{cluster,activation,byzantine,gray}.test.ts',
   'test/sim/mesh/*.test.ts',
   'test/sim/receipts/runs.test.ts',
