@@ -9,16 +9,19 @@
  * `MalformedFrame`, which affects no other command of a signed frame, and the client can fall back at once.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
+import { defaultMessage } from './error-messages.ts'
 
 const addBits = 16
 const counterBytesMax = 32
 
+/** An addition to a counter. The time to live is that of a new key. */
 export interface AddRequest {
   readonly key: Uint8Array
   readonly by: number
   readonly ttlMs: number | undefined
 }
 
+/** The sum, and the time that its key has left. */
 export interface AddAnswer {
   readonly revision: number
   readonly value: number
@@ -30,6 +33,7 @@ export function isAdd({ bytes, at, end }: ByteReader): boolean {
   return at < end && bytes[at] === addBits
 }
 
+/** Arguments of a kv.write that adds to a counter. They need flag 19. */
 export function encodeAddArgs({ key, by, ttlMs = 0 }: AddRequest): Uint8Array {
   const writer = new ByteWriter(key.length + 24)
   writer.u8(addBits)
@@ -53,6 +57,7 @@ export function writeAddResult(writer: ByteWriter, { revision, value, remainingM
   writer.uint(remainingMs + 1)
 }
 
+/** The payload of an addition's result. */
 export function decodeAddResult(payload: Uint8Array): AddAnswer {
   const reader = new ByteReader(payload)
   const revision = reader.uint()
@@ -67,15 +72,14 @@ export function counterSum(stored: Uint8Array | undefined, by: number): number {
   if (stored === undefined) return by
   // A value that came from a file or a pipe may end in a line break.
   const text = stored.length > counterBytesMax ? '' : latin1(stored)
-  if (!/^[ \t]*[+-]?\d+[ \t\r\n]*$/.test(text)) {
-    const message = 'add needs a key that holds a decimal integer, such as 42'
-    throw new NitroError('InvalidArgument', message, { details: { reason: 'notAnInteger' } })
-  }
+  if (!/^[ \t]*[+-]?\d+[ \t\r\n]*$/.test(text)) throw refusal('notAnInteger')
   const before = Number(text)
   if (Number.isSafeInteger(before) && Number.isSafeInteger(before + by)) return before + by
-  throw new NitroError('InvalidArgument', 'a counter must stay between -(2^53 - 1) and 2^53 - 1', {
-    details: { reason: 'overflow' },
-  })
+  throw refusal('overflow')
+}
+
+function refusal(reason: string): NitroError {
+  return new NitroError('InvalidArgument', defaultMessage('InvalidArgument', { reason }), { details: { reason } })
 }
 
 function writeInteger(writer: ByteWriter, value: number): void {

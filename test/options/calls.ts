@@ -69,6 +69,7 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
       entries: [],
       history: ['k'],
       compact: [1],
+      add: ['counter', 1],
       putIfAbsent: ['k', 'v'],
       putIfRevision: ['k', 'v', 1],
       update: ['k', nothing],

@@ -27,11 +27,11 @@ const strict =
 
 /** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
 const critical = [
-  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.collection|recoverCluster)/,
+  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.(collection|add)|recoverCluster)/,
   / (key|prefix|start|end|filter|except|(min|max)\w*Revision|createRevision|guard|number|schema)$/,
   / (lease|ignoreLease|ignoreValue|maxHold(Ms)?|retain(Ms|Bytes))$/,
   / (identity|trust|as|encryption|agree|verify|believes|insecure|linksPages|admitConnection|hosts|onBehalfOf|noPassword)$/,
-  /^(\w*Store|Collection)\.\w+ ttl/,
+  /^((\w*Store|Collection)\.\w+|put) ttl/,
   /^(\w*Sync\.\w+|plainSync) (namespace|session)$/,
   /^Trust.invite (user|service|role|uses|ttl)/,
   /^EventStreams.(remove group|read partitions)/,
@@ -73,7 +73,7 @@ function sampleOf(type: string): unknown {
   if (type === 'number') return 1_000
   if (type === 'boolean') return true
   if (type === 'AbortSignal') return new AbortController().signal
-  if (type.startsWith('(')) return () => undefined
+  if (/^(\(|abstract new )/.test(type)) return () => undefined
   return /^(string|"|BytesLike|Consistency|RangeOrder|SyncKind|Expand)/.test(type) ? 'text' : {}
 }
 
