@@ -246,7 +246,12 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       programs,
       documents: this.documents,
       session: (options) => this.sessions.open(options),
-      ports: { ...common, cronOf: platform.cronOf, doubtWatches: verifier && (() => verifier.doubtWatches()) },
+      ports: {
+        ...common,
+        logger: settings.logger,
+        cronOf: platform.cronOf,
+        doubtWatches: verifier && (() => verifier.doubtWatches()),
+      },
     })
     this.store = interfaces.store
     this.leases = interfaces.leases

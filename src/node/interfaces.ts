@@ -1,4 +1,5 @@
 /** Builds a node's store, locks and the like for one caller, on the node's own thread or on the application's. */
+import type { Logger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
 import { LazyDocuments, createInterfaces, holderMs, loadDocuments } from '../store/index.ts'
@@ -11,14 +12,15 @@ export interface SharedParts<List extends readonly Program[]> extends Required<
   Pick<InterfaceParts<List>, 'session' | 'programs' | 'syncs'>
 > {
   readonly timing: RequestsOptions
+  readonly logger: Logger | undefined
 }
 
 /** `lines` are the caller's connections to the relay for documents. */
 export function nodeInterfaces<List extends readonly Program[]>(
   engine: Engine,
   lines: NonNullable<DocumentsPorts['lines']>,
-  { timing, ...shared }: SharedParts<List>,
+  { timing, logger, ...shared }: SharedParts<List>,
 ): EngineInterfaces<List> {
   const documents = new LazyDocuments(engine, { ...timing, lines }, loadDocuments)
-  return createInterfaces({ ...shared, engine, documents, ports: { ...timing, holderMs, cronOf } })
+  return createInterfaces({ ...shared, engine, documents, ports: { ...timing, logger, holderMs, cronOf } })
 }

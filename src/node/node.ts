@@ -270,7 +270,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.rooms = rooms
     const { engine, syncs } = this
     const session: OpenSession = (options) => this.sessions.open(options)
-    this.shared = { timing, session, programs, syncs }
+    this.shared = { timing, logger: ports.logger, session, programs, syncs }
     const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => 'owner')], this.shared)
     this.store = interfaces.store
     this.leases = interfaces.leases

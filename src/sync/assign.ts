@@ -8,14 +8,13 @@
  */
 import { NitroError, isNitroError, untraced } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'
-import { onAbort, pause } from '../waiting/index.ts'
+import { Reporter, onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { Scope } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'
-import { callOnError } from './report-error.ts'
 
 const retryMs = 1_000
 const graceDefaultMs = 10_000
@@ -71,7 +70,7 @@ export class GroupMember implements Assignment {
         if (grant !== undefined) await this.followMembership(grant)
       } catch (error) {
         if (signal.aborted) break
-        callOnError(options.onError, error)
+        new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
         if (isNitroError(error, 'Closed')) break
         await pause(acquirer.ports.scheduler, retryMs, signal)
       } finally {
@@ -164,7 +163,7 @@ class ItemWorker {
         if (this.grant !== undefined) await this.workUnder(this.grant)
       } catch (error) {
         if (signal.aborted) break
-        callOnError(options.onError, error)
+        new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
         if (isNitroError(error, 'Closed')) break
         await pause(acquirer.ports.scheduler, retryMs, signal)
       } finally {
@@ -200,7 +199,7 @@ class ItemWorker {
           return
         } catch (error) {
           if (either.signal.aborted) return
-          callOnError(options.onError, error)
+          new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
         }
         await pause(scheduler, retryMs, either.signal)
       }

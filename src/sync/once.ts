@@ -13,12 +13,12 @@
 import { ByteReader, ByteWriter, NitroError, isNativePromise, isNitroError, untraced } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import type { OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
-import { onAbort, pause } from '../waiting/index.ts'
+import { Reporter, onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
-import { callOnError } from './report-error.ts'
+import { text } from './names.ts'
 import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
@@ -40,6 +40,7 @@ export interface JobParams {
 /** The part that one member takes in a job. */
 export class ScheduledJob implements OnceJob {
   private readonly acquirer: Acquirer
+  private readonly reporter: Reporter
   private readonly facts: JobParams
   private readonly cell: Cell
   private readonly scope: Scope
@@ -50,6 +51,7 @@ export class ScheduledJob implements OnceJob {
 
   constructor(acquirer: Acquirer, facts: JobParams) {
     this.acquirer = acquirer
+    this.reporter = new Reporter(acquirer.ports.logger, { job: text(facts.resource.name) }, facts.options.onError)
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
     this.scope = new Scope(acquirer.ports.context)
@@ -93,8 +95,8 @@ export class ScheduledJob implements OnceJob {
         if (grant !== undefined) await this.serve(grant, schedule)
       } catch (error) {
         if (signal.aborted) break
+        if (isNitroError(error, 'Closed')) return this.reporter.tellHandler(error)
         this.report(error)
-        if (isNitroError(error, 'Closed')) break
         await pause(this.acquirer.ports.scheduler, retryMs, signal)
       } finally {
         await this.grant?.[Symbol.asyncDispose]()
@@ -184,7 +186,7 @@ export class ScheduledJob implements OnceJob {
   }
 
   private report(error: unknown): void {
-    callOnError(this.facts.options.onError, error)
+    this.reporter.error(error, 'a scheduled job has failed')
   }
 }
 

@@ -2,7 +2,7 @@
  * The dependencies that a node or client provides to its coordination primitives: engine, sessions, clock, scheduler
  * and randomness.
  */
-import type { AsyncContext, Clock, Random, Scheduler } from '../../base/index.ts'
+import type { AsyncContext, Clock, Logger, Random, Scheduler } from '../../base/index.ts'
 import type { Engine, OnceOptions, OpenSession } from '../api/index.ts'
 import type { Schedule } from './schedule.ts'
 
@@ -13,6 +13,8 @@ export interface SyncPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly random: Random
+  /** For a `Reporter`, which takes the errors and warnings that no caller receives. */
+  readonly logger: Logger | undefined
   readonly context: AsyncContext
   /** The times of a cron expression: `cronOf` of `cron.ts`, or `cronLater` in web pages. */
   readonly cronOf: (options: OnceOptions) => Schedule | Promise<Schedule>

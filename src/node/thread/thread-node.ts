@@ -3,7 +3,7 @@
  * as a client builds them, so an application that hangs loses its locks.
  */
 import { isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
+import type { Logger, NitroError } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
 import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
@@ -24,13 +24,14 @@ import type { Opened } from './protocol.ts'
 
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
-  return new Interfaces(thread, await thread.open()).node()
+  return new Interfaces(thread, await thread.open(), options.logger).node()
 }
 
 /** Builds the interfaces of the owner and of principals, and closes what they share when the node stops. */
 class Interfaces {
   private readonly thread: NodeThread
   private readonly opened: Opened
+  private readonly logger: Logger | undefined
   private readonly timing: RequestsOptions
   private readonly channels: EngineClient
   private readonly owner: MethodClient
@@ -41,7 +42,8 @@ class Interfaces {
   private readonly acting = new WeakMap<Principal, NodeFor>()
   private readonly stopped: Promise<NitroError | undefined>
 
-  constructor(thread: NodeThread, opened: Opened) {
+  constructor(thread: NodeThread, opened: Opened, logger: Logger | undefined) {
+    this.logger = logger
     this.thread = thread
     this.opened = opened
     this.timing = {
@@ -95,8 +97,14 @@ class Interfaces {
   }
 
   private over(engine: Engine, client: MethodClient, principal: Principal | undefined): NodeFor {
-    const { timing, opened, syncs } = this
-    const shared = { timing, syncs, session: this.sessions.open, programs: opened.programs as readonly Program[] }
+    const { timing, logger, opened, syncs } = this
+    const shared = {
+      timing,
+      logger,
+      syncs,
+      session: this.sessions.open,
+      programs: opened.programs as readonly Program[],
+    }
     const interfaces = nodeInterfaces(engine, [this.channels.relayConnection(principal)], shared)
     return Object.assign(interfaces, {
       auth: authOver(client),

@@ -1,0 +1,70 @@
+/** Reports the errors that no caller receives, so that none is silent and none ends the process. */
+import { messageOf, silentLogger, stackOf, systemWarn } from '../../base/index.ts'
+import type { LogFields, Logger } from '../../base/index.ts'
+
+/** No method throws or leaves a rejected promise behind, whatever the handler or the logger does. */
+export class Reporter {
+  private readonly logger: Logger
+  private readonly fields: LogFields
+  private readonly onError: ((error: unknown) => unknown) | undefined
+
+  /** `fields` say whose reports these are, as in `{ job: 'invoices' }`. */
+  constructor(logger: Logger | undefined, fields: LogFields = {}, onError?: (error: unknown) => unknown) {
+    this.logger = logger ?? silentLogger
+    this.fields = fields
+    this.onError = onError
+  }
+
+  /** Passes the error to the handler. Without a handler it goes to the logger, and without a logger it is a process warning. */
+  error(error: unknown, message: string): void {
+    if (typeof this.onError === 'function') this.tellHandler(error)
+    else this.write('error', fieldsOf(error), message)
+  }
+
+  /** Passes an error only to the handler. That suits errors that are no failure, such as `Closed` after an orderly close. */
+  tellHandler(error: unknown): void {
+    const { onError } = this
+    catching(
+      () => onError?.(error),
+      (thrown) => this.write('error', { ...fieldsOf(thrown), handling: messageOf(error) }, 'onError has failed'),
+    )
+  }
+
+  /** Warns through the logger, or else with a process warning. */
+  warn(message: string): void {
+    this.write('warn', {}, message)
+  }
+
+  /** Calls code of the application at once, and reports what it throws or rejects with. */
+  call(callback: () => unknown, message: string): void {
+    catching(callback, (error) => this.error(error, message))
+  }
+
+  private write(level: 'warn' | 'error', own: LogFields, message: string): void {
+    const fields = { ...this.fields, ...own }
+    const warn = (): void => systemWarn(warningOf(fields, message))
+    if (this.logger === silentLogger) warn()
+    else catching(() => this.logger[level](fields, message), warn)
+  }
+}
+
+function catching(callback: () => unknown, failed: (error: unknown) => void): void {
+  try {
+    const result = callback()
+    if (result !== undefined) Promise.resolve(result).catch(failed)
+  } catch (error) {
+    failed(error)
+  }
+}
+
+function fieldsOf(error: unknown): LogFields {
+  return { reason: messageOf(error), stack: stackOf(error) }
+}
+
+function warningOf({ stack, ...fields }: LogFields, message: string): string {
+  const facts = Object.entries(fields).flatMap(([name, value]) =>
+    value === undefined ? [] : [`${name}: ${messageOf(value)}`],
+  )
+  const line = facts.length === 0 ? message : `${message} (${facts.join(', ')})`
+  return typeof stack === 'string' ? `${line}\n${stack}` : line
+}
