@@ -24,6 +24,9 @@ declare const process:
       getBuiltinModule?(
         name: 'node:fs',
       ): { openSync(path: string): number; closeSync(descriptor: number): void } | undefined
+      getBuiltinModule?(name: 'node:os'): { uptime(): number } | undefined
+      readonly platform?: string
+      listenerCount?(event: string): number
       emitWarning?(message: string, type: string): void
       readonly nextTick?: (run: () => void) => void
     }
@@ -43,6 +46,12 @@ export function systemWasm(): Wasm | undefined {
 export function systemWarn(message: string): void {
   if (typeof process !== 'undefined' && process.emitWarning) process.emitWarning(message, 'NitroStateWarning')
   else console.warn('NitroStateWarning:', message)
+}
+
+/** Whether an unhandled rejection would leave the program running: in a web page, or in a process that listens for it. */
+export function survivesRejections(): boolean {
+  if (typeof process === 'undefined' || process.listenerCount === undefined) return true
+  return process.listenerCount('unhandledRejection') + process.listenerCount('uncaughtException') > 0
 }
 
 /**
@@ -81,6 +90,20 @@ function lacksDescriptors(): boolean {
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
+  // Node's monotonic clock counts sleep on macOS and Windows.
+  ...(typeof process !== 'undefined' && (process.platform === 'darwin' || process.platform === 'win32')
+    ? {}
+    : { sinceBootMs }),
+}
+
+function sinceBootMs(): number | undefined {
+  try {
+    const os = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:os')
+    return os && os.uptime() * 1000
+  } catch {
+    // A sandbox may refuse it.
+    return undefined
+  }
 }
 
 interface TurnPort {

@@ -5,6 +5,11 @@ export interface Clock {
   monotonicMs(): number
   /** Milliseconds since 1970; may jump. For humans and cron only, never for safety. */
   wallMs(): number
+  /**
+   * Milliseconds since some fixed point, including those in which the system slept; undefined if the platform cannot tell. It may be
+   * slow, since holders of locks ask it only when the other two have diverged. Leave it out if `monotonicMs` counts sleep.
+   */
+  sinceBootMs?(): number | undefined
 }
 
 export interface Timer {

@@ -11,6 +11,7 @@ import {
   flagNumbers,
   hash128Into,
   isNitroError,
+  equalBytes,
 } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { AuthMetadata } from '../auth/auth.ts'
@@ -313,4 +314,9 @@ function writeHash(writer: ByteWriter, hash: Hash128): void {
 
 function readHash(reader: ByteReader): Hash128 {
   return Uint32Array.of(reader.u32(), reader.u32(), reader.u32(), reader.u32())
+}
+
+/** The wall time of the last entry if this stored record is the metadata, and otherwise 0. */
+export function wallTimeIn(key: Uint8Array, value: Uint8Array): number {
+  return equalBytes(key, metadataKey) ? decodeMetadata(value).wallTime : 0
 }

@@ -134,8 +134,8 @@ export interface LiveDocument extends DocumentValues, DocumentMoment, Subscribab
    */
   exclusive(run: (doc: DocumentChanges) => void, options?: RequestOptions): Promise<{ readonly revision: number }>
   /**
-   * Adds an event listener and returns a function that removes it. An error thrown by a listener becomes an unhandled
-   * rejection.
+   * Adds an event listener and returns a function that removes it. The error of a listener is logged. It is also an
+   * unhandled rejection, in web pages and in processes that listen for those.
    */
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void
   /** Resolves when the local copy contains all changes up to this revision. */

@@ -6,7 +6,7 @@ export interface Subscribable<Snapshot> {
   readonly snapshot: () => Snapshot
   /**
    * Calls `listener` after changes, possibly once for several, and returns a function that unsubscribes. An error in a listener
-   * affects no other listener, and becomes an unhandled rejection.
+   * affects no other listener, and is logged. It is also an unhandled rejection, in web pages and in processes that listen for those.
    */
   readonly subscribe: (listener: () => void) => () => void
 }

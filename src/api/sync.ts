@@ -116,7 +116,7 @@ export interface ObserveOptions extends NameOptions {
 export interface SemaphoreOptions extends AcquireOptions {
   /**
    * The maximum number of concurrent holders. All users of a name must pass the same number, or they get
-   * `CapacityMismatch`.
+   * `CapacityMismatch`. To change it in a rolling deploy, use a new name.
    */
   readonly permits: number
 }
@@ -212,13 +212,13 @@ export interface AssignOptions extends Omit<
   'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
 > {
   readonly group: BytesLike
-  /** The items to distribute. All members must pass the same list. */
+  /** The items to distribute. Members may pass different lists, as during a deploy; each item still has one owner. */
   readonly items: readonly string[]
   /** How long the work on an item may take to stop before the item is reassigned. At most 2^31 - 1. Default 10,000. */
   readonly graceMs?: number | undefined
   /** The same as `graceMs`. */
   readonly grace?: number | undefined
-  /** Receives errors thrown by `work`, and failures to reach the cluster. Errors thrown by `onError` are ignored. */
+  /** Receives errors thrown by `work`, and failures to reach the cluster. Default: the logger, or else a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal leaves the group. */
   readonly signal?: AbortSignal | undefined

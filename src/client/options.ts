@@ -20,6 +20,7 @@ import type { DocumentWarning } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
+import { Reporter } from '../waiting/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
 import type { DialName } from './dialing.ts'
 import type { Identity } from './login/identity.ts'
@@ -274,7 +275,8 @@ function storageOf(options: ConnectOptions, platform: Platform): ClientSettings[
   return async () => {
     const opened = await open(storage)
     // Documents do not wait for the answer, because a user may never give one.
-    void (opened.isPersistent?.(persist) ?? Promise.resolve(true)).then(onPersistence)
+    const told = (opened.isPersistent?.(persist) ?? Promise.resolve(true)).then(onPersistence)
+    new Reporter(options.logger).ifRejected(told, 'onPersistence has failed')
     return opened
   }
 }

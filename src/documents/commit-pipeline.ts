@@ -92,7 +92,7 @@ export class CommitPipeline {
     this.parts = parts
     this.created = created
     const options = this.optionsOf()
-    this.copy = new WorkingCopy(open(options))
+    this.copy = new WorkingCopy(open(options), parts.ports.logger)
     this.writer = newWriter(options.replica, parts.journal)
     parts.journal?.begin(options.replica)
     this.sender = new Sender(parts.ports, {

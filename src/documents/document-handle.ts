@@ -64,7 +64,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   readonly key: string
   readonly isBackground: boolean
   private readonly parts: DocumentHandleParts
-  private readonly events = new Events()
+  private readonly events: Events
   private readonly pipeline: CommitPipeline
   private readonly watcher: DocumentWatcher
   /** The revision up to which the working copy has all committed changes. */
@@ -86,6 +86,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     const { name, key, log, ports, lease, stored } = parts
     this.parts = parts
     this.key = key
+    this.events = new Events(ports.logger)
     this.isBackground = parts.isBackground
     this.reached = revision
     this.readRetries = new RetryLoop(ports, () => this.isOver)
@@ -147,7 +148,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
 
   /** The presence joins the document's room when it is first used. */
   get presence(): Presence {
-    this.ownPresence ??= new DocumentPresence(this.parts.ports.random)
+    this.ownPresence ??= new DocumentPresence(this.parts.ports.random, this.parts.ports.logger)
     this.rooms?.seat(this.parts.name, this.ownPresence)
     return this.ownPresence
   }

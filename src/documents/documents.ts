@@ -115,7 +115,7 @@ export class Documents implements DocumentStore {
 
   async presence(key: BytesLike): Promise<OpenPresence> {
     const name = latin1(utf8(keyOf(key)))
-    const presence = new DocumentPresence(this.ports.random)
+    const presence = new DocumentPresence(this.ports.random, this.ports.logger)
     this.openRooms().seat(name, presence)
     return presence
   }

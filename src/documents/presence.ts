@@ -3,7 +3,7 @@
  * `rooms/relayed-presence.ts` exchanges them through relays.
  */
 import { hex } from '../../base/index.ts'
-import type { Random, Value } from '../../base/index.ts'
+import type { Logger, Random, Value } from '../../base/index.ts'
 import { encodeWithin } from '../../net/gossip/values.ts'
 import type { OpenPresence, PresenceChange } from '../api/index.ts'
 import { Subscribers } from '../waiting/index.ts'
@@ -21,11 +21,13 @@ export class DocumentPresence implements OpenPresence {
   readonly id: string
   readonly listeners = new Set<(change: PresenceChange) => void>()
   readonly subscribers = new Subscribers()
+  readonly logger: Logger | undefined
   value: Uint8Array | undefined
   channel: PresenceChannel | undefined
   private lastSnapshot: ReadonlyMap<string, Value> = new Map()
 
-  constructor(random: Random) {
+  constructor(random: Random, logger: Logger | undefined) {
+    this.logger = logger
     this.id = hex(random.bytes(8))
   }
 
@@ -58,6 +60,6 @@ export class DocumentPresence implements OpenPresence {
     if (this.channel === undefined) return
     this.channel.close()
     this.channel = undefined
-    this.subscribers.notify()
+    this.subscribers.notify(this.logger)
   }
 }

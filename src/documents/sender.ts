@@ -7,7 +7,7 @@
  * go into the same command.
  */
 import { NitroError, fraction, isNitroError } from '../../base/index.ts'
-import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
+import type { Clock, Logger, Random, Scheduler, Timer } from '../../base/index.ts'
 import type { DocumentWarning } from '../api/index.ts'
 
 export interface DocumentPorts {
@@ -18,6 +18,8 @@ export interface DocumentPorts {
   readonly defaultTimeoutMs?: number | undefined
   /** Reports whether the log is reachable. If absent, requests are always attempted. */
   readonly network?: Network | undefined
+  /** Gets the errors of listeners. */
+  readonly logger?: Logger | undefined
   /** Passes a warning on to the application. Never throws. */
   readonly warn?: ((warning: DocumentWarning) => void) | undefined
 }

@@ -4,7 +4,7 @@
  * listeners.
  */
 import { NitroError } from '../../base/index.ts'
-import type { ValueMap } from '../../base/index.ts'
+import type { Logger, ValueMap } from '../../base/index.ts'
 import type { Doc, UndoStack, patchesBetween } from '../../crdt/index.ts'
 import type { DocumentChange, DocumentUndo } from '../api/index.ts'
 import { Subscribers } from '../waiting/index.ts'
@@ -25,6 +25,7 @@ export interface LocalChange {
 export class WorkingCopy {
   /** Unlike the listener, subscribers need no patches. */
   readonly subscribers = new Subscribers()
+  private readonly logger: Logger | undefined
   private present: Doc
   /** How many events this writer has made. */
   private made = 0
@@ -45,7 +46,8 @@ export class WorkingCopy {
   private notifiedGeneration = 0
   private lastSnapshot: { readonly generation: number; readonly value: ValueMap } | undefined
 
-  constructor(doc: Doc) {
+  constructor(doc: Doc, logger: Logger | undefined) {
+    this.logger = logger
     this.present = doc
     this.guard(doc)
   }
@@ -176,7 +178,7 @@ export class WorkingCopy {
     for (const change of notifications) this.listener?.(change)
     if (this.notifiedGeneration === this.generation) return
     this.notifiedGeneration = this.generation
-    this.subscribers.notify()
+    this.subscribers.notify(this.logger)
   }
 
   /** Undo and redo edit the document, so they run inside `change`. */

@@ -21,6 +21,6 @@ export function nodeInterfaces<List extends readonly Program[]>(
   lines: NonNullable<DocumentsPorts['lines']>,
   { timing, logger, ...shared }: SharedParts<List>,
 ): EngineInterfaces<List> {
-  const documents = new LazyDocuments(engine, { ...timing, lines }, loadDocuments)
+  const documents = new LazyDocuments(engine, { ...timing, logger, lines }, loadDocuments)
   return createInterfaces({ ...shared, engine, documents, ports: { ...timing, logger, holderMs, cronOf } })
 }

@@ -1,7 +1,7 @@
 /** Restores a backup: makes data directories from which a new cluster forms. */
 import { NitroError, OptionRules, checkObject, hex, systemRandom } from '../../base/index.ts'
 import type { Crypto, Files, Random } from '../../base/index.ts'
-import { holdsDrawKey } from '../../execution/index.ts'
+import { holdsDrawKey, wallTimeIn } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, minRevisionName, recoveryName, saveMinRevision, seedName } from '../replica/index.ts'
 import {
@@ -163,9 +163,11 @@ function checkNewMember({ name, listen, peers }: NewMember): void {
 async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
   const { file, keyFile, dataDir, keys, random } = options
   let hadDrawKey = false
+  let lastWriteMs = 0
   const trust = new BackupTrust()
   const visit = (key: Uint8Array, value: Uint8Array): void => {
     trust.add(key, value)
+    lastWriteMs ||= wallTimeIn(key, value)
     hadDrawKey ||= holdsDrawKey(key, value)
   }
   const { revision, records, encryptedSecret } = await verifyBackup(files, file, { keyFile, crypto, visit })
@@ -175,7 +177,7 @@ async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Prom
   if (keys !== undefined) secret = await secretOf(trust, keys, files)
   else if (encryptedSecret && keyFile !== undefined) secret = await decryptSecret(files, encryptedSecret, keyFile)
   await files.makeDirectory(dataDir)
-  await saveMinRevision(files, dataDir, options.minRevision)
+  await saveMinRevision(files, dataDir, options.minRevision, { revision, lastWriteMs })
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
   if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
   await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(files, file, keyFile), crypto)

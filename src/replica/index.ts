@@ -52,7 +52,7 @@ export { type OpenSurvivor, type SurvivorData, isAhead, openSurvivor } from './r
 export { Replica } from './replica.ts'
 export type { CodeLoaders } from './replica.ts'
 export { recoveryName, seedName } from './data/seed.ts'
-export { minRevisionName, saveMinRevision } from './data/seed-revision.ts'
+export { minRevisionName, recoveryRevision, saveMinRevision } from './data/seed-revision.ts'
 export { WatchHub } from './watch/hub.ts'
 export type { EventBuffer, OpenWatch, Watching, WatchOutlet, WatchSpec } from './watch/types.ts'
 export { defaultSizes } from './ports/ports.ts'

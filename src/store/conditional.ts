@@ -1,6 +1,6 @@
 /** Implements the store's `putIfRevision` and `update` as compare-and-swap transactions on one key. */
 import { NitroError, isBytes } from '../../base/index.ts'
-import type { Clock, Scheduler } from '../../base/index.ts'
+import type { Clock, Logger, Scheduler } from '../../base/index.ts'
 import type {
   BytesLike,
   Change,
@@ -29,6 +29,7 @@ const defaultTimeoutMs = 10_000
 export interface UpdatePorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly logger?: Logger | undefined
   /** Deadline of an `update` without `timeoutMs`, in milliseconds. Default 10,000. */
   readonly defaultTimeoutMs?: number | undefined
 }

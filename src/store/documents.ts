@@ -63,9 +63,9 @@ export class LazyDocuments implements DocumentStore {
     const warn = (warning: DocumentWarning): void => {
       logger.warn({ key: warning.key, reason: warning.error.message }, 'changes of a document are at risk')
       // Deferred, because the listener may change the document.
-      if (onWarning !== undefined) void Promise.resolve().then(() => notifyAll([onWarning], warning))
+      if (onWarning !== undefined) void Promise.resolve().then(() => notifyAll(logger, [onWarning], warning))
     }
-    const parts = { engine: this.engine, ports: { ...ports, random, warn }, lines }
+    const parts = { engine: this.engine, ports: { ...ports, random, warn, logger }, lines }
     if (storage === undefined) return new (await this.loadCode()).Documents(parts)
     const [{ Documents, DeviceMaintenance }, opened] = await Promise.all([this.loadCode(), storage()])
     return new Documents({

@@ -8,7 +8,7 @@
  *
  *     t + ttl (1 − ρ) / (1 + ρ) − 2 ρ heartbeat − 1 ms
  *
- * on its monotonic clock. The last two terms are needed because the times of two leaders may differ by up to a
+ * on its own clock, including sleep. The last two terms are needed because the times of two leaders may differ by up to a
  * heartbeat, and timestamps are whole milliseconds. With ttl = 10 s, ρ = 0.01 and a heartbeat of 50 ms, the bound is
  * about t + 9.8 s.
  *
@@ -19,6 +19,7 @@ import { NitroError, durationOf, isNitroError, timerMsMax } from '../../base/ind
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type { Leases, OpenSession, RequestOptions, Session, SessionOptions, SessionState } from '../api/index.ts'
+import { ElapsedTime } from '../waiting/index.ts'
 import { leaseRules } from './options.ts'
 
 /** The fraction by which a clock may run fast or slow (ρ). */
@@ -45,24 +46,31 @@ export interface SessionPorts {
   readonly holderMs: HolderMs
 }
 
+interface OwnerPorts extends SessionPorts {
+  readonly time: ElapsedTime
+}
+
 /** The sessions of one node or client. */
 export class Sessions {
-  private readonly ports: SessionPorts
+  private readonly ports: OwnerPorts
   private readonly sessions = new Set<HeldSession>()
   private closed = false
 
   constructor(ports: SessionPorts) {
-    this.ports = ports
+    this.ports = { ...ports, time: new ElapsedTime(ports) }
   }
 
   readonly open: OpenSession = async (options: SessionOptions = {}) => {
-    const { leases, clock } = this.ports
+    const { leases, time } = this.ports
     leaseRules.check(options, 'session')
     const { id, timeoutMs, signal } = options
     const ttlMs = durationOf(options, 'ttl', false) ?? defaultTtlMs
-    const sentMs = clock.monotonicMs()
+    const sentMs = time.nowMs()
+    const { unexplainedMs } = time
     const granted = await leases.grant({ ttlMs, id, timeoutMs, signal })
-    const session = new HeldSession(this.ports, granted.id, granted.ttlMs, sentMs, () => this.sessions.delete(session))
+    const session = new HeldSession(this.ports, granted.id, granted.ttlMs, sentMs, unexplainedMs, () =>
+      this.sessions.delete(session),
+    )
     // The grant request may have taken longer than the lease is guaranteed to last.
     if (session.leftMs === 0) await session.first({ timeoutMs, signal })
     if (this.closed) throw closedError()
@@ -92,13 +100,14 @@ class HeldSession implements Session {
   readonly lease: number
   readonly ttlMs: number
   private readonly leases: Leases
-  private readonly clock: Clock
-  private readonly scheduler: Scheduler
+  private readonly time: ElapsedTime
   private readonly holderMs: HolderMs
   private readonly gone: () => void
   private readonly controller = new AbortController()
   /** When the newest acknowledged renewal was first sent. */
   private sentMs: number
+  /** `time.unexplainedMs` at that moment. */
+  private unexplainedMs: number
   private ended: 'lost' | 'closed' | undefined
   private renewTimer: Timer | undefined
   private boundTimer: Timer | undefined
@@ -106,19 +115,20 @@ class HeldSession implements Session {
   private closing: Promise<void> | undefined
 
   constructor(
-    { leases, clock, scheduler, holderMs: bound }: SessionPorts,
+    { leases, time, holderMs: bound }: OwnerPorts,
     lease: number,
     ttlMs: number,
     sentMs: number,
+    unexplainedMs: number,
     gone: () => void,
   ) {
     this.leases = leases
-    this.clock = clock
-    this.scheduler = scheduler
+    this.time = time
     this.holderMs = bound
     this.lease = lease
     this.ttlMs = ttlMs
     this.sentMs = sentMs
+    this.unexplainedMs = unexplainedMs
     this.gone = gone
   }
 
@@ -131,18 +141,19 @@ class HeldSession implements Session {
   }
 
   get leftMs(): number {
-    return this.ended === undefined ? Math.max(0, this.boundMs - this.clock.monotonicMs()) : 0
+    return this.ended === undefined ? Math.max(0, this.boundMs - this.time.nowMs()) : 0
   }
 
   get state(): SessionState {
     if (this.ended !== undefined) return this.ended
-    const leftMs = this.boundMs - this.clock.monotonicMs()
+    const leftMs = this.boundMs - this.time.nowMs()
     if (leftMs <= 0) {
       // Once reported, the loss is final: a late acknowledgement changes nothing. The signal aborts when its timer fires.
       this.ended = 'lost'
       return 'lost'
     }
-    return leftMs <= this.holderMs(this.ttlMs) / 3 ? 'uncertain' : 'held'
+    const maybeSleptMs = this.time.unexplainedMs - this.unexplainedMs
+    return leftMs - maybeSleptMs <= this.holderMs(this.ttlMs) / 3 ? 'uncertain' : 'held'
   }
 
   /** An own field, so that a write recognises `{ ...session }` as a session. */
@@ -154,7 +165,7 @@ class HeldSession implements Session {
 
   /** Renews a lease whose grant came too late to rely on it. Throws `LeaseLost` if the renewal comes too late as well. */
   async first(options: RequestOptions): Promise<void> {
-    const sentMs = this.clock.monotonicMs()
+    const sentMs = this.time.nowMs()
     await this.leases.keepAlive(this.lease, options).catch((error: unknown) => {
       throw isNitroError(error, 'LeaseNotFound') ? this.lostError() : error
     })
@@ -175,8 +186,8 @@ class HeldSession implements Session {
   }
 
   private planRenewal(atMs: number): void {
-    const delayMs = Math.max(0, atMs - this.clock.monotonicMs())
-    this.renewTimer = this.scheduler.after(Math.min(delayMs, timerMsMax), () => {
+    const delayMs = Math.max(0, atMs - this.time.nowMs())
+    this.renewTimer = this.time.afterOrOnWaking(Math.min(delayMs, timerMsMax), () => {
       if (delayMs > timerMsMax) this.planRenewal(atMs)
       else this.renew()
     })
@@ -184,15 +195,17 @@ class HeldSession implements Session {
 
   /** Sends a renewal without waiting for earlier renewals. Each renewal is a command of its own, with its own send time. */
   private renew(): void {
-    const sentMs = this.clock.monotonicMs()
+    const sentMs = this.time.nowMs()
+    const { unexplainedMs } = this.time
     this.planRenewal(sentMs + this.holderMs(this.ttlMs) / 3)
     this.leases.keepAlive(this.lease, { timeoutMs: Math.min(this.ttlMs, timerMsMax) }).then(
-      () => this.acknowledged(sentMs),
+      () => this.acknowledged(sentMs, unexplainedMs),
       (error: unknown) => this.refused(error),
     )
   }
 
-  private acknowledged(sentMs: number): void {
+  private acknowledged(sentMs: number, unexplainedMs: number): void {
+    this.unexplainedMs = Math.max(this.unexplainedMs, unexplainedMs)
     if (this.state === 'held' || this.state === 'uncertain') this.sentMs = Math.max(this.sentMs, sentMs)
   }
 
@@ -202,9 +215,9 @@ class HeldSession implements Session {
 
   /** Ends the session at the bound. If renewals have moved the bound, waits for the new bound. */
   private watchBound(): void {
-    const leftMs = this.boundMs - this.clock.monotonicMs()
+    const leftMs = this.boundMs - this.time.nowMs()
     if (leftMs <= 0 || this.ended !== undefined) this.end('lost', this.lostError())
-    else this.boundTimer = this.scheduler.after(Math.min(leftMs, timerMsMax), () => this.watchBound())
+    else this.boundTimer = this.time.afterOrOnWaking(Math.min(leftMs, timerMsMax), () => this.watchBound())
   }
 
   /** Ends the session. Later calls do nothing. */

@@ -311,7 +311,7 @@ export class EngineStore implements Store {
   }
 
   async updates(key: BytesLike): Promise<UpdateLog> {
-    return new (await import('./updates.ts')).EngineUpdates(this.engine, key)
+    return new (await import('./updates.ts')).EngineUpdates(this.engine, key, this.ports.logger)
   }
 
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {

@@ -13,6 +13,7 @@ import {
   text,
   utf8,
 } from '../../base/index.ts'
+import type { Logger } from '../../base/index.ts'
 import {
   decodeDocumentBase,
   decodeMergeResult,
@@ -49,6 +50,7 @@ import {
   withoutEffect,
 } from '../documents/index.ts'
 import type { LongCommand } from '../documents/index.ts'
+import { Reporter } from '../waiting/index.ts'
 import { keyBytes } from './input.ts'
 import { appendUpdateRules } from './options.ts'
 
@@ -61,8 +63,10 @@ export class EngineUpdates implements UpdateLog {
   private readonly engine: Engine
   /** The key as latin1. */
   private readonly name: string
+  private readonly reporter: Reporter
 
-  constructor(engine: Engine, key: BytesLike) {
+  constructor(engine: Engine, key: BytesLike, logger?: Logger) {
+    this.reporter = new Reporter(logger)
     const bytes = keyBytes(key)
     this.engine = engine
     this.name = latin1(bytes)
@@ -137,14 +141,14 @@ export class EngineUpdates implements UpdateLog {
     return sent.payload
   }
 
-  async follow(take: (updates: StoredUpdates) => void, options: RequestOptions = {}): Promise<void> {
+  async follow(take: (updates: StoredUpdates) => unknown, options: RequestOptions = {}): Promise<void> {
     if (typeof take !== 'function') throw new NitroError('InvalidArgument', 'follow takes a function')
     let at: Position = { createRevision: 0, revision: 0 }
     const deliver = (next: StoredUpdates): void => {
       const { createRevision, revision } = next
       if (at.createRevision !== 0 && createRevision !== at.createRevision) throw gone()
       at = { createRevision, revision }
-      take(next)
+      this.reporter.ifRejected(take(next), 'the callback of follow has failed')
     }
     for (;;) {
       await this.readAfter(at.revision, options).then(deliver)

@@ -23,7 +23,7 @@ import {
 } from '../../execution/codec.ts'
 import type { SyncHolding, SyncResource } from '../../execution/codec.ts'
 import type { AcquireOptions, RequestOptions } from '../api/index.ts'
-import { inTime, onAbort, unlessAborted } from '../waiting/index.ts'
+import { ElapsedTime, inTime, onAbort, unlessAborted } from '../waiting/index.ts'
 import { inChildSpan, isTracing } from '../tracing/index.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
@@ -35,7 +35,7 @@ import type { SyncPorts } from './ports.ts'
 import { SessionPool } from './shared-session.ts'
 import type { SharedSession } from './shared-session.ts'
 import { Waiters } from './waiters.ts'
-import { kindOf } from './names.ts'
+import { kindOf, text } from './names.ts'
 
 const retryMs = 250
 /** How many sessions to try if each turns out to have expired. */
@@ -56,11 +56,18 @@ export class Acquirer {
   readonly ports: SyncPorts
   readonly waiters: Waiters = new Waiters()
   private readonly pool: SessionPool
+  private readonly time: ElapsedTime
   private closed = false
 
   constructor(ports: SyncPorts) {
     this.ports = ports
     this.pool = new SessionPool(ports)
+    this.time = new ElapsedTime(ports)
+  }
+
+  /** Whether the node or client has begun to close. The errors that follow from that are no failures. */
+  get isClosing(): boolean {
+    return this.pool.closed
   }
 
   /** Refuses new acquisitions, and cancels those that no caller holds yet. */
@@ -155,7 +162,7 @@ export class Acquirer {
       const isNothing = !attempt.entered && !stop.signal.aborted && isNitroError(error) && error.executed === 'no'
       if (!isNothing) this.abandon(attempt)
       grant?.end('lost', error)
-      throw error
+      throw isNitroError(error, 'CapacityMismatch') ? otherPermits(wanted, error) : error
     } finally {
       leave()
       done()
@@ -166,7 +173,7 @@ export class Acquirer {
     const { wanted, options, shared, acquireId, stop } = attempt
     const { resource } = wanted
     const maxHoldMs = options.maxHold ?? 0
-    const sentMs = this.ports.clock.monotonicMs()
+    const sentMs = this.time.nowMs()
     const args = encodeAcquireArgs({
       ...resource,
       mode: wanted.mode,
@@ -238,7 +245,7 @@ export class Acquirer {
 
   /** Until when the grant of a former waiter is sure to last. The grant began some time ago, and only the cluster knows when. */
   private async holdUntil({ wanted: { resource }, stop: { signal } }: Attempt, token: number): Promise<number> {
-    const sentMs = this.ports.clock.monotonicMs()
+    const sentMs = this.time.nowMs()
     const { holders } = await this.inspect(resource, { signal })
     const held = holders.find((one) => one.token === token)
     return held === undefined ? sentMs : sentMs + this.ports.holderMs(held.remainingMs)
@@ -253,7 +260,7 @@ export class Acquirer {
       wanted: { resource },
       shared,
     } = attempt
-    return new Grant(this.ports, {
+    return new Grant(this.time, {
       resource,
       token,
       sequence,
@@ -299,6 +306,14 @@ const none = new Uint8Array()
 
 function outOfQueue(): NitroError {
   return new NitroError('LockLost', 'the place in the queue was lost: its session is over, or somebody took it out')
+}
+
+/** The advice is added here, because members of all releases must give the same answer. */
+function otherPermits({ resource, capacity }: AcquireRequest, error: NitroError): NitroError {
+  if (kindOf(resource.kind) !== 'semaphore') return error
+  const problem = `${text(resource.name)} is asked for with permits: ${capacity}, but ${error.message}`
+  const advice = 'to change permits, use a new name, or wait until nobody holds or waits for this one'
+  return new NitroError('CapacityMismatch', `${problem}; ${advice}`, { details: error.details })
 }
 
 function noSession(cause: unknown): NitroError {

@@ -5,31 +5,26 @@
  * assignment. Each item also has its own lock, so it has at most one owner even while members disagree. A member that
  * must give up an item aborts the work on it, waits until the work stops or the grace period expires, and unlocks. The
  * next owner waits in the lock's queue.
+ *
+ * Members with different lists compute different assignments, which can leave an item to nobody. So each member puts a digest of its
+ * list into its grant. The members with one digest also divide their whole list among themselves, and each is the standby for the
+ * items that it gets only in that way. This needs nothing of other members, which in release 0.3.0 give no digest.
  */
-import { NitroError, isNitroError, untraced } from '../../base/index.ts'
+import { NitroError, equalBytes, hash128, hashText, isNitroError, untraced, utf8 } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'
-import { Reporter, onAbort, pause } from '../waiting/index.ts'
+import { onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
+import { ItemWorker, report, retryMs } from './item-worker.ts'
+import type { Job } from './item-worker.ts'
 import { Scope } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'
 
-const retryMs = 1_000
-const graceDefaultMs = 10_000
-
-/** State shared by all items of a member. */
-interface Job {
-  readonly acquirer: Acquirer
-  readonly options: AssignOptions
-  readonly work: (item: OwnedItem) => unknown
-  /** Marks the code of this member's work. */
-  readonly scope: Scope
-}
-
 export class GroupMember implements Assignment {
   private readonly job: Job
+  private readonly digest: Uint8Array
   private readonly leaving = new AbortController()
   private readonly items = new Map<string, ItemWorker>()
   private readonly done: Promise<void>
@@ -37,6 +32,7 @@ export class GroupMember implements Assignment {
 
   constructor(acquirer: Acquirer, options: AssignOptions, work: (item: OwnedItem) => unknown) {
     this.job = { acquirer, options, work, scope: new Scope(acquirer.ports.context) }
+    this.digest = utf8(hashText(hash128(utf8(JSON.stringify([...new Set(options.items)].sort())))))
     const { signal } = options
     this.detach = onAbort(signal, () => void this.leave())
     if (signal?.aborted === true) this.leaving.abort(signal.reason)
@@ -66,11 +62,12 @@ export class GroupMember implements Assignment {
       let grant: Grant | undefined
       try {
         const { ttl, label, timeoutMs } = options
-        grant = await acquirer.acquire({ resource, mode: 'shared', capacity: 0 }, { ttl, label, timeoutMs, signal })
+        const wanted = { resource, mode: 'shared', capacity: 0, value: this.digest } as const
+        grant = await acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
         if (grant !== undefined) await this.followMembership(grant)
       } catch (error) {
         if (signal.aborted) break
-        new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
+        report(this.job, undefined, error, 'a member of a group has lost its membership, or cannot join')
         if (isNitroError(error, 'Closed')) break
         await pause(acquirer.ports.scheduler, retryMs, signal)
       } finally {
@@ -95,8 +92,14 @@ export class GroupMember implements Assignment {
     if (grant.signal.aborted || this.leaving.signal.aborted) abort()
     try {
       await followEntries(acquirer.ports, grant.resource, either.signal, (entries) => {
-        const members = [...entries].flatMap(([sequence, { token }]) => (token > 0 ? [sequence] : []))
-        this.apply(sharesOf(members, options.items).get(grant.sequence) ?? new Set())
+        const members = [...entries].filter(([, { token }]) => token > 0)
+        const alike = members.filter(([, { value }]) => equalBytes(value, this.digest))
+        const shareAmong = (some: typeof members): ReadonlySet<string> => {
+          const sequences = some.map(([sequence]) => sequence)
+          return sharesOf(sequences, options.items).get(grant.sequence) ?? new Set()
+        }
+        const share = shareAmong(members)
+        this.apply(share, alike.length === members.length ? share : shareAmong(alike))
         return false
       })
     } finally {
@@ -104,12 +107,14 @@ export class GroupMember implements Assignment {
     }
   }
 
-  private apply(share: ReadonlySet<string>): void {
-    for (const item of this.items.keys()) if (!share.has(item)) void this.drop(item)
-    for (const item of share) {
-      if (this.items.get(item)?.isEnding === false) continue
+  private apply(share: ReadonlySet<string>, amongAlike: ReadonlySet<string>): void {
+    const wanted = new Set([...share, ...amongAlike])
+    for (const item of this.items.keys()) if (!wanted.has(item)) void this.drop(item)
+    for (const item of wanted) {
+      const role = share.has(item) ? 'owner' : 'standby'
+      if (this.items.get(item)?.continueAs(role) === true) continue
       const before = this.items.get(item)?.stop()
-      this.items.set(item, new ItemWorker(this.job, item, before))
+      this.items.set(item, new ItemWorker(this.job, item, role, before))
     }
   }
 
@@ -117,98 +122,5 @@ export class GroupMember implements Assignment {
     const worker = this.items.get(item)
     await worker?.stop()
     if (this.items.get(item) === worker) this.items.delete(item)
-  }
-}
-
-/** Holds one item, from the moment this member is to own it until it is given up. */
-class ItemWorker {
-  private readonly job: Job
-  private readonly item: string
-  private readonly stopping = new AbortController()
-  private readonly done: Promise<void>
-  private grant: Grant | undefined
-
-  constructor(job: Job, item: string, before: Promise<void> | undefined) {
-    this.job = job
-    this.item = item
-    this.done = this.keep(before)
-  }
-
-  get isOwned(): boolean {
-    const state = this.grant?.state
-    return state === 'held' || state === 'uncertain'
-  }
-
-  get isEnding(): boolean {
-    return this.stopping.signal.aborted
-  }
-
-  stop(): Promise<void> {
-    this.stopping.abort(new NitroError('NotHeld', `${this.item} goes to another member`))
-    return this.done
-  }
-
-  private async keep(before: Promise<void> | undefined): Promise<void> {
-    await before
-    const { acquirer, options } = this.job
-    const { signal } = this.stopping
-    const resource = groupResource(options.group, this.item, options.namespace)
-    while (!signal.aborted) {
-      try {
-        const { ttl, label, timeoutMs } = options
-        this.grant = await acquirer.acquire(
-          { resource, mode: 'exclusive', capacity: 1 },
-          { ttl, label, timeoutMs, signal },
-        )
-        if (this.grant !== undefined) await this.workUnder(this.grant)
-      } catch (error) {
-        if (signal.aborted) break
-        new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
-        if (isNitroError(error, 'Closed')) break
-        await pause(acquirer.ports.scheduler, retryMs, signal)
-      } finally {
-        await this.grant?.[Symbol.asyncDispose]()
-        this.grant = undefined
-      }
-    }
-  }
-
-  /** Runs the work. After the item is lost or revoked, resolves when the work stops or the grace period expires. */
-  private async workUnder(grant: Grant): Promise<void> {
-    const { acquirer, options, work, scope } = this.job
-    const { scheduler } = acquirer.ports
-    const either = new AbortController()
-    const lost = (): void => either.abort(grant.signal.reason)
-    const stopped = (): void => either.abort(this.stopping.signal.reason)
-    grant.signal.addEventListener('abort', lost)
-    this.stopping.signal.addEventListener('abort', stopped)
-    if (this.stopping.signal.aborted) stopped()
-    const over = new Promise<void>((resolve) => either.signal.addEventListener('abort', () => resolve()))
-    const owned: OwnedItem = {
-      item: this.item,
-      token: grant.token,
-      signal: either.signal,
-      throwIfLost: () => grant.throwIfLost(),
-      guard: () => grant.guard(),
-    }
-    // Work that fails is started again. Work that ends normally is not, but the item is kept.
-    const working = (async () => {
-      while (!either.signal.aborted) {
-        try {
-          await scope.run(async () => work(owned))
-          return
-        } catch (error) {
-          if (either.signal.aborted) return
-          new Reporter(acquirer.ports.logger, {}, options.onError).error(error, 'an assignment has failed')
-        }
-        await pause(scheduler, retryMs, either.signal)
-      }
-    })()
-    if (!either.signal.aborted) await over
-    const grace = new AbortController()
-    await Promise.race([working, pause(scheduler, options.grace ?? graceDefaultMs, grace.signal)])
-    grace.abort()
-    grant.signal.removeEventListener('abort', lost)
-    this.stopping.signal.removeEventListener('abort', stopped)
   }
 }

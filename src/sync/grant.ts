@@ -7,8 +7,8 @@ import { NitroError, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { Condition, Hold, HoldState, RequestOptions } from '../api/index.ts'
+import type { ElapsedTime } from '../waiting/index.ts'
 import { text } from './names.ts'
-import type { SyncPorts } from './ports.ts'
 import type { SharedSession } from './shared-session.ts'
 
 export interface GrantParams {
@@ -17,7 +17,7 @@ export interface GrantParams {
   /** The revision at which the acquisition was enqueued. */
   readonly sequence: number
   readonly shared: SharedSession
-  /** When the maximum hold time ends, on the local monotonic clock. Infinity if there is no maximum. */
+  /** When the maximum hold time ends, by the grant's `ElapsedTime`. Infinity if there is no maximum. */
   readonly holdUntilMs: number
   /** Releases the grant in the cluster. Throws `NotHeld` and what the engine throws. */
   readonly release: (options: RequestOptions) => Promise<void>
@@ -30,7 +30,9 @@ export class Grant implements Hold {
   readonly token: number
   readonly sequence: number
   readonly resource: SyncResource
-  protected readonly ports: SyncPorts
+  private readonly time: ElapsedTime
+  /** `time.unexplainedMs` when the grant was made. */
+  private readonly unexplainedMs: number
   private readonly facts: GrantParams
   private readonly controller = new AbortController()
   private readonly leave: () => void
@@ -38,8 +40,9 @@ export class Grant implements Hold {
   private timer: Timer | undefined
   private releasing: Promise<void> | undefined
 
-  constructor(ports: SyncPorts, facts: GrantParams) {
-    this.ports = ports
+  constructor(time: ElapsedTime, facts: GrantParams) {
+    this.time = time
+    this.unexplainedMs = time.unexplainedMs
     this.facts = facts
     this.resource = facts.resource
     this.name = facts.resource.name
@@ -61,7 +64,9 @@ export class Grant implements Hold {
     if (this.ended !== undefined) return this.ended
     const { state } = this.facts.shared.session
     const isLive = state === 'held' || state === 'uncertain'
-    if (isLive && this.ports.clock.monotonicMs() < this.facts.holdUntilMs) return state
+    const leftMs = this.facts.holdUntilMs - this.time.nowMs()
+    const maybeSleptMs = this.time.unexplainedMs - this.unexplainedMs
+    if (isLive && leftMs > 0) return leftMs > maybeSleptMs ? state : 'uncertain'
     // Once reported, the loss is final. The signal aborts later, by a timer.
     this.ended = 'lost'
     return 'lost'
@@ -120,9 +125,9 @@ export class Grant implements Hold {
   private watchHold(): void {
     const { holdUntilMs } = this.facts
     if (holdUntilMs === Infinity) return
-    const leftMs = holdUntilMs - this.ports.clock.monotonicMs()
+    const leftMs = holdUntilMs - this.time.nowMs()
     if (leftMs <= 0) this.end('lost', this.lostError('maxHoldMs has elapsed', undefined))
-    else this.timer = this.ports.scheduler.after(Math.min(leftMs, timerMsMax), () => this.watchHold())
+    else this.timer = this.time.afterOrOnWaking(Math.min(leftMs, timerMsMax), () => this.watchHold())
   }
 
   private lostError(why: string, cause: unknown): NitroError {

@@ -24,7 +24,22 @@ const background = {
     { names: ['session'], warns: true, advice: 'it outlives its sessions, so end it with signal' },
   ],
 }
-const queueing = { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] }
+const queueing = {
+  unsupported: [
+    { names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' },
+    // These are the options of Redlock.
+    {
+      names: ['retryCount', 'retryDelay', 'retryJitter'],
+      warns: true,
+      advice: 'callers wait in a queue, so limit the wait with waitMs, or use tryLock',
+    },
+    {
+      names: ['driftFactor', 'automaticExtensionThreshold'],
+      warns: true,
+      advice: 'clocks may drift by 1 %, and a lock is renewed three times in each ttlMs',
+    },
+  ],
+}
 
 export const plainUnlockRules = /* @__PURE__ */ new OptionRules<PlainUnlockOptions>({ token: 'number!' })
 export const acquireRules = new OptionRules<AcquireOptions>(

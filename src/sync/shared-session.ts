@@ -58,7 +58,7 @@ export class SessionPool {
   private readonly opened = new Map<number, Promise<SharedSession>>()
   private readonly given = new WeakMap<Session, SharedSession>()
   private readonly idle = new Map<SharedSession, Timer>()
-  private closed = false
+  closed = false
 
   constructor(ports: SyncPorts) {
     this.ports = ports

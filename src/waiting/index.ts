@@ -5,6 +5,7 @@
 export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Wakeup } from './wakeup.ts'
 export { atMost, inTime, usableLimit, withinLimits } from './deadlines.ts'
+export { ElapsedTime } from './elapsed-time.ts'
 export { FairQueue } from './fair-queue.ts'
 export { copyInTurns, equalInTurns } from './long-bytes.ts'
 export { nextTurn, pause } from './pause.ts'

@@ -40,6 +40,11 @@ export class Reporter {
     catching(callback, (error) => this.error(error, message))
   }
 
+  /** Takes the result of a callback whose caller receives what it throws, but does not wait for a promise. */
+  ifRejected(result: unknown, message: string): void {
+    this.call(() => result, message)
+  }
+
   private write(level: 'warn' | 'error', own: LogFields, message: string): void {
     const fields = { ...this.fields, ...own }
     const warn = (): void => systemWarn(warningOf(fields, message))
@@ -48,7 +53,8 @@ export class Reporter {
   }
 }
 
-function catching(callback: () => unknown, failed: (error: unknown) => void): void {
+/** Calls `callback`, and passes to `failed` what it throws or rejects with. */
+export function catching(callback: () => unknown, failed: (error: unknown) => void): void {
   try {
     const result = callback()
     if (result !== undefined) Promise.resolve(result).catch(failed)

@@ -1,5 +1,7 @@
 /** Calls the listeners of an application, and keeps their errors away from the caller. */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, survivesRejections } from '../../base/index.ts'
+import type { Logger } from '../../base/index.ts'
+import { Reporter, catching } from './reporter.ts'
 
 /** The listeners of a `subscribe` function. */
 export class Subscribers {
@@ -12,32 +14,27 @@ export class Subscribers {
   /** Each call is a subscription of its own, even with the same listener. */
   readonly subscribe = (listener: () => void): (() => void) => {
     if (typeof listener !== 'function') throw new NitroError('InvalidArgument', 'subscribe takes a function')
-    const subscription = (): void => {
-      // An earlier listener may have ended this subscription.
-      if (this.subscriptions.has(subscription)) listener()
-    }
+    // An earlier listener may have ended this subscription.
+    const subscription = (): unknown => (this.subscriptions.has(subscription) ? listener() : undefined)
     this.subscriptions.add(subscription)
     return () => void this.subscriptions.delete(subscription)
   }
 
-  notify(): void {
-    if (this.subscriptions.size > 0) notifyAll(this.subscriptions)
+  notify(logger?: Logger): void {
+    if (this.subscriptions.size > 0) notifyAll(logger, this.subscriptions)
   }
 }
 
-/**
- * Calls all listeners. An error in one affects neither the caller nor the others: it becomes an unhandled rejection,
- * which the runtime reports.
- */
+/** Calls all listeners. An error in one is reported, and affects neither the caller nor the others. */
 export function notifyAll<Given extends unknown[]>(
-  listeners: Iterable<(...given: Given) => void>,
+  logger: Logger | undefined,
+  listeners: Iterable<(...given: Given) => unknown>,
   ...given: Given
 ): void {
-  for (const listener of [...listeners]) {
-    try {
-      listener(...given)
-    } catch (error) {
-      void Promise.reject(error)
-    }
+  const failed = (error: unknown): void => {
+    new Reporter(logger).error(error, 'a listener has failed')
+    // Release 0.3.0 promised an unhandled rejection, and programs may listen for it.
+    if (survivesRejections()) void Promise.reject(error)
   }
+  for (const listener of [...listeners]) catching(() => listener(...given), failed)
 }

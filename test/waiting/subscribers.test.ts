@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest'
+import { silentLogger } from '../../base/index.ts'
 import { Subscribers } from '../../src/waiting/index.ts'
 
 test('two subscriptions of one listener end separately, also during a notification', () => {
@@ -11,13 +12,19 @@ test('two subscriptions of one listener end separately, also during a notificati
   expect(listener).toHaveBeenCalledOnce()
 })
 
-test('a listener that throws is reported, and the others are still called', () => {
-  const subscribers = new Subscribers()
-  const listener = vi.fn()
-  subscribers.subscribe(() => JSON.parse('?'))
-  subscribers.subscribe(listener)
-  using reject = vi.spyOn(Promise, 'reject').mockReturnValue(undefined)
-  subscribers.notify()
-  expect(reject).toHaveBeenCalledWith(expect.any(SyntaxError))
-  expect(listener).toHaveBeenCalledOnce()
-})
+test.each([0, 1])(
+  'the error of a listener is logged, and is a rejection only if the process has a handler: %i',
+  (handlers) => {
+    using _ = vi.spyOn(process, 'listenerCount').mockReturnValue(handlers)
+    const error = vi.fn()
+    const subscribers = new Subscribers()
+    const listener = vi.fn()
+    subscribers.subscribe(() => JSON.parse('?'))
+    subscribers.subscribe(listener)
+    using reject = vi.spyOn(Promise, 'reject').mockReturnValue(undefined)
+    subscribers.notify({ ...silentLogger, error })
+    expect(error).toHaveBeenCalledOnce()
+    expect(reject.mock.calls).toEqual(handlers === 0 ? [] : [[expect.any(SyntaxError)]])
+    expect(listener).toHaveBeenCalledOnce()
+  },
+)

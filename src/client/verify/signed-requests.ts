@@ -96,7 +96,14 @@ export abstract class FramedRequests<R extends SignedRequest> extends MachineReq
     const { kind, program, method, args, signal, tag } = request
     const isFinal = isStored || result[0] === okStatus || !mayPass(errorOfResult(result))
     if (onReceipt !== undefined && isFinal && !ownPrograms.has(program))
-      notifyAll([onReceipt], receipt(), { kind, program, method, args, result: new Uint8Array(result), signal })
+      notifyAll(undefined, [onReceipt], receipt(), {
+        kind,
+        program,
+        method,
+        args,
+        result: new Uint8Array(result),
+        signal,
+      })
     request.isStored = isStored
     this.completed(tag, result)
   }

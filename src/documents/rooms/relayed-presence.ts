@@ -69,13 +69,13 @@ export class RelayedPresence implements PresenceChannel {
   }
 
   private shown(at: number, id: string, before: Uint8Array | undefined): void {
-    const { listeners, subscribers } = this.presence
+    const { listeners, subscribers, logger } = this.presence
     if (listeners.size + subscribers.size === 0) return
     const states = this.statesOf(id)
     const shown = latest(states)
     if (shown?.number === latest(states.with(at, before))?.number) return
-    notifyAll(listeners, { id, value: shown?.value })
-    subscribers.notify()
+    notifyAll(logger, listeners, { id, value: shown?.value })
+    subscribers.notify(logger)
   }
 
   others(): ReadonlyMap<string, Value> {

@@ -49,7 +49,7 @@ export interface RecoverResult {
   readonly best: Survivor
   /** A directory whose keys decrypt the cluster secret of the best survivor; undefined if there is none. */
   readonly keys: string | undefined
-  /** The least revision of the new cluster: the time in microseconds, which is above those of any earlier recovery. */
+  /** The least revision of the new cluster: the time in microseconds, or more if the revisions were ahead of that. */
   readonly minRevision: number
   /** Facts about the new data directory; undefined without `dataDir`. */
   readonly restored: RestoreResult | undefined

@@ -19,6 +19,7 @@ import {
   isAhead,
   memberFileNames,
   openSurvivor,
+  recoveryRevision,
   recoveryName,
 } from '../../replica/index.ts'
 import type { OpenSurvivor } from '../../replica/index.ts'
@@ -166,7 +167,7 @@ class Recovery {
     }
     checkOneCluster(survivors)
     const keys = [...this.directoryOfKeys].find(([publicKeys]) => best.open.sealedFor.has(publicKeys))?.[1]
-    const minRevision = Math.min(Math.max(Math.floor(systemClock.wallMs()), 1) * 1000, minRevisionMax)
+    const minRevision = Math.min(recoveryRevision(best.survivor, systemClock.wallMs()), minRevisionMax)
     const result = { minRevision, survivors, unusable, best: best.survivor, keys, restored: undefined }
     if (dataDir === undefined && save === undefined) return result
     const file = save ?? `${scratch}/snapshot`

@@ -127,7 +127,7 @@ class OpenMesh implements Mesh {
         else shown.set(member, value)
         snapshot = undefined
         this.notify(presenceListeners, { id: member, value })
-        subscribers.notify()
+        subscribers.notify(settings.logger)
       },
     })
     this.gossip = gossip

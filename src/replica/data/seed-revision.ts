@@ -1,31 +1,65 @@
 /**
  * The revision at which a restored cluster continues. It is far above that of its backup. If another cluster has been made
  * from the same data before, a file beside the seed names a higher one, so that neither cluster's revisions are used again.
+ *
+ * Revisions that began from the time in microseconds stay behind the clock, so the time is above all of them. The usual gap would take
+ * such a cluster ahead of the clock, where the next recovery could not pass it. So it continues exactly at the time.
  */
 import { NitroError, fromLatin1, latin1, replaceFile } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 
-/** The name of the file that holds the least revision, in decimal digits, until the cluster has formed. */
+/** The name of the file that holds the least revision, in decimal digits, until the cluster has formed. An exact one follows `=`. */
 export const minRevisionName = 'seed-revision'
 
 const revisionGap = 1_000_000_000
 
-/** 0 if there is none. Throws `DataCorrupt`. */
-export async function readMinRevision(files: Files, directory: string): Promise<number> {
+/** The revision of a backup, and the wall time of its last entry. */
+export interface BackupEnd {
+  readonly revision: number
+  readonly lastWriteMs: number
+}
+
+/** The revision is 0 if there is none. Throws `DataCorrupt`. */
+export async function readMinRevision(
+  files: Files,
+  directory: string,
+): Promise<{ readonly minRevision: number; readonly isExact: boolean }> {
   const path = `${directory}/${minRevisionName}`
   const bytes = await files.readFile(path)
-  if (bytes === undefined) return 0
-  if (/^\d{1,16}$/.test(latin1(bytes))) return Number(latin1(bytes))
+  const match = /^(=?)(\d{1,16})$/.exec(bytes === undefined ? '0' : latin1(bytes))
+  if (match !== null) return { minRevision: Number(match[2]), isExact: match[1] === '=' }
   throw new NitroError('DataCorrupt', `${path} is damaged: restore into an empty directory again`)
 }
 
-/** Without a revision, it removes the one that an interrupted restore has left. */
-export function saveMinRevision(files: Files, directory: string, revision: number | undefined): Promise<void> {
+/** Without a revision, it removes the one that an interrupted restore has left. It reads no clock, so all founders write the same. */
+export function saveMinRevision(
+  files: Files,
+  directory: string,
+  revision: number | undefined,
+  backup?: BackupEnd,
+): Promise<void> {
   if (revision === undefined) return files.remove(`${directory}/${minRevisionName}`)
-  return replaceFile(files, directory, minRevisionName, fromLatin1(String(revision)))
+  const isLaterTime = backup !== undefined && !isAheadOfClock(backup) && revision > backup.lastWriteMs * 1000
+  const isExact = isLaterTime && revision < backup.revision + revisionGap
+  return replaceFile(files, directory, minRevisionName, fromLatin1(`${isExact ? '=' : ''}${revision}`))
 }
 
 /** By how much the revision of a backup is raised. */
 export async function revisionGapOf(files: Files, directory: string, revision: number): Promise<number> {
-  return Math.max(revisionGap, (await readMinRevision(files, directory)) - revision)
+  const { minRevision, isExact } = await readMinRevision(files, directory)
+  return isExact ? minRevision - revision : Math.max(revisionGap, minRevision - revision)
+}
+
+/**
+ * The least revision of a recovery at this time. A cluster that a restore has taken ahead of the clock keeps the gap, which then grows
+ * at half the speed of the clock: a later recovery begins higher, and the clock still catches up.
+ */
+export function recoveryRevision(backup: BackupEnd, wallMs: number): number {
+  const nowMs = Math.max(Math.floor(wallMs), 1)
+  if (!isAheadOfClock(backup) || backup.lastWriteMs === 0) return nowMs * 1000
+  return Math.max(nowMs * 1000, backup.revision + revisionGap + (nowMs - backup.lastWriteMs) * 500)
+}
+
+function isAheadOfClock({ revision, lastWriteMs }: BackupEnd): boolean {
+  return revision > lastWriteMs * 1000
 }

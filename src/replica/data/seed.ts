@@ -71,8 +71,8 @@ export async function prepareSeed(
     if (offer.programs.some(({ name }) => name === program)) continue
     logger.warn({ program, version }, 'this node lacks a program of the backup: its keys stay, but it cannot be called')
   }
-  const minRevision = await readMinRevision(files, directory)
-  const backup = `${hex(sha.digest())}${minRevision === 0 ? '' : ` with --min-revision ${minRevision}`}`
+  const { minRevision, isExact } = await readMinRevision(files, directory)
+  const backup = `${hex(sha.digest())}${minRevision === 0 ? '' : ` with --min-revision ${minRevision}`}${isExact ? ' exactly' : ''}`
   return [backup, ...namesOf({ programs, flags: [] })].join(' without ')
 }
 

@@ -11,6 +11,7 @@ import type {
   KeyRange,
   Store,
 } from '../../api/index.ts'
+import { Reporter } from '../../waiting/index.ts'
 import { key } from '../conditions.ts'
 import { checkLimit, codedRange } from '../input.ts'
 import {
@@ -108,7 +109,7 @@ async function* list<T>(
       yield typedEntry(decoded.id, decoded.value, entry)
       if (--left === 0) return
     } else if (onInvalid === undefined) throw decoded.error
-    else onInvalid(decoded.error)
+    else new Reporter(ports.logger).ifRejected(onInvalid(decoded.error), 'onInvalid has failed')
   }
 }
 

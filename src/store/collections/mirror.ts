@@ -18,7 +18,7 @@ import type {
   Store,
   Watch,
 } from '../../api/index.ts'
-import { Subscribers, nextTurn, onAbort, pause, unlessAborted, withinLimits } from '../../waiting/index.ts'
+import { ElapsedTime, Subscribers, nextTurn, onAbort, pause, unlessAborted, withinLimits } from '../../waiting/index.ts'
 import type { UpdatePorts } from '../conditional.ts'
 import { follow } from '../follow.ts'
 import type { FollowSource } from '../follow.ts'
@@ -65,6 +65,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
   private readonly intervalMs: number
   private readonly ended = new AbortController()
   private readonly subscribers = new Subscribers()
+  private readonly time: ElapsedTime
   /** Called when the revision has advanced or the mirror has ended. */
   private readonly waiters = new Set<() => void>()
   private watch: Watch | undefined
@@ -77,6 +78,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
   constructor(parts: MirrorParts, format: CollectionFormat<T>, staleAfterMs: number) {
     super()
     this.parts = parts
+    this.time = new ElapsedTime(parts.ports)
     this.format = format
     this.staleAfterMs = staleAfterMs
     this.intervalMs = Math.min(Math.floor(staleAfterMs / 4), 10_000)
@@ -98,7 +100,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
 
   /** Reads the clock, because the timer is late after the event loop was blocked. */
   get stale(): boolean {
-    return this.fresh === undefined || this.nowMs() > this.fresh.untilMs
+    return this.fresh === undefined || this.time.nowMs() > this.fresh.untilMs
   }
 
   readonly subscribe = this.subscribers.subscribe
@@ -114,7 +116,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     this.isNotificationDue = true
     this.parts.ports.scheduler.endOfTurn(() => {
       this.isNotificationDue = false
-      this.subscribers.notify()
+      this.subscribers.notify(this.parts.ports.logger)
     })
   }
 
@@ -125,7 +127,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     const { signal } = this.ended
     const source: FollowSource = {
       read: (range, options) => {
-        this.loadBeganMs = this.nowMs()
+        this.loadBeganMs = this.time.nowMs()
         return read(range, options)
       },
       // A member that lags answers `waitFor` with too old a revision, so progress is also requested regularly.
@@ -204,7 +206,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     const { store, ports } = this.parts
     const { signal } = this.ended
     while (!signal.aborted) {
-      const beganMs = this.nowMs()
+      const beganMs = this.time.nowMs()
       try {
         // The prefix itself is a key that every reader of the collection may read.
         const { revision } = await store.range({ key: this.format.prefix, countOnly: true, signal })
@@ -213,18 +215,18 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
       } catch {
         // Without a confirmation, the mirror becomes stale by itself.
       }
-      await pause(ports.scheduler, Math.max(0, beganMs + this.intervalMs - this.nowMs()), signal)
+      await pause(ports.scheduler, Math.max(0, beganMs + this.intervalMs - this.time.nowMs()), signal)
     }
   }
 
   /** Records that the mirror has every write that was acknowledged before `asOfMs`. */
   private confirm(asOfMs: number): void {
     const untilMs = asOfMs + this.staleAfterMs
-    const nowMs = this.nowMs()
+    const nowMs = this.time.nowMs()
     if (this.error !== undefined || untilMs <= Math.max(nowMs, this.fresh?.untilMs ?? nowMs)) return
     if (this.fresh === undefined) this.changed()
     else this.fresh.timer.cancel()
-    this.fresh = { untilMs, timer: this.parts.ports.scheduler.after(untilMs - nowMs, () => this.expire()) }
+    this.fresh = { untilMs, timer: this.time.afterOrOnWaking(untilMs - nowMs, () => this.expire()) }
   }
 
   private expire(): void {
@@ -232,10 +234,6 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     this.fresh.timer.cancel()
     this.fresh = undefined
     this.changed()
-  }
-
-  private nowMs(): number {
-    return this.parts.ports.clock.monotonicMs()
   }
 
   // --- errors and closing ---

@@ -78,6 +78,8 @@ export const properties = [
   'guarded writes',
   'held is true',
   'signal in time',
+  'wall clock ends no grant',
+  'items have one owner',
   'one leader',
   'elections in order',
   'not executed is never seen',

@@ -164,6 +164,18 @@ export class ClientProcess implements ClusterClient {
     })
   }
 
+  /** Lets the system sleep for a time: a pause in which its monotonic clock and its timers stand still. */
+  sleepFor(ms: number): void {
+    if (!this.running) return
+    this.pauseFor(ms)
+    this.process.sleep()
+  }
+
+  /** Moves the wall clock forward or back. */
+  setWallClock(byMs: number): void {
+    this.process.setWallClock(byMs)
+  }
+
   /** Kills the process: no more code of this life runs. */
   kill(): void {
     if (!this.running) return

@@ -3,7 +3,7 @@
  *
  * Everything that enters a process (timers, turns, completions of its disk, frames) enters through its scheduler. So after the process
  * is killed, none of its code ever runs again. While it is paused (as by SIGSTOP), events are held; they happen in order when the
- * process is resumed. Its clocks go on during the pause.
+ * process is resumed. Its clocks go on during the pause, except that a sleep of the system stops the monotonic clock and the timers.
  */
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Lane, VirtualEvent, VirtualTime } from './virtual-time.ts'
@@ -14,6 +14,8 @@ export interface Skew {
   readonly rate: number
   /** How far the wall clock is ahead of the true time, in milliseconds. */
   readonly wallOffsetMs: number
+  /** Whether the system can sleep. Its clock then has `sinceBootMs`. */
+  readonly sleeps?: boolean | undefined
 }
 
 /** One life of a process, with its clock and scheduler. */
@@ -42,6 +44,9 @@ export class VirtualProcess {
   /** The events that are held during a pause. */
   private held: VirtualEvent[] = []
   private lives = 0
+  /** How long the system has slept in this life, in true time, and since when it sleeps now. */
+  private sleptMs = 0
+  private asleepSinceMs: number | undefined
 
   constructor(name: string, time: VirtualTime, skew: Skew = { rate: 1, wallOffsetMs: 0 }) {
     this.name = name
@@ -60,12 +65,20 @@ export class VirtualProcess {
       this.plan(life, kind, time.nowMs + Math.max(delayMs, 0), run)
     return {
       clock: {
-        monotonicMs: () => (time.nowMs - bornMs) * skew.rate,
+        monotonicMs: () => ((this.asleepSinceMs ?? time.nowMs) - bornMs - this.sleptMs) * skew.rate,
+        ...(skew.sleeps === true && { sinceBootMs: () => time.nowMs * skew.rate }),
         wallMs: () => wallStartMs + skew.wallOffsetMs + jumpMs() + time.nowMs * skew.rate,
       },
       scheduler: {
-        after(delayMs, run) {
-          const event = plan('timer', (delayMs > 0 ? Math.max(delayMs, timerMsMin) : 0) / skew.rate, run)
+        after: (delayMs, run) => {
+          const trueMs = (delayMs > 0 ? Math.max(delayMs, timerMsMin) : 0) / skew.rate
+          const dueMs = time.nowMs - this.sleptMs + trueMs
+          const runIfDue = (): void => {
+            const leftMs = dueMs + this.sleptMs - time.nowMs
+            if (leftMs < timerMsMin) run()
+            else event = plan('timer', leftMs, runIfDue)
+          }
+          let event = plan('timer', trueMs, skew.sleeps === true ? runIfDue : run)
           return { cancel: () => (event.cancelled = true) }
         },
         endOfTurn: (run) => void plan('turn', 0, run),
@@ -94,6 +107,8 @@ export class VirtualProcess {
   /** Kills the process. */
   end(): void {
     this.lives++
+    this.sleptMs = 0
+    this.asleepSinceMs = undefined
     this.paused = false
     this.held = []
   }
@@ -102,12 +117,20 @@ export class VirtualProcess {
     this.paused = true
   }
 
+  /** Pauses the process as a sleep of the system does. */
+  sleep(): void {
+    this.pause()
+    this.asleepSinceMs ??= this.time.nowMs
+  }
+
   /** Resumes the process. Held events happen first, before all newer events. */
   resume(): void {
     if (!this.paused) return
     this.paused = false
     const { nowMs } = this.time
     this.resumedMs = nowMs
+    this.sleptMs += nowMs - (this.asleepSinceMs ?? nowMs)
+    this.asleepSinceMs = undefined
     const { held } = this
     this.held = []
     for (const event of held) {

@@ -10,7 +10,17 @@ const apartTtlMs = 180_000
 
 /** The same knobs without apps, devices, runners, draws, modules and changes of users. */
 export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
-  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0, access: false }
+  return {
+    ...knobs,
+    instances: 0,
+    streamApps: 0,
+    devices: 0,
+    runners: 0,
+    drawers: 0,
+    moduleCallers: 0,
+    deployedReplicas: 0,
+    access: false,
+  }
 }
 
 /** The same knobs without the faults that only members with settings in their log can withstand. */

@@ -81,6 +81,8 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly syncPauseMs: readonly [min: number, max: number]
   /** How often each kind of fault of these clients is chosen. */
   readonly syncWeights: Readonly<Record<ClientFaultKind, number>>
+  /** How many replicas go through deploys that change their items and permits, on systems that sleep. They run for `syncMs` too. */
+  readonly deployedReplicas?: number
   /** How many instances each of two services has; 0 for runs without services. */
   readonly instances: number
   /**

@@ -14,6 +14,7 @@ import type { OlderRelease } from '../cluster/cluster-options.ts'
 import { describeNodes } from './describe-nodes.ts'
 import { hasAccess } from './workloads/access/knobs.ts'
 import { AccessWorkload } from './workloads/access/workload.ts'
+import { DeployWorkload, deployedReplicasOf } from './workloads/deploys/workload.ts'
 import { drawersOf } from './workloads/draws/knobs.ts'
 import { DrawWorkload } from './workloads/draws/workload.ts'
 import { planAppFaults } from './faults/apps.ts'
@@ -113,7 +114,7 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const drawn = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed) }
-  const knobs = { ...drawn, ...given }
+  const knobs = { ...drawn, deployedReplicas: deployedReplicasOf(seed), ...given }
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given)
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // Knobs that simplify a run must not give it passwords.
@@ -173,6 +174,7 @@ class Run {
   private readonly documentWork: DocumentWorkload
   private readonly runnerWork: RunnerWorkload
   private readonly drawWork: DrawWorkload
+  private readonly deployWork: DeployWorkload
   private readonly moduleWork: ModuleWorkload
   private readonly accessWork: AccessWorkload | undefined
   private readonly damageBudget: DamageBudget
@@ -231,6 +233,7 @@ class Run {
     this.documentWork = new DocumentWorkload(this.world, knobs)
     this.runnerWork = new RunnerWorkload(this.world, knobs)
     this.drawWork = new DrawWorkload(this.world, knobs)
+    this.deployWork = new DeployWorkload(this.world, knobs)
     this.moduleWork = new ModuleWorkload(this.world, knobs)
     this.damageBudget = new DamageBudget(this.world, knobs.damage)
     this.settings = new SettingsClient(this.world, laterNodes(knobs))
@@ -329,6 +332,7 @@ class Run {
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
+    this.deployWork.start(later)
     this.moduleWork.start(later)
     this.accessWork?.start()
     void this.operator.begin()
@@ -345,6 +349,7 @@ class Run {
     this.settings.liftQuotas()
     this.syncWork.hurry = true
     for (const work of [this.streamWork, this.drawWork, this.moduleWork, this.accessWork]) work?.endFaults()
+    this.deployWork.endFaults()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -363,6 +368,7 @@ class Run {
     await this.serviceWork.settle(healedMs)
     for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
       await work.settle()
+    await this.deployWork.settle()
     await this.accessWork?.settle()
     await this.convergence('')
     await this.stateSettles()

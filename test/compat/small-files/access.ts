@@ -165,7 +165,7 @@ export const access = {
   },
   'seed-revision': {
     write: (directory, revision) => saveMinRevision(files, directory, revision),
-    read: (directory) => readMinRevision(files, directory),
+    read: async (directory) => (await readMinRevision(files, directory)).minRevision,
   },
   'seed-deactivated': {
     write: (directory, names) => saveDeactivated(files, directory, names),

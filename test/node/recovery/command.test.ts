@@ -73,15 +73,21 @@ test('the best directory becomes a new cluster on a fresh volume, after an inter
   }
 })
 
-test('a second recovery from the same directory gives out no revision of the first again', async () => {
+test('repeated recoveries give out no revision again, also those of a cluster that was just recovered', async () => {
   const revisions = []
-  for (const dataDir of [at('first'), at('second')]) {
-    await recoverCluster({ directories: [at('old/ahead')], dataDir, name: 'n1', listen: '127.0.0.1:1' })
+  for (const [to, from] of Object.entries({
+    first: 'old/ahead',
+    second: 'first',
+    third: 'first',
+    fourth: 'old/ahead',
+  })) {
+    const dataDir = at(to)
+    await recoverCluster({ directories: [at(from)], dataDir, name: 'n1', listen: '127.0.0.1:1' })
     const node = await openNode({ name: 'n1', dataDir })
     for (const key of ['x', 'y']) revisions.push((await node.store.put(key, 'v')).revision)
     await node.close()
   }
-  expect(revisions[2]).toBeGreaterThan(revisions[1])
+  expect(revisions).toEqual([...new Set(revisions)].toSorted((a, b) => a - b))
 })
 
 test('the advice for a BFT cluster names --save and the key of the operator', async () => {

@@ -17,6 +17,7 @@ export const dense: Partial<Knobs> = {
   runners: 0,
   drawers: 0,
   moduleCallers: 0,
+  deployedReplicas: 0,
   access: false,
   nodes: 3,
   faultsMs: 12_000,

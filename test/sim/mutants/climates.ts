@@ -355,6 +355,8 @@ export const climates = {
     aimAtLeader: 0.7,
     weights: only({ crash: 1, kill: 1, stop: 1, pause: 0.5 }),
   },
+  /** Replicas sleep and go through deploys, and little else happens. */
+  deploys: { ...lockers, syncClients: 0, deployedReplicas: 3, skew: 0.005, weights: only({ duplicates: 1 }) },
   /** Nodes have no faults and clocks don't drift. Requests of clients are lost while old responses still arrive. */
   deaf: {
     ...lockers,

@@ -26,8 +26,8 @@ export const holders: readonly Mutant[] = [
     patches: [
       {
         file: 'src/store/session.ts',
-        find: '      () => this.acknowledged(sentMs),',
-        replace: '      () => this.acknowledged(this.clock.monotonicMs()),',
+        find: '      () => this.acknowledged(sentMs, unexplainedMs),',
+        replace: '      () => this.acknowledged(this.time.nowMs(), unexplainedMs),',
       },
     ],
     breaks: ['held is true', 'one leader', 'guarded writes'],
@@ -39,8 +39,8 @@ export const holders: readonly Mutant[] = [
     patches: [
       {
         file: 'src/store/session.ts',
-        find: 'granted.id, granted.ttlMs, sentMs, () =>',
-        replace: 'granted.id, granted.ttlMs, clock.monotonicMs() + 0 * sentMs, () =>',
+        find: 'granted.id, granted.ttlMs, sentMs, unexplainedMs',
+        replace: 'granted.id, granted.ttlMs, time.nowMs() + 0 * sentMs, unexplainedMs',
       },
     ],
     breaks: ['held is true', 'one leader', 'guarded writes'],
@@ -53,7 +53,7 @@ export const holders: readonly Mutant[] = [
       {
         file: 'src/sync/acquire.ts',
         find: 'sentMs + this.ports.holderMs(maxHoldMs),',
-        replace: 'this.ports.clock.monotonicMs() + 0 * sentMs + maxHoldMs,',
+        replace: 'this.time.nowMs() + 0 * sentMs + maxHoldMs,',
       },
     ],
     breaks: ['held is true', 'one leader', 'guarded writes'],
@@ -162,5 +162,96 @@ export const holders: readonly Mutant[] = [
       },
     ],
     breaks: ['elections in order'],
+  },
+  {
+    name: 'sleep-is-not-counted',
+    why: 'a holder goes by its monotonic clock, which stands still while the system sleeps',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/waiting/elapsed-time.ts',
+        find: 'return monotonicMs + this.sleptMs',
+        replace: 'return monotonicMs',
+      },
+    ],
+    breaks: ['held is true'],
+  },
+  {
+    name: 'wall-clock-step-counts-as-sleep',
+    why: 'a holder takes every jump of its wall clock for a sleep, and loses its locks when the clock is set',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/waiting/elapsed-time.ts',
+        find: 'clock.sinceBootMs?.()',
+        replace: 'clock.wallMs()',
+      },
+    ],
+    breaks: ['wall clock ends no grant'],
+  },
+  {
+    name: 'timers-ignore-sleep',
+    why: 'after a sleep, the signal of a lost grant waits for a timer that has stood still',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/waiting/elapsed-time.ts',
+        find: '    for (const fire of this.waiting) this.scheduler.after(0, fire)\n',
+        replace: '',
+      },
+    ],
+    breaks: ['signal in time'],
+  },
+  {
+    name: 'longest-hold-ignores-sleep',
+    why: 'the session counts a sleep, but the longest time for which a grant may be held does not',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/sync/grant.ts',
+        find: 'this.facts.holdUntilMs - this.time.nowMs()',
+        replace: 'this.facts.holdUntilMs - this.time.clock.monotonicMs()',
+      },
+    ],
+    breaks: ['held is true'],
+  },
+  {
+    name: 'members-assume-equal-items',
+    why: 'a member of a group takes the lists of all others for its own, so some items are left to nobody',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/sync/assign.ts',
+        find: 'alike.length === members.length ? share : shareAmong(alike)',
+        replace: 'share',
+      },
+    ],
+    breaks: ['items have one owner'],
+  },
+  {
+    name: 'standby-is-never-promoted',
+    why: 'a standby stops without a successor when a change of the members makes it the owner',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'src/sync/item-worker.ts',
+        find: '    if (this.working === undefined) return false\n',
+        replace: '    if (this.working === undefined) return Boolean(this.stop())\n',
+      },
+    ],
+    breaks: ['items have one owner'],
+  },
+  {
+    name: 'other-permits-are-accepted',
+    why: 'a caller with fewer permits joins the holders of a semaphore that has more',
+    climate: 'deploys',
+    patches: [
+      {
+        file: 'execution/programs/sync.ts',
+        find: '    if (capacity !== request.capacity) throw mismatch(capacity)\n',
+        replace: '',
+      },
+    ],
+    breaks: ['grants exclude each other'],
   },
 ]

@@ -200,10 +200,11 @@ export function resourceText(kind: number, name: Uint8Array): string {
 }
 
 /**
- * Whether an acquisition belongs to a stream consumer, a planner or a single service. These do not report their
- * requests to the checkers.
+ * Whether an acquisition belongs to a stream consumer, a planner, a single service or a deployed replica. These do not
+ * report their requests to the checkers.
  */
 export function isUnreported({ resource }: Acquisition): boolean {
+  if (resource.includes(' deployed')) return true
   return resource.startsWith('assign streams/') || resource.includes('\0n') || resource.includes('/single/')
 }
 

@@ -1,0 +1,105 @@
+/** Groups and semaphores whose users disagree about their settings, as during a deploy. */
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { Acquirer } from '../../src/sync/acquire.ts'
+import { groupResource } from '../../src/sync/names.ts'
+import { sharesOf } from '../../src/sync/shares.ts'
+import { World } from '../node/world.ts'
+
+let world
+let node
+let begun
+beforeEach(async () => {
+  world = new World()
+  node = (await world.form('a'))[0]
+  begun = []
+})
+afterEach(async () => {
+  await node.close()
+  world.stop()
+})
+
+const list = (count) => Array.from({ length: count }, (_, at) => `p${at}`).toSorted()
+const join = (items) => node.sync.assign({ group: 'g', items }, ({ item }) => begun.push(item))
+const ownedBy = (members) => members.flatMap(({ owned }) => owned).toSorted()
+
+/** Joins as release 0.3.0 does, without a digest. Returns a function that takes its share among the present members. */
+async function joinAsOld(items) {
+  const acquirer = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
+  const acquire = (item, mode, capacity) => acquirer.acquire({ resource: groupResource('g', item), mode, capacity }, {})
+  const { sequence } = await acquire('', 'shared', 0)
+  return async () => {
+    const { holders } = await node.sync.inspect('g', { kind: 'assign' })
+    const owned = []
+    for (const item of sharesOf(
+      holders.map(({ token }) => token),
+      items,
+    ).get(sequence)) {
+      acquire(item, 'exclusive', 1).then(
+        () => owned.push(item),
+        () => undefined,
+      )
+    }
+    return { owned }
+  }
+}
+
+test.each([
+  [3, 6],
+  [12, 16],
+  [16, 5],
+  [0, 4],
+])('every item has one owner at each step of a deploy from %i items to %i', async (from, to) => {
+  const members = [0, 1, 2].map(() => join(list(from)))
+  await world.pass(500)
+  for (const at of [0, 1, 2]) {
+    await members[at].leave()
+    members[at] = join(list(to))
+    await world.pass(1_500)
+    expect(ownedBy(members)).toEqual(list(at === 2 ? to : Math.max(from, to)))
+  }
+  const loads = members.map(({ owned }) => owned.length)
+  expect(Math.max(...loads) - Math.min(...loads)).toBeLessThanOrEqual(1)
+})
+
+test('a member takes the items that a member of 0.3.0 with another list leaves free', async () => {
+  const takeShare = await joinAsOld(list(6))
+  const member = join(list(16))
+  await world.pass(200)
+  const old = await takeShare()
+  await world.pass(1_500)
+  expect(ownedBy([old, member])).toEqual(list(16))
+})
+
+test.each([
+  [200, 4],
+  [2_000, 8],
+])('a member of 0.3.0 with the same list gets its share if it asks after %i ms', async (ms, starts) => {
+  const takeShare = await joinAsOld(list(8))
+  const member = join(list(8))
+  await world.pass(ms)
+  const old = await takeShare()
+  await world.pass(1_500)
+  expect([old.owned.length, member.owned.length, begun.length]).toEqual([4, 4, starts])
+})
+
+test('work is not interrupted by a member that comes and goes with other items', async () => {
+  const member = join(list(8))
+  await world.pass(500)
+  const other = join([])
+  await world.pass(1_500)
+  await other.leave()
+  await world.pass(1_500)
+  expect(begun.toSorted()).toEqual(list(8))
+  expect(member.owned).toEqual(list(8))
+})
+
+test('other permits are refused with advice that works', async () => {
+  const permit = await node.sync.semaphore('pool', { permits: 2 })
+  await expect(node.sync.semaphore('pool', { permits: 3 })).rejects.toMatchObject({
+    code: 'CapacityMismatch',
+    details: { capacity: 2 },
+    message: expect.stringMatching(/pool.*3.*2.*new name, or wait until nobody holds/),
+  })
+  await permit.unlock()
+  expect((await node.sync.semaphore('pool', { permits: 3 })).state).toBe('held')
+})
