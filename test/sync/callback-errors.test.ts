@@ -16,7 +16,9 @@ beforeEach(async () => {
   log = vi.fn()
   warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
   // The test runner listens for rejections, unlike most programs.
-  vi.spyOn(process, 'listenerCount').mockImplementation((event) => /^un(handled|caught)/.test(String(event)) ? 0 : process.listeners(event).length)
+  vi.spyOn(process, 'listenerCount').mockImplementation((event) =>
+    /^un(handled|caught)/.test(String(event)) ? 0 : process.listeners(event).length,
+  )
   client = await connect({ endpoints: ['a:1'], ports: world.clientPorts, logger: { ...silentLogger, error: log } })
 })
 afterEach(async () => {

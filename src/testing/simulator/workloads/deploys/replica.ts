@@ -2,7 +2,6 @@
 import { isNitroError } from '../../../../../base/index.ts'
 import type { Assignment, Lock } from '../../../../api/index.ts'
 import type { Client } from '../../../../client/index.ts'
-import { pause } from '../../../../waiting/index.ts'
 import type { ClientProcess } from '../../../cluster/client-process.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
@@ -125,8 +124,8 @@ export class Replica {
     }
   }
 
-  private wait(ms: number): Promise<unknown> {
-    return pause(this.process.life.scheduler, ms)
+  private wait(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.process.life.scheduler.after(ms, resolve))
   }
 }
 
