@@ -59,7 +59,8 @@ export class Replica {
     while (!this.isLastVersion) {
       const client = await this.process.connect().catch(unlessBug)
       if (client === undefined) await this.wait(200)
-      else await this.serve(client).finally(() => client.close())
+      else await this.serve(client)
+      await client?.close()
     }
     this.isEnded = true
   }
