@@ -206,6 +206,27 @@ export interface OnceJob extends AsyncDisposable {
   stop(): Promise<void>
 }
 
+/**
+ * What has become of a run. It has `failed` if it threw. It is `interrupted` if its runner died or lost the job before it
+ * could record the end, so any part of the work may have been done.
+ */
+export type JobOutcome = 'running' | 'succeeded' | 'failed' | 'interrupted'
+
+/** A run as the cluster has recorded it. Times are in ms since 1970. */
+export interface JobRun {
+  readonly outcome: JobOutcome
+  readonly scheduledMs: number
+  readonly startedMs: number
+  /** Undefined unless the run has succeeded or failed. */
+  readonly endedMs?: number | undefined
+  /** The fencing token of its runner. */
+  readonly token: number
+  /** The label of its runner. */
+  readonly label: string
+  /** The first 200 characters of the message of what the run threw. */
+  readonly error?: string | undefined
+}
+
 /** Options of {@link Sync.assign}. */
 export interface AssignOptions extends Omit<
   AcquireOptions,

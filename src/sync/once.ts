@@ -1,34 +1,35 @@
 /**
  * Implements `sync.once`: jobs that run once in the whole cluster for each scheduled time.
  *
- * Members queue for a lock, and its holder runs the job. Before each run, the holder records the scheduled time in the
- * lock's cell, guarded by its fencing token. A member that has lost the lock can't write the record, and a recorded
- * time never runs again, so each run happens at most once. If the member dies between recording and running, that run
+ * Instances queue for a lock, and its holder runs the job. Before each run, the holder records the scheduled time in the
+ * lock's cell, guarded by its fencing token. An instance that has lost the lock can't write the record, and a recorded
+ * time never runs again, so each run happens at most once. If the instance dies between recording and running, that run
  * is skipped.
  *
- * Times follow the cluster's clock. A recorded time that is far in the future by both the cluster's and the local clock
- * was written under a wrong clock. Waiting for it could stall the job for years, so the job reports it and continues
- * from the present. Only then can a time repeat.
+ * A new runner makes the runs that fell due while it waited. Waiters tell each other since when they are up, so it also
+ * makes those that fell due while others waited.
  */
-import { ByteReader, ByteWriter, NitroError, isNativePromise, isNitroError, untraced } from '../../base/index.ts'
+import { NitroError, equalBytes, isNativePromise, isNitroError, messageOf, untraced, utf8 } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
-import type { OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
+import type { JobRun, OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
 import { Reporter, onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
+import { JobPlan, presentTime } from './job-plan.ts'
+import { decodeJobRecord, encodeJobRecord } from './job-record.ts'
+import type { JobRecord } from './job-record.ts'
 import { text } from './names.ts'
 import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
 const retryMs = 1_000
+const rewriteMs = 250
 /** The longest interval between checks of the wall clock, which may jump. */
 const clockCheckMs = 10_000
-/**
- * The job waits for a recorded time that is at most this far ahead, so that small clock corrections don't repeat a run.
- */
-const aheadMsMax = 60_000
+/** How much of an error's message is recorded. */
+const errorLengthMax = 200
 
 export interface JobParams {
   readonly resource: SyncResource
@@ -37,7 +38,15 @@ export interface JobParams {
   readonly job: (run: OnceRun) => unknown
 }
 
-/** The part that one member takes in a job. */
+/** What an instance works with while it holds the job's lock. */
+interface Turn {
+  readonly grant: Grant
+  readonly plan: JobPlan
+  readonly clock: ClusterClock
+  stored: SyncCell | undefined
+}
+
+/** The part that one instance takes in a job. */
 export class ScheduledJob implements OnceJob {
   private readonly acquirer: Acquirer
   private readonly reporter: Reporter
@@ -48,6 +57,12 @@ export class ScheduledJob implements OnceJob {
   private readonly done: Promise<void>
   private grant: Grant | undefined
   private readonly detach: () => void
+  /** By the monotonic clock. */
+  private readonly createdMs: number
+  /** Since when instances with this schedule are known to have been up, by the cluster's clock. */
+  private sinceMs = Infinity
+  /** This instance's last run, and what the record should be if it still shows that run as running. */
+  private unsettled: { readonly run: JobRun; readonly record: JobRecord } | undefined
 
   constructor(acquirer: Acquirer, facts: JobParams) {
     this.acquirer = acquirer
@@ -55,10 +70,20 @@ export class ScheduledJob implements OnceJob {
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
     this.scope = new Scope(acquirer.ports.context)
+    this.createdMs = acquirer.ports.clock.monotonicMs()
     const { signal } = facts.options
     this.detach = onAbort(signal, () => void this.stop())
     if (signal?.aborted === true) this.stopping.abort(signal.reason)
-    this.done = untraced(() => this.takePart()).finally(() => this.scope.end())
+    // An orderly close stops the job, and waits briefly until it is handed over.
+    const leave = acquirer.waiters.add((reason) => {
+      if (this.stopping.signal.aborted) return
+      void this.stop()
+      this.reporter.tellHandler(reason.cause)
+    })
+    this.done = untraced(() => this.takePart()).finally(() => {
+      this.scope.end()
+      leave()
+    })
   }
 
   get isRunner(): boolean {
@@ -79,24 +104,24 @@ export class ScheduledJob implements OnceJob {
 
   private async takePart(): Promise<void> {
     const { signal } = this.stopping
-    const { resource, options, schedule: given } = this.facts
+    const { options, schedule: given } = this.facts
     let schedule: Schedule
     try {
       schedule = isNativePromise(given) ? await given : given
     } catch (error) {
-      return this.report(error)
+      return this.reporter.error(error, 'a scheduled job cannot start')
     }
-    const wanted = { resource, mode: 'exclusive', capacity: 1 } as const
+    const plan = new JobPlan(schedule, options)
+    if (schedule(this.acquirer.ports.clock.wallMs()) === undefined) {
+      this.reporter.warn(`the schedule ${plan.description} never falls due from now on`)
+    }
     while (!signal.aborted) {
       try {
-        const { ttl, label, timeoutMs } = options
-        const grant = await this.acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
-        this.grant = grant
-        if (grant !== undefined) await this.serve(grant, schedule)
+        await this.takeTurn(plan)
       } catch (error) {
         if (signal.aborted) break
         if (isNitroError(error, 'Closed')) return this.reporter.tellHandler(error)
-        this.report(error)
+        this.reporter.error(error, 'a scheduled job is held up, and will try again')
         await pause(this.acquirer.ports.scheduler, retryMs, signal)
       } finally {
         await this.grant?.[Symbol.asyncDispose]()
@@ -105,43 +130,74 @@ export class ScheduledJob implements OnceJob {
     }
   }
 
-  /** Runs the job at its times until the grant is lost or the job is stopped. */
-  private async serve(grant: Grant, schedule: Schedule): Promise<void> {
+  /** Waits for the lock, and runs the job at its times until the grant is lost or the job is stopped. */
+  private async takeTurn(plan: JobPlan): Promise<void> {
     const { resource, options } = this.facts
-    const { ttl, timeoutMs } = options
-    const clock = new ClusterClock(this.acquirer, resource, { ttl, timeoutMs, signal: this.stopping.signal })
-    let recorded = await this.cell.read({ timeoutMs })
-    if (recorded === undefined) recorded = await this.record(grant, recorded, Math.floor(await clock.nowMs()))
-    while (recorded !== undefined) {
-      const due = await this.untilDue(grant, schedule, clock, timeOf(recorded))
+    const { ttl, label, timeoutMs } = options
+    const { signal } = this.stopping
+    const clock = new ClusterClock(this.acquirer, resource, { ttl, timeoutMs, signal })
+    await this.learnSince(plan, clock)
+    const value = utf8(`${plan.description} since ${this.sinceMs}`)
+    const wanted = { resource, mode: 'exclusive', capacity: 1, value } as const
+    const grant = await this.acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
+    this.grant = grant
+    if (grant === undefined) return
+    const stored = await this.cell.read({ timeoutMs, signal })
+    const nowMs = await this.learnSince(plan, clock)
+    const turn: Turn = { grant, plan, clock, stored }
+    let record = plan.takenOver(stored && this.recordIn(stored), this.sinceMs)
+    await this.write(turn, record, nowMs)
+    for (;;) {
+      const due = await this.untilDue(turn, record)
       if (due === undefined || !this.goesOn(grant)) return
-      const { dueMs, nowMs } = due
-      // Several missed times get one run, for the first of them, and all are recorded as done.
-      recorded = await this.record(grant, recorded, lastBefore(schedule, dueMs, nowMs))
-      if (recorded !== undefined && this.goesOn(grant)) await this.run(grant, dueMs)
+      record = await this.runRecorded(turn, record, due.dueMs, due.nowMs)
     }
   }
 
+  /** Updates `sinceMs` from the age of this instance and from the waiters. The holder may have died long ago. Returns the time. */
+  private async learnSince(plan: JobPlan, clock: ClusterClock): Promise<number> {
+    const { resource, options } = this.facts
+    const { signal } = this.stopping
+    const { waiters } = await this.acquirer.inspect(resource, { timeoutMs: options.timeoutMs, signal })
+    for (const { value } of waiters) {
+      const [, schedule, since] = /^(.*) since (\d+)$/.exec(text(value)) ?? []
+      if (schedule === plan.description) this.sinceMs = Math.min(this.sinceMs, Number(since))
+    }
+    const nowMs = await clock.nowMs()
+    const ageMs = this.acquirer.ports.clock.monotonicMs() - this.createdMs
+    this.sinceMs = Math.min(this.sinceMs, Math.max(0, Math.floor(nowMs - ageMs)))
+    return nowMs
+  }
+
+  /** Decodes the record, and corrects it if this instance lost the job before its last run began, or before the end was recorded. */
+  private recordIn({ value }: SyncCell): JobRecord {
+    const found = decodeJobRecord(value)
+    if (this.unsettled === undefined || found.lastRun?.outcome !== 'running') return found
+    const { run, record } = this.unsettled
+    return found.lastRun.token === run.token && found.lastRun.scheduledMs === run.scheduledMs ? record : found
+  }
+
   private goesOn(grant: Grant): boolean {
-    return !this.stopping.signal.aborted && !grant.signal.aborted
+    return !this.stopping.signal.aborted && grant.state !== 'lost'
   }
 
   /** Waits for the next time of the schedule. Resolves with undefined if the grant is lost or the job is stopped. */
   private async untilDue(
-    grant: Grant,
-    schedule: Schedule,
-    clock: ClusterClock,
-    recordedMs: number,
+    { grant, plan, clock }: Turn,
+    record: JobRecord,
   ): Promise<{ readonly dueMs: number; readonly nowMs: number } | undefined> {
-    // After the last time of the schedule the lock stays held, so that the other members go on waiting.
+    const { doneMs } = record
+    // After the last time of the schedule the lock stays held, so that the other instances go on waiting.
     let dueMs = Infinity
     while (this.goesOn(grant)) {
-      const nowMs = presentTime(recordedMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
-      const nextMs = nextTime(schedule, recordedMs, nowMs, this.facts.options.missed)
-      const wasRewound = dueMs < recordedMs
-      if (nextMs < recordedMs && !wasRewound) this.report(recordedInFuture(recordedMs - nowMs))
+      const nowMs = presentTime(doneMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
+      const nextMs = plan.nextMs(record, nowMs)
+      const wasRewound = dueMs < doneMs
+      if (nextMs < doneMs && !wasRewound) {
+        this.reporter.error(recordedInFuture(doneMs - nowMs), 'a scheduled job may repeat a run')
+      }
       // A planned time stays due when the clock passes it, unless it was planned by a clock that has turned out to be behind.
-      dueMs = wasRewound && nowMs >= recordedMs ? nextMs : Math.min(dueMs, nextMs)
+      dueMs = wasRewound && nowMs >= doneMs ? nextMs : Math.min(dueMs, nextMs)
       if (dueMs <= nowMs) return { dueMs, nowMs }
       await this.sleep(Math.min(dueMs - nowMs, clockCheckMs), grant)
     }
@@ -157,19 +213,50 @@ export class ScheduledJob implements OnceJob {
     for (const detach of listeners) detach()
   }
 
-  /**
-   * Records a time. Returns undefined if another member has written the cell, which is impossible while the grant is
-   * held. Throws `NotHeld`.
-   */
-  private async record(grant: Grant, was: SyncCell | undefined, timeMs: number): Promise<SyncCell | undefined> {
-    const writer = new ByteWriter(16)
-    writer.uint(timeMs)
-    const { timeoutMs } = this.facts.options
-    const { done, cell } = await this.cell.set(was, writer.take(), { token: grant.token, timeoutMs })
-    return done ? cell : undefined
+  /** Records a run, makes it, and records its outcome. A stop does not prevent a recorded run, which nobody else would make. */
+  private async runRecorded(turn: Turn, before: JobRecord, scheduledMs: number, startedMs: number): Promise<JobRecord> {
+    const { grant, plan } = turn
+    const { clock } = this.acquirer.ports
+    const label = text(utf8(this.facts.options.label ?? ''))
+    const run: JobRun = { outcome: 'running', scheduledMs, startedMs, token: grant.token, label }
+    const offsetMs = startedMs - clock.monotonicMs()
+    const nowMs = (): number => Math.round(clock.monotonicMs() + offsetMs)
+    const begun = plan.begun(before, run)
+    this.unsettled = { run, record: before }
+    await this.write(turn, begun, startedMs)
+    grant.throwIfLost()
+    const started = { ...run, startedMs: nowMs() }
+    const error = await this.run(grant, scheduledMs)
+    const ended = plan.ended(begun, started, nowMs(), error)
+    this.unsettled = { run, record: ended }
+    await this.write(turn, ended, nowMs())
+    return ended
   }
 
-  private async run(grant: Grant, scheduledMs: number): Promise<void> {
+  /** Writes the record, and asks until it knows the result or the grant is lost. Throws `NotHeld`, `LockLost`, `Conflict`. */
+  private async write(turn: Turn, record: JobRecord, nowMs: number): Promise<void> {
+    const { token, signal } = turn.grant
+    const { timeoutMs } = this.facts.options
+    const nextMs = turn.plan.nextMs(record, nowMs)
+    const value = encodeJobRecord({ ...record, nextMs: nextMs === Infinity ? undefined : nextMs })
+    for (;;) {
+      try {
+        turn.stored = (await this.cell.set(turn.stored, value, { token, timeoutMs, signal })).cell
+        break
+      } catch (error) {
+        const isOpen = isNitroError(error) && (error.executed !== 'no' || error.code === 'Timeout' || error.code === 'Unavailable')
+        if (!isOpen || signal.aborted || isNitroError(error, 'Closed')) throw error
+        this.reporter.error(error, 'a scheduled job is held up, and will try again')
+        await pause(this.acquirer.ports.scheduler, rewriteMs, signal)
+      }
+    }
+    // A repeated write is refused if the first has arrived, so only the value tells.
+    if (turn.stored !== undefined && equalBytes(turn.stored.value, value)) return
+    throw new NitroError('Conflict', 'somebody other than its runner has changed the record of the job')
+  }
+
+  /** Resolves with the beginning of the error's message if the run fails. */
+  private async run(grant: Grant, scheduledMs: number): Promise<string | undefined> {
     const { token, signal } = grant
     const run: OnceRun = {
       scheduledMs,
@@ -180,53 +267,16 @@ export class ScheduledJob implements OnceJob {
     }
     try {
       await this.scope.run(async () => this.facts.job(run))
+      return undefined
     } catch (error) {
-      this.report(error)
+      this.reporter.error(error, 'a scheduled job has failed')
+      return messageOf(error).slice(0, errorLengthMax)
     }
   }
-
-  private report(error: unknown): void {
-    this.reporter.error(error, 'a scheduled job has failed')
-  }
-}
-
-/** The time up to which all scheduled times have been run or skipped. */
-function timeOf(cell: SyncCell): number {
-  return new ByteReader(cell.value).uint()
-}
-
-function isInFuture(recordedMs: number, nowMs: number): boolean {
-  return recordedMs - nowMs > aheadMsMax
-}
-
-/**
- * Returns the cluster's time, or the local time if both it and the recorded time show that the cluster's clock has
- * fallen behind.
- */
-function presentTime(recordedMs: number, clusterMs: number, localMs: number): number {
-  return isInFuture(recordedMs, clusterMs) && !isInFuture(recordedMs, localMs) ? localMs : clusterMs
-}
-
-/**
- * Returns the next time to run, or Infinity if there is none. It is never the recorded time itself, which has already
- * run.
- */
-function nextTime(schedule: Schedule, recordedMs: number, nowMs: number, missed: OnceOptions['missed']): number {
-  if (isInFuture(recordedMs, nowMs)) {
-    const upcomingMs = schedule(nowMs) ?? Infinity
-    if (upcomingMs < recordedMs) return upcomingMs
-  }
-  return schedule(missed === 'run' ? recordedMs : Math.max(recordedMs, nowMs)) ?? Infinity
 }
 
 function recordedInFuture(aheadMs: number): NitroError {
   const seconds = Math.round(aheadMs / 1_000)
   const message = `the last run of the job is stored as ${seconds} s in the future, so a clock is or was wrong; the job goes on from the present`
   return new NitroError('Conflict', message, { details: { aheadMs } })
-}
-
-/** `nowMs` if further scheduled times have passed since `fromMs`, else `fromMs`. Going through years of scheduled times would take long. */
-function lastBefore(schedule: Schedule, fromMs: number, nowMs: number): number {
-  const next = schedule(fromMs)
-  return next !== undefined && next <= nowMs ? Math.floor(nowMs) : fromMs
 }

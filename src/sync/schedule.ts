@@ -19,6 +19,11 @@ export function scheduleOf<Cron>(options: OnceOptions, cronOf: (options: OnceOpt
   return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
 }
 
+/** The schedule as people read it. Instances compare these texts to see whether a schedule has changed, so the form must stay. */
+export function describeSchedule({ every, cron, timeZone = 'UTC' }: OnceOptions): string {
+  return cron === undefined ? `every ${every} ms` : `${cron} (${timeZone})`.trim().replaceAll(/\s+/g, ' ')
+}
+
 /**
  * Like `cronOf` of `cron.ts`, but loads that file on first use. An invalid expression is therefore reported only to
  * `onError`.
