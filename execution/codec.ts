@@ -131,7 +131,16 @@ export {
 export type { AcquireAnswer, AcquireRequest, CancelOutcome, SetRequest } from './format/sync-codec.ts'
 export { decodeSyncEntry } from './format/sync-entry.ts'
 export type { SyncEntry, SyncMode } from './format/sync-entry.ts'
-export { acquireIdBytes, decodeSyncKey, syncCellKey, syncKey, syncKinds, syncRange } from './format/sync-key.ts'
+export {
+  acquireIdBytes,
+  decodeSyncCellKey,
+  decodeSyncKey,
+  syncCellKey,
+  syncCellRange,
+  syncKey,
+  syncKinds,
+  syncRange,
+} from './format/sync-key.ts'
 export type { SyncKey, SyncResource } from './format/sync-key.ts'
 export {
   decodeCellResult,

@@ -175,6 +175,9 @@ export const metricTable = {
   nitrostate_backup_failures_total: ['counter', 'Scheduled backups that have failed on this member.'],
   nitrostate_backup_scheduled: ['gauge', '1 if this member has a schedule of backups, and a state to save.'],
   nitrostate_backup_overdue: ['gauge', '1 if a scheduled backup has been due for longer than its time limit.'],
+  nitrostate_sync_jobs: ['gauge', 'Scheduled jobs that have a record in the cluster.'],
+  nitrostate_sync_jobs_failing: ['gauge', 'Scheduled jobs whose last run has failed or was interrupted.'],
+  nitrostate_sync_jobs_overdue: ['gauge', 'Scheduled jobs whose next run has been due for more than a minute.'],
   nitrostate_trust_certificate_expiry_seconds: [
     'gauge',
     'Time until the earliest expiry of the certificates that this node presents; 0 if it has none.',

@@ -63,6 +63,17 @@ export function syncCellKey(resource: SyncResource): Uint8Array {
   return fromLatin1(cellName(resourceName(resource)))
 }
 
+/** The keys of all cells of one kind. */
+export function syncCellRange(kind: number): KeyRange {
+  const start = cellTag + String.fromCharCode(kind)
+  return { start: fromLatin1(start), end: fromLatin1(prefixEnd(start) ?? start) }
+}
+
+/** The resource that a cell's key belongs to. */
+export function decodeSyncCellKey(key: Uint8Array): SyncResource {
+  return resourceOf(latin1(key).slice(cellTag.length))
+}
+
 /** The parts of an entry's key; undefined for any other key. */
 export function decodeSyncKey(key: Uint8Array): SyncKey | undefined {
   if (!isEntryKey(key, 0)) return undefined

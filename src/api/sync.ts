@@ -178,7 +178,7 @@ export interface OnceOptions extends Omit<
   readonly cron?: string | undefined
   /** The time zone of `cron`, such as `Europe/Berlin`. Default: UTC. */
   readonly timeZone?: string | undefined
-  /** What to do about scheduled times at which no member ran the job: `skip` them, or `run` once for all of them. Default `skip`. */
+  /** What to do about times that fall due during a long run, or while no instance is up: `skip` them, or `run` once for all of them. Default `skip`. */
   readonly missed?: 'skip' | 'run' | undefined
   /**
    * Receives errors thrown by a run, and failures to reach the cluster. Neither stops the job. Errors thrown by
@@ -225,6 +225,28 @@ export interface JobRun {
   readonly label: string
   /** The first 200 characters of the message of what the run threw. */
   readonly error?: string | undefined
+}
+
+/** Options of {@link Sync.jobs}. */
+export type JobListOptions = Omit<SyncListOptions, 'kind'>
+
+/** A scheduled job. A runner of release 0.3.0 or older records no schedule, last run or next time. */
+export interface JobStatus {
+  readonly namespace: Uint8Array
+  readonly name: Uint8Array
+  /** The schedule of its latest runner, such as `30 3 * * * (Europe/Berlin)` or `every 1000 ms`. */
+  readonly schedule: string | undefined
+  /** The instance that has the job; undefined if none is up. */
+  readonly runner: Party | undefined
+  /** How many other instances are ready to take over. */
+  readonly waiting: number
+  readonly lastRun: JobRun | undefined
+  /** How many runs have failed or were interrupted since the last one that succeeded. */
+  readonly failures: number
+  /** When the next run is due, in ms since 1970; undefined if the schedule has no further time. */
+  readonly nextMs: number | undefined
+  /** Whether `nextMs` is more than a minute ago by the caller's clock: no instance is up, or the last run has not ended. */
+  readonly isOverdue: boolean
 }
 
 /** Options of {@link Sync.assign}. */
@@ -363,6 +385,13 @@ export interface Sync {
   latch(name: BytesLike, options: LatchOptions): Latch
   /** Runs `job` by a schedule: once in the whole cluster for each scheduled time. A run is repeated only after the clocks were far ahead. */
   once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob
+  /**
+   * Lists the jobs of {@link Sync.once} by namespace and name, including those that no instance runs any more. A user who may
+   * not read all keys must give a `namespace`, and finds a job without instances only by its whole name as `prefix`.
+   */
+  jobs(options?: JobListOptions): Promise<readonly JobStatus[]>
+  /** Removes the record of a retired job. Resolves with whether there was one. Throws `Conflict` while the job has instances. */
+  removeJob(name: BytesLike, options?: NameOptions): Promise<boolean>
   /**
    * Distributes items among the members of a group. An item never has two owners, and is reassigned soon after the
    * group changes.

@@ -56,6 +56,7 @@ import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { nodeInterfaces } from './interfaces.ts'
 import type { SharedParts } from './interfaces.ts'
+import { measureJobs } from './job-gauges.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './containment/index.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
@@ -379,6 +380,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const { service, store } = this
     const files = options.ports?.files ?? nodeFiles
     this.backups = startBackups({ plan: backupPlan, replica, records, service, store, session, files })
+    void measureJobs(replica)
     this.stopped = replica.stopped.then(async (reason) => {
       await this.shut(reason)
       return reason

@@ -74,3 +74,9 @@ export function withoutRunner(record: JobRecord): JobRecord {
   if (lastRun?.outcome !== 'running') return record
   return { ...record, failures: failures + 1, lastRun: { ...lastRun, outcome: 'interrupted' } }
 }
+
+const overdueMs = 60_000
+
+export function isOverdue({ nextMs }: JobRecord, nowMs: number): boolean {
+  return nextMs !== undefined && nowMs - nextMs > overdueMs
+}

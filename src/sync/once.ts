@@ -244,7 +244,8 @@ export class ScheduledJob implements OnceJob {
         turn.stored = (await this.cell.set(turn.stored, value, { token, timeoutMs, signal })).cell
         break
       } catch (error) {
-        const isOpen = isNitroError(error) && (error.executed !== 'no' || error.code === 'Timeout' || error.code === 'Unavailable')
+        const isOpen =
+          isNitroError(error) && (error.executed !== 'no' || error.code === 'Timeout' || error.code === 'Unavailable')
         if (!isOpen || signal.aborted || isNitroError(error, 'Closed')) throw error
         this.reporter.error(error, 'a scheduled job is held up, and will try again')
         await pause(this.acquirer.ports.scheduler, rewriteMs, signal)

@@ -6,6 +6,7 @@ import type {
   AssignOptions,
   DoubleBarrierOptions,
   InspectOptions,
+  JobListOptions,
   LatchOptions,
   LeaderOptions,
   NameOptions,
@@ -58,6 +59,11 @@ export const assignRules = new OptionRules<AssignOptions>(
 export const inspectRules = new OptionRules<InspectOptions>({
   kind: 'string',
   item: 'string',
+  namespace: 'bytes!',
+  ...readRules.types,
+})
+export const jobListRules = new OptionRules<JobListOptions>({
+  prefix: 'bytes!',
   namespace: 'bytes!',
   ...readRules.types,
 })

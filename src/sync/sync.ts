@@ -2,14 +2,8 @@
  * Implements the `sync` API of nodes and clients: locks, elections, semaphores, barriers, scheduled jobs and work
  * assignment.
  */
-import { NitroError, equalBytes, timerMsMax } from '../../base/index.ts'
-import {
-  decodeInspectResult,
-  decodeSyncListResult,
-  encodeInspectArgs,
-  encodeSyncListArgs,
-  syncKinds,
-} from '../../execution/codec.ts'
+import { NitroError, timerMsMax } from '../../base/index.ts'
+import { decodeInspectResult, encodeInspectArgs, syncKinds } from '../../execution/codec.ts'
 import type { SyncMode, SyncResource } from '../../execution/codec.ts'
 import type {
   AcquireOptions,
@@ -20,6 +14,8 @@ import type {
   DoubleBarrierOptions,
   Inspection,
   InspectOptions,
+  JobListOptions,
+  JobStatus,
   Latch,
   LatchOptions,
   Leader,
@@ -46,19 +42,10 @@ import { CellBarrier, CellLatch } from './barriers.ts'
 import { Cell } from './cell.ts'
 import { enterTogether } from './double-barrier.ts'
 import type { Grant } from './grant.ts'
+import { listJobs } from './job-list.ts'
+import { filterOf, hasPrefix, readResources } from './listing.ts'
 import { HeldLeader, HeldLock } from './locks.ts'
-import {
-  bytesOf,
-  checkCount,
-  checkMs,
-  groupOf,
-  groupResource,
-  kindOf,
-  nameBytes,
-  namespaceBytes,
-  partyOf,
-  resourceFor,
-} from './names.ts'
+import { bytesOf, checkCount, checkMs, groupOf, groupResource, kindOf, partyOf, resourceFor, text } from './names.ts'
 import { Observation } from './observe.ts'
 import { ScheduledJob } from './once.ts'
 import {
@@ -66,6 +53,7 @@ import {
   assignRules,
   enterRules,
   inspectRules,
+  jobListRules,
   latchRules,
   leaderRules,
   nameRules,
@@ -78,9 +66,6 @@ import { checkAcquire, checkFunction, checkSignal, waitTimeoutError } from './op
 import type { SyncPorts } from './ports.ts'
 import { refuseReentrant, runUnder } from './reentrancy.ts'
 import { scheduleOf } from './schedule.ts'
-
-/** How many resources of a list are requested at once. */
-const pageSize = 500
 
 /** Makes the interface. {@link EngineSync.close} ends its background work. */
 export function createSync(ports: SyncPorts): EngineSync {
@@ -98,7 +83,7 @@ export class EngineSync implements Sync {
     this.acquirer = new Acquirer(ports)
   }
 
-  /** The first step of an orderly close: takes all waiters out of their queues, while the engine still works. */
+  /** The first step of an orderly close: hands jobs over and takes all waiters out of their queues, while the engine still works. */
   withdraw(): Promise<void> {
     return this.acquirer.withdraw()
   }
@@ -197,6 +182,26 @@ export class EngineSync implements Sync {
     return new ScheduledJob(this.acquirer, { resource, options, schedule, job })
   }
 
+  async jobs(given: JobListOptions = {}): Promise<readonly JobStatus[]> {
+    return listJobs(this.ports, readSyncOptions(given, jobListRules, 'jobs'))
+  }
+
+  async removeJob(name: BytesLike, given: NameOptions = {}): Promise<boolean> {
+    const { namespace, ...options } = readSyncOptions(given, nameRules, 'removeJob')
+    const resource = resourceFor('once', name, namespace)
+    const grant = await this.acquirer.acquire({ resource, mode: 'exclusive', capacity: 1 }, { ...options, wait: 0 })
+    if (grant === undefined) {
+      throw new NitroError('Conflict', `the job ${text(resource.name)} still has instances; stop them first`)
+    }
+    try {
+      const cell = new Cell(this.ports, resource)
+      const stored = await cell.read(options)
+      return stored !== undefined && (await cell.set(stored, undefined, { ...options, token: grant.token })).done
+    } finally {
+      await grant[Symbol.asyncDispose]()
+    }
+  }
+
   assign(given: AssignOptions, work: (item: OwnedItem) => unknown): Assignment {
     const options = readSyncOptions(given, assignRules, 'assign')
     checkFunction(work, 'the work')
@@ -216,32 +221,17 @@ export class EngineSync implements Sync {
 
   async list(given: SyncListOptions = {}): Promise<readonly SyncListed[]> {
     const options = readSyncOptions(given, syncListRules, 'list')
-    const request = {
-      kind: options.kind === undefined ? undefined : syncKinds[checkKind(options.kind)],
-      namespace: options.namespace === undefined ? undefined : namespaceBytes(options.namespace),
-      prefix:
-        options.prefix === undefined || options.prefix.length === 0
-          ? undefined
-          : nameBytes(options.prefix, 'the prefix'),
-      limit: pageSize,
-    }
-    const listed: SyncListed[] = []
-    const { prefix } = request
-    for (let after: SyncResource | undefined; ;) {
-      const args = encodeSyncListArgs({ ...request, after })
-      const { resources, more } = decodeSyncListResult(await this.ports.engine.query('sync', 'list', args, options))
-      for (const { kind: code, namespace, name, holding, waiting, holder } of resources) {
-        const kind = kindOf(code)
-        if (kind === undefined) continue
-        const { group, item } = kind === 'assign' ? groupOf(name) : { group: new Uint8Array(name), item: undefined }
-        // The item follows the group's name in the resource's name, but the prefix must match the group's name alone.
-        if (prefix !== undefined && !startsWith(group, prefix)) continue
-        const bytes = { namespace: new Uint8Array(namespace), name: group, item }
-        listed.push({ kind, ...bytes, holding, waiting, holder: holder && partyOf(holder) })
-      }
-      after = resources.at(-1)
-      if (!more || after === undefined) return listed
-    }
+    const code = options.kind === undefined ? undefined : syncKinds[checkKind(options.kind)]
+    const filter = filterOf(options)
+    const { resources } = await readResources(this.ports.engine, { ...filter, kind: code }, options)
+    return resources.flatMap(({ kind: found, namespace, name, holding, waiting, holder }) => {
+      const kind = kindOf(found)
+      const { group, item } = kind === 'assign' ? groupOf(name) : { group: new Uint8Array(name), item: undefined }
+      // The item follows the group's name in the resource's name, but the prefix must match the group's name alone.
+      if (kind === undefined || !hasPrefix(group, filter)) return []
+      const bytes = { namespace: new Uint8Array(namespace), name: group, item }
+      return [{ kind, ...bytes, holding, waiting, holder: holder && partyOf(holder) }]
+    })
   }
 
   private async hold(
@@ -287,10 +277,6 @@ function inspected(name: BytesLike, { kind = 'lock', item, namespace }: InspectO
   if (checkKind(kind) === 'assign') return groupResource(name, item ?? '', namespace)
   if (item === undefined) return resourceFor(kind, name, namespace)
   throw new NitroError('InvalidArgument', `item is given, and only groups have items, not ${kind}`)
-}
-
-function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  return equalBytes(bytes.subarray(0, prefix.length), prefix)
 }
 
 function checkItem(item: unknown): void {

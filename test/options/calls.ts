@@ -118,6 +118,8 @@ async function syncCalls(sync: nitro.Sync, name: string): Promise<Calls> {
       enter: ['l'],
       latch: ['l'],
       inspect: ['l'],
+      jobs: [],
+      removeJob: ['l'],
       list: [],
     }),
     'Sync.once': (options) => sync.once(options, nothing),

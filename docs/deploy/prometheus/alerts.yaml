@@ -207,6 +207,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A backup has failed on {{ $labels.instance }}.'
+      - alert: NitroStateJobFails
+        expr: max by (cluster) (nitrostate_sync_jobs_failing{job="nitrostate-node"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A scheduled job of the cluster {{ $labels.cluster }} fails.'
+      - alert: NitroStateJobOverdue
+        expr: max by (cluster) (nitrostate_sync_jobs_overdue{job="nitrostate-node"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A scheduled job of the cluster {{ $labels.cluster }} is overdue.'
   - name: nitrostate-services
     rules:
       - alert: NitroStateServicesNotReady

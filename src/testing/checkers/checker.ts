@@ -78,6 +78,8 @@ export const properties = [
   'guarded writes',
   'held is true',
   'signal in time',
+  'due times run once',
+  'jobs are handed over',
   'one leader',
   'elections in order',
   'not executed is never seen',

@@ -32,7 +32,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
 ])
 
 /**
- * The rows that runs of a protocol can reach. Only Raft runs have service calls and runners,
+ * The rows that runs of a protocol can reach. Only Raft runs have service calls, runners and jobs,
  * which work alike on both protocols. Runs with verifying clients have rows of their own.
  */
 export function rowsOf(consensus: 'raft' | 'bft' | 'receipts'): readonly CoverageRow[] {
@@ -40,5 +40,5 @@ export function rowsOf(consensus: 'raft' | 'bft' | 'receipts'): readonly Coverag
   const rows = coverageRows.filter((row) => !receiptRows.some((one) => one === row))
   if (consensus === 'raft')
     return rows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
-  return rows.filter((row) => !ofRaft.has(row) && !/^(service|runner): /.test(row))
+  return rows.filter((row) => !ofRaft.has(row) && !/^(service|runner|job): /.test(row))
 }

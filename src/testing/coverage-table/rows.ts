@@ -8,6 +8,7 @@
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { accessRows } from './access-rows.ts'
+import { jobRows } from './job-rows.ts'
 import { moduleRows } from './module-rows.ts'
 import { receiptRows } from './receipt-rows.ts'
 
@@ -334,6 +335,7 @@ export const coverageRows = [
   ...drawRows,
   ...byzantineDrawRows,
   ...moduleRows,
+  ...jobRows,
   ...accessRows,
   ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),

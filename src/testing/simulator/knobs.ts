@@ -46,6 +46,8 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly liars: Readonly<Record<string, BehaviourName>>
   /** The length of the fault phase. */
   readonly faultsMs: number
+  /** Through how many deploys a scheduled job is taken after the run; 0 for runs without jobs. */
+  readonly jobDeploys: number
   /** Whether the cluster has formed before the first fault. */
   readonly formFirst: boolean
   /** In some runs, the durability point at which a node loses power before the cluster has formed. */
@@ -231,6 +233,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
     ...pickDocuments(random.split('documents')),
     ...pickRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
+    jobDeploys: 0,
     ...knobsOfModules(random.split('modules')),
     access: false,
     accessEveryMs: random.split('access').between(10_000, 16_000),

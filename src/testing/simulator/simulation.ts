@@ -54,6 +54,7 @@ import { DocumentWorkload } from './workloads/documents/workload.ts'
 import { RunnerWorkload } from './workloads/runners/workload.ts'
 import { ServiceWorkload } from './workloads/services/workload.ts'
 import { StreamWorkload } from './workloads/streams/workload.ts'
+import { checkJobs } from './workloads/sync/jobs.ts'
 import { SyncWorkload } from './workloads/sync/workload.ts'
 import { StoreWorkload } from './workloads/store/workload.ts'
 
@@ -114,6 +115,9 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const drawn = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed) }
   const knobs = { ...drawn, ...given }
+  // Jobs work alike on both protocols, and a run that was shortened should stay short.
+  if (seed % 3 === 0 && knobs.consensus === 'raft' && given.faultsMs === undefined)
+    knobs.jobDeploys = given.jobDeploys ?? 6
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given)
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // Knobs that simplify a run must not give it passwords.
@@ -256,6 +260,7 @@ class Run {
       world.checkers.finished({ history, finals })
       if (this.endsWithRepair) await checkScrubbing(world)
       if (!this.safetyOnly && this.operator.saved !== undefined) await this.restore()
+      if (this.knobs.jobDeploys > 0) await checkJobs(`${this.seed}/jobs`, this.knobs.jobDeploys, world)
     } catch (error) {
       world.violations.add('run', `the run broke at ${world.time.nowMs} ms: ${textOf(error)}`)
     } finally {

@@ -53,7 +53,7 @@ export async function limited(report: Report, fixture: Fixture): Promise<void> {
       visit(
         tab,
         {
-          '#/data': /Keys\s+Documents\s+Locks\s+All keys[^]*the price of shop/,
+          '#/data': /Keys\s+Documents\s+Locks\s+Jobs\s+All keys[^]*the price of shop/,
           '#/data?prefix=': /shop\/\s+1 key\s+1 key in all/,
           '#/data?key=shop/price': 'nitrostate get shop/price',
           '#/data/documents?key=shop/plan': /Revision\s+shop\/plan[^]*nitrostate doc get/,

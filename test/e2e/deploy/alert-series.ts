@@ -93,6 +93,8 @@ export const healthy: HourOfMetrics = {
   [n1('backup_overdue')]: dips(0, 1, 2),
   [n1('backup_scheduled')]: dips(1, 0, 4),
   [n1('backup_failures_total')]: '2x60',
+  [n1('sync_jobs_failing')]: dips(0, 1, 2),
+  [n1('sync_jobs_overdue')]: dips(0, 1, 2),
   // Nodes show the metrics of runners, too.
   [n1('runner_is_planner')]: '0x60',
   [m1('runner_instances')]: dips(3, 4, 4),
@@ -146,6 +148,8 @@ export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
   BackupsStopped: { [n1('backup_scheduled')]: stepChange(1, 0) },
   BackupOverdue: { [n1('backup_overdue')]: stepChange(0, 1) },
   BackupsFail: { [n1('backup_failures_total')]: stepChange(2, 3) },
+  JobFails: { [n1('sync_jobs_failing')]: stepChange(0, 1) },
+  JobOverdue: { [n1('sync_jobs_overdue')]: stepChange(0, 1) },
   ServicesNotReady: { [m1('runner_instances_ready')]: stepChange(3, 2) },
   ServicesCrash: { [m1('runner_crashes_total')]: stepChange(9, 13) },
   ServicesFailed: { [m1('runner_services_failed')]: stepChange(0, 1) },

@@ -14,6 +14,7 @@ import { frameChecks } from './frame-checks.ts'
 import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
+import { jobs } from './jobs.ts'
 import { keyChecks } from './key-checks.ts'
 import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
@@ -65,6 +66,7 @@ export const mutants: readonly Mutant[] = [
   ...documentParts,
   ...cosigned,
   ...runners,
+  ...jobs,
   ...draws,
   ...bftDraws,
   ...modules,

@@ -375,6 +375,8 @@ export const climates = {
   ...drawClimates,
   ...grayClimates,
   ...moduleClimates,
+  /** Little but a scheduled job and its deploys. */
+  jobs: { ...steady, faultsMs: 500, operations: 1, clients: 1, stateClients: 0, jobDeploys: 6 },
   ...accessClimates,
   /** Responses to clients are late or lost, but sessions rarely expire. */
   callers,

@@ -34,7 +34,7 @@ export function holderText(kind: number, { label, value, lease }: SyncHolding): 
 }
 
 /** Returns the list requests that cover this prefix. Any of its slashes may be the end of the namespace. */
-function requestsOf(prefix: string): readonly SyncListRequest[] {
+export function requestsOf(prefix: string): readonly Pick<SyncListRequest, 'namespace' | 'prefix'>[] {
   if (prefix === '') return [{}]
   const ends = [-1, ...[...prefix.matchAll(/(?!^)\//g)].map(({ index }) => index)]
   return ends.map((end) => ({

@@ -1,0 +1,182 @@
+/**
+ * Accounts for every due time of one scheduled job: it ran once, or a reason from the manual applies. The job's records
+ * only tell which instance passed over a time. Whether it was right to do so follows from what really happened.
+ * All times are true wall times.
+ */
+import type { Entry } from '../../../../consensus/index.ts'
+import type { Machine } from '../../../../execution/index.ts'
+import { decodeJobRecord } from '../../../sync/index.ts'
+import type { Coverage } from '../../coverage-table/coverage.ts'
+import type { Picture } from '../checker.ts'
+import type { Violations } from '../violations.ts'
+import type { Acquisition, SyncListener } from './log.ts'
+
+/** `toMs` is Infinity until it has ended. */
+export interface Span {
+  readonly fromMs: number
+  toMs: number
+}
+
+/** One call of `sync.once`, until its process has ended. No two versions of the job have the same interval. */
+export interface JobInstance extends Span {
+  readonly everyMs: number
+  closedMs?: number
+}
+
+interface Run extends Span {
+  readonly by: JobInstance
+  readonly scheduledMs: number
+}
+
+/** An instance's time in the queue of the job's lock, and as its holder. */
+interface Place extends Span {
+  readonly by: JobInstance
+  grantedMs: number
+}
+
+interface Write {
+  readonly atMs: number
+  readonly place: Place
+  readonly passedMs: number
+  readonly beginsMs: number | undefined
+}
+
+/** The product rounds times to milliseconds. */
+const roundingMs = 2
+const handOverMs = 100
+
+const overlaps = (span: Span, fromMs: number, toMs = fromMs): boolean => span.fromMs <= toMs && span.toMs >= fromMs
+
+export class DueTimes implements Picture, SyncListener {
+  /** By label. */
+  readonly instances: Map<string, JobInstance> = new Map()
+  readonly runs: Run[] = []
+  readonly faults: Span[] = []
+  private readonly places = new Map<Acquisition, Place>()
+  private readonly writes: Write[] = []
+  private readonly nowMs: () => number
+  private revision = 0
+
+  constructor(nowMs: () => number) {
+    this.nowMs = nowMs
+  }
+
+  queued(one: Acquisition): void {
+    const by = this.instances.get(one.label)
+    if (by !== undefined) this.places.set(one, { by, fromMs: this.nowMs(), grantedMs: Infinity, toMs: Infinity })
+  }
+
+  granted(one: Acquisition): void {
+    const place = this.places.get(one)
+    if (place !== undefined) place.grantedMs = this.nowMs()
+  }
+
+  over(one: Acquisition): void {
+    const place = this.places.get(one)
+    if (place !== undefined) place.toMs = this.nowMs()
+  }
+
+  applied(_node: string, _entry: Entry, machine: Machine): void {
+    if (machine.revision <= this.revision) return
+    machine.visitEvents(this.revision + 1, (view) => {
+      if (!view.key.startsWith('\0c')) return true
+      const { doneMs, missedMs, lastRun } = decodeJobRecord(view.value())
+      const [, place] = [...this.places].findLast(([{ token }]) => token !== 0 && token < view.revision) ?? []
+      const beginsMs = lastRun?.outcome === 'running' ? lastRun.scheduledMs : undefined
+      if (place !== undefined)
+        this.writes.push({ atMs: this.nowMs(), place, passedMs: Math.max(doneMs, missedMs), beginsMs })
+      return true
+    })
+    this.revision = machine.revision
+  }
+
+  /** Judges all runs and closes, and the times that fell due up to `untilMs`. */
+  check(untilMs: number, missed: 'skip' | 'run', violations: Violations, coverage: Coverage): void {
+    for (const run of this.runs) {
+      const wrong = this.faultOf(run, missed)
+      if (wrong !== undefined) violations.add('due times run once', `the time ${run.scheduledMs} ran ${wrong}`)
+      const isTakenOver = this.placesOf(run.by).some(
+        ({ grantedMs }) => grantedMs > run.scheduledMs && grantedMs < run.fromMs,
+      )
+      coverage.hit(isTakenOver ? 'job: ran after a takeover' : 'job: ran')
+    }
+    const judged = new Set(this.runs.map(({ scheduledMs }) => scheduledMs))
+    for (const [label, instance] of this.instances) {
+      const { fromMs, toMs, everyMs, closedMs = toMs } = instance
+      const lastMs = Math.min(closedMs, untilMs)
+      for (let dueMs = Math.ceil((fromMs + roundingMs) / everyMs) * everyMs; dueMs <= lastMs; dueMs += everyMs) {
+        if (judged.has(dueMs) || this.isExcused(dueMs, everyMs, coverage)) continue
+        judged.add(dueMs)
+        violations.add('due times run once', `the time ${dueMs} never ran, although ${label} was up`)
+      }
+      const tookMs = this.handOverOf(instance)
+      if (tookMs === undefined) continue
+      coverage.hit('job: handed over at a close')
+      if (tookMs > handOverMs)
+        violations.add('jobs are handed over', `${label} kept an idle job for ${Math.round(tookMs)} ms after its close`)
+    }
+  }
+
+  private faultOf(run: Run, missed: 'skip' | 'run'): string | undefined {
+    const { scheduledMs, fromMs, by } = run
+    if (this.runs.find((one) => one.scheduledMs === scheduledMs) !== run) return 'twice'
+    if (scheduledMs % by.everyMs !== 0 || fromMs < scheduledMs - roundingMs) return 'before it was due'
+    const started = [...this.instances.values()].filter(
+      (one) => one.everyMs === by.everyMs && one.fromMs < scheduledMs + roundingMs,
+    )
+    if (started.length === 0) return 'although its schedule came later'
+    const wasUp = started.some((one) =>
+      [one, ...this.placesOf(one)].some(({ toMs }) => toMs > scheduledMs - roundingMs),
+    )
+    return wasUp || missed === 'run' ? undefined : 'although no instance was up'
+  }
+
+  private isExcused(dueMs: number, everyMs: number, coverage: Coverage): boolean {
+    const write = this.writes.find(({ passedMs }) => passedMs >= dueMs)
+    if (write === undefined) return false
+    const { by } = write.place
+    if (by.everyMs !== everyMs) {
+      coverage.hit('job: runner had another schedule')
+      return true
+    }
+    const isLong = ({ fromMs, toMs }: Run): boolean => toMs !== Infinity && toMs - fromMs > everyMs - roundingMs
+    if (
+      this.runs.some((run) => run.by === by && isLong(run) && run.scheduledMs < dueMs && dueMs < run.toMs + roundingMs)
+    ) {
+      coverage.hit('job: due during a long run')
+      return true
+    }
+    // Its runner died or lost the job between recording the run and beginning it.
+    if (write.beginsMs === dueMs) return this.hadFault(write.atMs)
+    return !this.couldKnow(write, dueMs)
+  }
+
+  /** Whether the writer was up at the due time, or met a waiter that was, at its arrival or at its takeover. */
+  private couldKnow({ place, atMs }: Write, dueMs: number): boolean {
+    const { by } = place
+    const arrivedMs = (one: JobInstance): number => this.placesOf(one)[0]?.fromMs ?? Infinity
+    const wasUp = (one: JobInstance): boolean => one.everyMs === by.everyMs && one.fromMs < dueMs - roundingMs
+    const met = (fromMs: number, toMs: number): boolean =>
+      [...this.places.values()].some(
+        (one) => wasUp(one.by) && one.fromMs < fromMs && Math.min(one.grantedMs, one.toMs) > toMs,
+      )
+    return wasUp(by) || met(by.fromMs, arrivedMs(by)) || met(place.grantedMs, atMs)
+  }
+
+  /** How long an instance kept the job after its close; undefined unless it was the idle runner, without faults. */
+  private handOverOf(instance: JobInstance): number | undefined {
+    const { closedMs } = instance
+    if (closedMs === undefined || this.hadFault(closedMs)) return undefined
+    if (this.runs.some((run) => run.by === instance && run.toMs > closedMs)) return undefined
+    const held = this.placesOf(instance).find(({ grantedMs, toMs }) => grantedMs < closedMs && toMs > closedMs)
+    return held && held.toMs - closedMs
+  }
+
+  private hadFault(atMs: number): boolean {
+    return this.faults.some((fault) => overlaps(fault, atMs, atMs + handOverMs))
+  }
+
+  private placesOf(instance: JobInstance): Place[] {
+    return [...this.places.values()].filter(({ by }) => by === instance)
+  }
+}
