@@ -69,6 +69,7 @@ export const slow = [
   'test/storage/{adapters,backup,crash,document-folder,log,scrub,state}.test.ts',
   'test/storage/etcd/snapshot.test.ts',
   'test/store/collections/{collection,mirror}.test.ts',
+  'test/sync/job-deploys.test.ts',
   'test/sync/{clocks,closing,faults,jobs,reentrancy}.test.ts',
   'test/tracing/services.test.ts',
   'test/wasm/refusals.test.ts',
@@ -77,6 +78,7 @@ export const slow = [
 
 /** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
 export const long = [
+  'test/sync/calendar.test.ts',
   'test/sim/{cluster,activation,byzantine,gray}.test.ts',
   'test/sim/mesh/*.test.ts',
   'test/sim/receipts/runs.test.ts',
