@@ -6,7 +6,18 @@ import { cronOf } from '../../src/sync/cron.ts'
 const stepMs = 900_000
 const [fromMs, toMs] = [Date.UTC(2028, 0, 1), Date.UTC(2029, 0, 1)]
 // Clocks change at midnight, up to midnight, by half an hour, by two hours, at 02:45, for Ramadan, and never.
-const zones = ['Europe/Berlin', 'America/New_York', 'America/Santiago', 'America/Havana', 'America/Nuuk', 'Australia/Lord_Howe', 'Antarctica/Troll', 'Pacific/Chatham', 'Africa/Casablanca', 'Asia/Kathmandu']
+const zones = [
+  'Europe/Berlin',
+  'America/New_York',
+  'America/Santiago',
+  'America/Havana',
+  'America/Nuuk',
+  'Australia/Lord_Howe',
+  'Antarctica/Troll',
+  'Pacific/Chatham',
+  'Africa/Casablanca',
+  'Asia/Kathmandu',
+]
 
 function yearIn(timeZone) {
   const format = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' })

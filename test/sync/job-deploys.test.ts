@@ -11,7 +11,16 @@ beforeEach(async () => {
   gauges = {}
   warn = vi.fn()
   const metrics = { ...silentMetrics, set: (name, value) => (gauges[name] = value) }
-  node = await world.open('solo', { metrics, logger: { ...silentLogger, warn, child() { return this } } })
+  node = await world.open('solo', {
+    metrics,
+    logger: {
+      ...silentLogger,
+      warn,
+      child() {
+        return this
+      },
+    },
+  })
   await node.ready()
 })
 afterEach(async () => {
@@ -34,7 +43,6 @@ test.each(['client', 'leader', 'follower'])('a %s that closes hands an idle job 
   const fromMs = world.time.monotonicMs()
   const closed = closing.close()
   while (!second.isRunner) await world.pass(1)
-  console.log('HANDOVER', kind, world.time.monotonicMs() - fromMs)
   expect(world.time.monotonicMs() - fromMs).toBeLessThan(100)
   await closed
   await Promise.all(nodes.map((one) => one.close({ transfer: false })))
@@ -46,7 +54,9 @@ test('a run that outlasts a close keeps the lock until it expires, and is then s
   await client.close()
   expect(await node.sync.jobs()).toMatchObject([{ runner: { mode: 'exclusive' }, lastRun: { outcome: 'running' } }])
   await world.pass(5_000)
-  expect(await node.sync.jobs()).toMatchObject([{ runner: undefined, failures: 1, lastRun: { outcome: 'interrupted' } }])
+  expect(await node.sync.jobs()).toMatchObject([
+    { runner: undefined, failures: 1, lastRun: { outcome: 'interrupted' } },
+  ])
 })
 
 test.each(['Timeout', 'NotHeld'])('a run is made although the answer to its record is %s', async (code) => {
@@ -73,7 +83,9 @@ test.each([
   ['run', [0, 1_000, 3_000]],
 ])('with missed: %s, a successor keeps the rule for times during a long run', async (missed, expected) => {
   const runs = []
-  const jobs = [0, 1].map(() => node.sync.once({ ...report, missed }, ({ scheduledMs }) => runs.push(scheduledMs) === 1 && world.pass(2_500)))
+  const jobs = [0, 1].map(() =>
+    node.sync.once({ ...report, missed }, ({ scheduledMs }) => runs.push(scheduledMs) === 1 && world.pass(2_500)),
+  )
   await world.until(() => runs.length === 1)
   await jobs.find((job) => job.isRunner).stop()
   await world.pass(1_000)
@@ -93,16 +105,27 @@ test('the list has the schedule, the runner, the last run and the next time, and
   node.sync.once(report, nothing)
   await world.pass(200)
   const lastRun = { scheduledMs: runs[1], outcome: 'failed', error: 'no paper', label: 'web-1' }
-  expect(await node.sync.jobs()).toMatchObject([{ schedule: 'every 1000 ms', runner: { label: 'web-1' }, waiting: 1, lastRun, failures: 2, nextMs: runs[1] + 1_000, isOverdue: false }])
+  expect(await node.sync.jobs()).toMatchObject([
+    {
+      schedule: 'every 1000 ms',
+      runner: { label: 'web-1' },
+      waiting: 1,
+      lastRun,
+      failures: 2,
+      nextMs: runs[1] + 1_000,
+      isOverdue: false,
+    },
+  ])
   const { out } = await cli('locks --jobs')
-  console.log(out)
   expect(out).toMatch(/report +every 1000 ms +web-1 +\S+Z +failed +\S+Z.*no paper/)
   await world.pass(1_000)
   expect(await node.sync.jobs()).toMatchObject([{ failures: 0, lastRun: { outcome: 'succeeded', error: undefined } }])
 })
 
 test('retired jobs are found by namespace and prefix, and on every page', async () => {
-  const jobs = ['b', 'aa', 'ab', 'a'].map((name) => node.sync.once({ ...report, name, namespace: name === 'ab' ? 'shop' : '' }, nothing))
+  const jobs = ['b', 'aa', 'ab', 'a'].map((name) =>
+    node.sync.once({ ...report, name, namespace: name === 'ab' ? 'shop' : '' }, nothing),
+  )
   await node.sync.barrier('another kind').raise()
   await world.pass(300)
   await Promise.all(jobs.map((job) => job.stop()))
@@ -110,7 +133,8 @@ test('retired jobs are found by namespace and prefix, and on every page', async 
   expect(await names()).toEqual(['a', 'aa', 'b', 'ab'])
   expect(await names({ namespace: '', prefix: 'a' })).toEqual(['a', 'aa'])
   const paged = []
-  for await (const { resource } of storedJobs((args) => node.engine.query('kv', 'range', args), 3)) paged.push(text(resource.name))
+  for await (const { resource } of storedJobs((args) => node.engine.query('kv', 'range', args), 3))
+    paged.push(text(resource.name))
   expect(paged).toEqual(['a', 'b', 'aa', 'ab'])
 })
 

@@ -12,7 +12,7 @@ function runsOf({ found = stored, since, now, missed, every = 10 }) {
   const options = { name: 'x', every: every * 1_000, missed }
   const plan = new JobPlan(scheduleOf(options), options)
   const [runs, nowMs] = [[], now * 1_000]
-  for (let record = plan.takenOver(found, since * 1_000); plan.nextMs(record, nowMs) <= nowMs; ) {
+  for (let record = plan.takenOver(found, since * 1_000); plan.nextMs(record, nowMs) <= nowMs;) {
     const run = { scheduledMs: plan.nextMs(record, nowMs), startedMs: nowMs }
     runs.push(run.scheduledMs / 1_000)
     record = plan.ended(plan.begun(record, run), run, nowMs)
@@ -32,7 +32,11 @@ test.each([
   ['makes one run after a long outage', { since: 5, now: 95 }, [20]],
   ['makes one run for more than a hundred times', { every: 0.01, since: 10, now: 12 }, [10.01]],
   ['applies a changed schedule from its start on', { every: 7, since: 30, now: 36, missed: 'run' }, [35]],
-  ['runs what a busy runner has left', { found: { ...stored, lastRun: { endedMs: 36_000 } }, since: 35, now: 37 }, [20, 30]],
+  [
+    'runs what a busy runner has left',
+    { found: { ...stored, lastRun: { endedMs: 36_000 } }, since: 35, now: 37 },
+    [20, 30],
+  ],
   ['makes up for times after a run of 0.3.0', { found: released(10_000), since: 35, now: 36, missed: 'run' }, [20]],
   ['makes up for times after a start of 0.3.0', { found: released(12_345), since: 35, now: 36, missed: 'run' }, [20]],
   ['notices that 0.3.0 had another schedule', { found: released(12_000), since: 35, now: 36, missed: 'run' }, []],

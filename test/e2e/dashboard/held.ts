@@ -28,17 +28,20 @@ export async function held(report: Report, fixture: Fixture): Promise<void> {
   await (await next).unlock()
 
   if (fixture.isShort) return
-  await report.check('a job is shown with its schedule, runner, error and next time, also when it is retired', async () => {
-    const options = { name: 'invoices', cron: '* * * * * *', label: 'web-1', onError() {} }
-    await using job = sync.once(options, () => Promise.reject(new Error(`no paper ${hostileMarkup}`)))
-    await tab.go('#/data/jobs')
-    await tab.shows(/invoices\s+[* ]+\(UTC\)\s+web-1/)
-    await tab.shows(/failed\s+no paper/)
-    await job.stop()
-    await tab.shows(/nobody\s+\d+ s ago\s+failed\s+no paper[^]*\d\d:\d\d/)
-    await expectText(tab)
-    await tab.audit('jobs')
-  })
+  await report.check(
+    'a job is shown with its schedule, runner, error and next time, also when it is retired',
+    async () => {
+      const options = { name: 'invoices', cron: '* * * * * *', label: 'web-1', onError() {} }
+      await using job = sync.once(options, () => Promise.reject(new Error(`no paper ${hostileMarkup}`)))
+      await tab.go('#/data/jobs')
+      await tab.shows(/invoices\s+[* ]+\(UTC\)\s+web-1/)
+      await tab.shows(/failed\s+no paper/)
+      await job.stop()
+      await tab.shows(/nobody\s+\d+ s ago\s+failed\s+no paper[^]*\d\d:\d\d/)
+      await expectText(tab)
+      await tab.audit('jobs')
+    },
+  )
 
   await report.check('a lease is shown with its keys, and revoked', async () => {
     const { id } = await leases.grant({ ttl: 600_000 })

@@ -13,16 +13,23 @@ const namespace = 'shop'
 export async function scheduled(report: Report, _cluster, _directory, isShort: boolean): Promise<void> {
   if (isShort) return
   const [release] = process.env['NITROSTATE_RELEASES'] ? packedReleases('0.3.0') : []
-  report.section(`a scheduled job with release 0.3.0${release === undefined ? ': left out without NITROSTATE_RELEASES' : ''}`)
+  report.section(
+    `a scheduled job with release 0.3.0${release === undefined ? ': left out without NITROSTATE_RELEASES' : ''}`,
+  )
   if (release === undefined) return
   const released = await import(pathToFileURL(join(unpacked(release), 'dist/src/index.js')).href)
-  for (const [name, server] of [['0.3.0', released], ['this build', current]]) {
+  for (const [name, server] of [
+    ['0.3.0', released],
+    ['this build', current],
+  ]) {
     await using node = await server.openNode({ listen: '127.0.0.1:0' })
     await node.ready()
     const login = { endpoints: [node.address], ...(await addUser(node.auth)) }
     await using older = await released.connect(login)
     await using newer = await current.connect(login)
-    await report.check(`on a node of ${name}, it is upgraded and rolled back, and no time runs twice`, () => takeTurns([older, newer, older, newer], newer))
+    await report.check(`on a node of ${name}, it is upgraded and rolled back, and no time runs twice`, () =>
+      takeTurns([older, newer, older, newer], newer),
+    )
     await report.check(`on a node of ${name}, its record is listed and removed`, async () => {
       await using root = await current.connect({ ...login, user: 'root' })
       const found = [...(await root.sync.jobs()), ...(await newer.sync.jobs({ namespace, prefix: 'report' }))]
@@ -52,12 +59,16 @@ async function takeTurns(clients, observer): Promise<void> {
     // With `missed: 'run'`, an instance that misread the record would repeat a time.
     const options = { name: 'report', namespace, everyMs, missed: 'run', onError: (error) => errors.push(error) }
     const job = sync.once(options, ({ scheduledMs }) => runs.push({ turn, scheduledMs }))
-    if (previous !== undefined) await until('it waits', async () => (await observer.sync.jobs({ namespace }))[0]?.waiting === 1)
+    if (previous !== undefined)
+      await until('it waits', async () => (await observer.sync.jobs({ namespace }))[0]?.waiting === 1)
     await previous?.stop()
     await until('it has run three times', () => runs.filter((run) => run.turn === turn).length >= 3)
     previous = job
   }
   await previous.stop()
-  expect(runs.every((run, at) => at === 0 || run.scheduledMs > runs[at - 1].scheduledMs), JSON.stringify(runs))
+  expect(
+    runs.every((run, at) => at === 0 || run.scheduledMs > runs[at - 1].scheduledMs),
+    JSON.stringify(runs),
+  )
   expect(errors.length === 0, errors.join('; '))
 }
