@@ -167,7 +167,7 @@ export class DueTimes implements Picture, SyncListener {
   private handOverOf(instance: JobInstance): number | undefined {
     const { closedMs } = instance
     if (closedMs === undefined || this.hadFault(closedMs)) return undefined
-    if (this.runs.some((run) => run.by === instance && run.toMs > closedMs)) return undefined
+    if (this.runs.some((run) => run.by === instance && overlaps(run, closedMs, closedMs + handOverMs))) return undefined
     const held = this.placesOf(instance).find(({ grantedMs, toMs }) => grantedMs < closedMs && toMs > closedMs)
     return held && held.toMs - closedMs
   }
