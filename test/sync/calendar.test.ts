@@ -48,7 +48,7 @@ function modelTimes(cron, [start, ...year]) {
   const isDue = ({ localMs }) => {
     if (fields[0].startsWith('*') || fields[1].startsWith('*')) return matches(localMs)
     let hasMatched = false
-    while (reachedMs < localMs) if (matches((reachedMs += stepMs))) hasMatched = true
+    for (; reachedMs < localMs; reachedMs += stepMs) hasMatched ||= matches(reachedMs + stepMs)
     return hasMatched
   }
   return year.filter(isDue).map(({ atMs }) => atMs)
@@ -68,7 +68,7 @@ test.each(zones)('schedules follow cron(8) through a leap year in %s', (timeZone
   const year = yearIn(timeZone)
   const changes = year.filter((one, i) => i > 0 && one.localMs - year[i - 1].localMs !== stepMs)
   const nights = year.filter(({ atMs }) => changes.some((change) => Math.abs(change.atMs - atMs) < 12 * stepMs))
-  const agrees = (cron) => {
+  const agrees = (cron: string) => {
     const next = cronOf({ name: 'x', cron, timeZone })
     const times = modelTimes(cron, year)
     // A runner may take over at any moment, such as within the repeated hour.
@@ -78,7 +78,7 @@ test.each(zones)('schedules follow cron(8) through a leap year in %s', (timeZone
       else expect(next(afterMs), `after ${new Date(afterMs).toISOString()}`).toBe(expected)
     }
   }
-  const examples = [['30 2,14 * * *'], ['30 23 * * 6'], ['15 0-4/2 * * 0'], ['*/30 0-3,23 * * 0,6'], ['0 * * * 0']]
+  const examples: [string][] = [['30 2,14 * * *'], ['30 23 * * 6'], ['15 0-4/2 * * 0'], ['*/30 0-3,23 * * 0,6'], ['0 * * * 0']]
   fc.assert(fc.property(crons, agrees), { numRuns: 15, examples, seed: zones.indexOf(timeZone) })
 })
 

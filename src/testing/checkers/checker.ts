@@ -80,6 +80,8 @@ export const properties = [
   'signal in time',
   'due times run once',
   'jobs are handed over',
+  'wall clock ends no grant',
+  'items have one owner',
   'one leader',
   'elections in order',
   'not executed is never seen',

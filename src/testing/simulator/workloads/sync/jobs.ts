@@ -13,10 +13,10 @@ import type { Cluster } from '../../../cluster/cluster.ts'
 import { VirtualProcess } from '../../../runtime/process.ts'
 import type { Life } from '../../../runtime/process.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
-import { pause } from '../../../../waiting/index.ts'
 import { clientFaults } from '../../faults/clients.ts'
 
 const ttlMs = 2_000
+const traits = { followLeader: true, skew: { rate: 1, wallOffsetMs: 0, sleeps: true } }
 /** Within this time after a fault, there is a leader again, and clients have reconnected. */
 const recoveryMs = 6_000
 
@@ -68,7 +68,7 @@ class JobDeploys {
     world.startAll()
     await world.until(() => world.converged(), recoveryMs)
     for (let i = random.pick([1, 2, 3, 3]); i > 0; i--) {
-      const slot: Slot = { process: world.mortalClient(`j${i}`, [], { followLeader: true }), everyMs: this.everyMs }
+      const slot: Slot = { process: world.mortalClient(`j${i}`, [], traits), everyMs: this.everyMs }
       this.slots.push(slot)
       slot.process.onStart = () => void this.live(slot)
       void this.live(slot)
@@ -125,6 +125,8 @@ class JobDeploys {
       const down = random.chance(0.5) ? world.names : [world.leader() ?? random.pick(world.names)]
       for (const name of down) world.crash(name)
       after(random.between(50, 3_000), () => down.forEach((name) => world.start(name)))
+    } else if (random.chance(0.25)) {
+      slot.process.sleepFor(random.between(50, 3 * ttlMs))
     } else {
       const strike = random.chance(0.3) ? clientFaults['client kill'] : random.pick(Object.values(clientFaults))
       strike({ cluster: world, random, client: slot.process, after })
@@ -147,11 +149,12 @@ class JobDeploys {
     const { random, checker, missed, world } = this
     const { process, everyMs } = slot
     const { scheduler } = process.life
+    const pause = (ms: number): Promise<void> => new Promise((resolve) => void scheduler.after(ms, resolve))
     let client: Client | undefined
     while (client === undefined) {
       client = await process.connect().catch(async (error: unknown) => {
         if (!isNitroError(error)) throw error
-        await pause(scheduler, 50)
+        await pause(50)
         return undefined
       })
     }
@@ -168,7 +171,7 @@ class JobDeploys {
         const run = { by: instance, scheduledMs, fromMs: this.nowMs, toMs: Infinity }
         checker.runs.push(run)
         world.note(label, `runs the time ${scheduledMs}`)
-        await pause(scheduler, random.between(0, random.chance(0.08) ? 2.5 * everyMs : 30))
+        await pause(random.between(0, random.chance(0.08) ? 2.5 * everyMs : 30))
         run.toMs = this.nowMs
         if (random.chance(0.1)) throw failure
       },
