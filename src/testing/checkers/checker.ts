@@ -78,6 +78,8 @@ export const properties = [
   'guarded writes',
   'held is true',
   'signal in time',
+  'due times run once',
+  'jobs are handed over',
   'wall clock ends no grant',
   'items have one owner',
   'one leader',
