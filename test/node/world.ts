@@ -1,6 +1,6 @@
 /** Whole nodes on a memory network under virtual time. */
 import { systemWasm } from '../../base/index.ts'
-import type { Certificates, Clock, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
+import type { Certificates, Clock, Kv, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -26,6 +26,8 @@ export class World {
   readonly time = new VirtualTime()
   readonly network: MemoryNetwork
   readonly disks = new Map<string, MemoryFiles>()
+  /** The state database that each node has opened last. */
+  readonly databases = new Map<string, Kv>()
   /** The clocks of the nodes that do not go by `time`. */
   readonly clocks = new Map<string, Clock>()
   /** The nodes whose next state read returns a corrupted byte. */
@@ -79,6 +81,7 @@ export class World {
             value[value.length >> 1] = (value[value.length >> 1] as number) ^ 1
           return value
         }
+        this.databases.set(name, kv)
         return kv
       },
     }

@@ -1,0 +1,69 @@
+/** Counts what a member stores and what a process keeps in memory, without knowing what any of it is for. */
+import v8 from 'node:v8'
+import { latin1 } from '../../base/index.ts'
+import type { Kv } from '../../base/index.ts'
+import { MemoryNetwork } from '../../net/index.ts'
+import type { Node } from '../../src/node/index.ts'
+import { MemoryFiles } from '../../src/storage/index.ts'
+import { MemoryKv } from '../../src/storage/memory/kv.ts'
+import { VirtualTime } from '../net/schedulers.ts'
+
+export type Counts = Record<string, number>
+
+const add = (counts: Counts, name: string, count = 1) => void (counts[name] = (counts[name] ?? 0) + count)
+
+/** These stand for what is outside a process. */
+const surroundings = [MemoryNetwork, MemoryFiles, MemoryKv, VirtualTime]
+
+/** Each object that fields, maps, sets and arrays lead to, with the class and field that hold it. */
+function reachable(roots: readonly object[], leftOut: readonly string[] = []): Map<object, string> {
+  const found = new Map<object, string>(roots.map((root) => [root, '']))
+  const visit = (value: unknown, name: string) => {
+    if (typeof value === 'object' && value !== null && !found.has(value)) found.set(value, name)
+  }
+  for (const [object, name] of found) {
+    if (leftOut.includes(name) || ArrayBuffer.isView(object)) continue
+    if (surroundings.some((type) => object instanceof type)) continue
+    if (object instanceof Map || object instanceof Set || Array.isArray(object)) {
+      for (const pair of object.entries()) for (const item of pair) visit(item, `${name}[]`)
+      continue
+    }
+    const owner = [undefined, Object].includes(object.constructor as never) ? name : object.constructor.name
+    for (const [field, { value }] of Object.entries(Object.getOwnPropertyDescriptors(object)))
+      visit(value, `${owner}.${field}`)
+  }
+  return found
+}
+
+/** The sizes of all maps, sets and arrays, by `Class.field`. It does not look into the entries of `leftOut`. */
+export function tableSizes(roots: readonly object[], leftOut?: readonly string[]): Counts {
+  const counts: Counts = {}
+  for (const [object, name] of reachable(roots, leftOut)) {
+    if (object instanceof Map || object instanceof Set) add(counts, name, object.size)
+    else if (Array.isArray(object)) add(counts, name, object.length)
+  }
+  return counts
+}
+
+/** The objects that survive a garbage collection, including those that only closures and promises hold. */
+export function liveObjects(): number {
+  return v8.queryObjects(Object, { format: 'count' })
+}
+
+/** The records of a member's database by their first byte, the reserved keys by their tag, and what quotas count. */
+export async function storedCounts(node: Node, database: Kv): Promise<Counts> {
+  const counts: Counts = {}
+  for await (const page of database.pages()) for (const [key] of page) add(counts, `records ${latin1(key)[0]}`)
+  for await (const { key } of node.store.entries({ start: '\0\0', end: '\x01' }))
+    add(counts, `reserved keys ${latin1(key)[1]}`)
+  for (const [name, count] of Object.entries(await node.admin.usage()))
+    if (typeof count === 'number') add(counts, `usage ${name}`, count)
+  return counts
+}
+
+/** Describes each count that has risen by more than `slack`, unless it is within its bound. */
+export function risen(before: Counts, after: Counts, bounds: Counts, slack = 0): string[] {
+  return Object.entries(after)
+    .filter(([name, count]) => count > (bounds[name] ?? (before[name] ?? 0) + slack))
+    .map(([name, count]) => `${name}: from ${before[name] ?? 0} to ${count}`)
+}
