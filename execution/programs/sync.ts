@@ -20,6 +20,7 @@ import { syncEntryBytes } from '../format/sync-entry.ts'
 import { cellBounds, cellName, entryName, markName, resourceName } from '../format/sync-key.ts'
 import type { SyncResource } from '../format/sync-key.ts'
 import { prices } from '../fuel/prices.ts'
+import { rememberCancel } from '../sync/marks.ts'
 import type { QueueEntry } from '../sync/resource.ts'
 import { writeCell, writeHolding } from './sync-queries.ts'
 import type { TxnContext } from './txn.ts'
@@ -79,13 +80,7 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
     const outcome = sameAs(known, name, request.lease).token === 0 ? 'removed' : 'released'
     return cancelled(sync.end(known), outcome)
   }
-  const mark = markName(request.lease, acquireId)
-  // An acquire for an expired lease fails anyway, so a cancel has to be remembered only while the lease lives.
-  if (leases.find(request.lease) !== undefined && state.index.get(mark) === undefined) {
-    leases.checkAttach(request.lease, 1)
-    state.put(fromLatin1(mark), emptyBytes, state.revision + 1, 0, request.lease)
-    state.revision++
-  }
+  rememberCancel(context, request.lease, acquireId)
   return cancelled(state.revision, 'remembered')
 }
 

@@ -61,6 +61,7 @@ import { guardOf } from './containment/index.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
 import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
+import { OpenSyncs } from './open-syncs.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeRooms } from './rooms.ts'
@@ -228,7 +229,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly watches: WatchSession
   private readonly acting = new WeakMap<Principal, NodeFor<List>>()
   private readonly shared: SharedParts<List>
-  private readonly syncs = new Set<EngineSync>()
+  private readonly syncs = new OpenSyncs()
   private readonly nodeTrust: NodeTrust
   private readonly initialSettings: InitialSettings
   private readonly auditRecorder: AuditRecorder

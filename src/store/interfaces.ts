@@ -33,7 +33,7 @@ export interface InterfaceParts<List extends readonly Program[]> {
   readonly programs: List | undefined
   readonly ports: UpdatePorts & Omit<SyncPorts, 'engine' | 'session' | 'context'>
   /** Gets `sync` when it is made, because it must be closed before the engine. */
-  readonly syncs?: Set<EngineSync>
+  readonly syncs?: { add(sync: EngineSync, engine: Engine): void }
 }
 
 /** Makes each interface when it is first used, because most code that acts for a user needs only one. */
@@ -57,7 +57,7 @@ export function createInterfaces<List extends readonly Program[]>(parts: Interfa
     },
     get sync() {
       made.sync ??= createSync({ ...ports, engine, session, context: systemAsyncContext })
-      syncs?.add(made.sync)
+      syncs?.add(made.sync, engine)
       return made.sync
     },
     get programs() {

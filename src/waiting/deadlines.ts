@@ -3,6 +3,24 @@ import { NitroError, durationOf, timerMsMax, warnOnce } from '../../base/index.t
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { onAbort, unlessAborted } from './aborts.ts'
 
+type Waiter = (isDone: boolean) => void
+
+/** A callback cannot be taken off a promise. So each promise gets only one, however often a loop waits for it in vain. */
+const waiting = /* @__PURE__ */ new WeakMap<Promise<unknown>, Set<Waiter>>()
+
+function waitersOf(work: Promise<unknown>): Set<Waiter> {
+  const known = waiting.get(work)
+  if (known !== undefined) return known
+  const waiters = new Set<Waiter>()
+  const settle = (isDone: boolean) => (): void => {
+    waiting.delete(work)
+    for (const waiter of waiters) waiter(isDone)
+  }
+  waiting.set(work, waiters)
+  work.then(settle(true), settle(false))
+  return waiters
+}
+
 /** Resolves with true when `work` resolves; with false when it rejects, after `ms` milliseconds, or when the signal aborts. */
 export function atMost(
   scheduler: Scheduler,
@@ -14,12 +32,13 @@ export function atMost(
     const end = (isDone: boolean): void => {
       timer.cancel()
       detach()
+      waiters.delete(end)
       resolve(isDone)
     }
     const giveUp = (): void => end(false)
     const timer = scheduler.after(Math.min(ms, timerMsMax), giveUp)
     const detach = onAbort(signal, giveUp)
-    work.then(() => end(true), giveUp)
+    const waiters = waitersOf(work).add(end)
     if (signal?.aborted === true) giveUp()
   })
 }

@@ -22,6 +22,7 @@ function reachable(roots: readonly object[], leftOut: readonly string[] = []): M
     if (typeof value === 'object' && value !== null && !found.has(value)) found.set(value, name)
   }
   for (const [object, name] of found) {
+    if (ArrayBuffer.isView(object)) visit(object.buffer, name)
     if (leftOut.includes(name) || ArrayBuffer.isView(object)) continue
     if (surroundings.some((type) => object instanceof type)) continue
     if (object instanceof Map || object instanceof Set || Array.isArray(object)) {
@@ -45,9 +46,14 @@ export function tableSizes(roots: readonly object[], leftOut?: readonly string[]
   return counts
 }
 
-/** The objects that survive a garbage collection, including those that only closures and promises hold. */
-export function liveObjects(): number {
-  return v8.queryObjects(Object, { format: 'count' })
+export function collectGarbage(): void {
+  v8.queryObjects(WeakRef, { format: 'count' })
+}
+
+/** The objects that survive a garbage collection, even if only closures and promises hold them, less the entries of `leftOut`. */
+export function liveObjects(roots: readonly object[], leftOut: readonly string[]): number {
+  const entries = reachable(roots).size - reachable(roots, leftOut).size
+  return v8.queryObjects(Object, { format: 'count' }) - entries
 }
 
 /** The records of a member's database by their first byte, the reserved keys by their tag, and what quotas count. */

@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events'
 import { expect, onTestFinished, test } from 'vitest'
 import { SmallCluster, limits } from './cluster.ts'
 import type { Process } from './cluster.ts'
-import { liveObjects, risen, storedCounts, tableSizes } from './counts.ts'
+import { collectGarbage, liveObjects, risen, storedCounts, tableSizes } from './counts.ts'
 import { ttlMs, uses } from './uses.ts'
 import type { Use } from './uses.ts'
 
@@ -63,21 +63,27 @@ test.each(Object.entries(uses))('%s are never refused, and leave nothing behind'
     await cluster.stop()
   })
   const workload = new Workload(cluster, use, lasting)
-  const bounds = { 'records s': limits.sessions, ...use.bounds }
+  const bounds = { 'records s': limits.sessions, 'Comparison.own': 3 * 512, ...use.bounds }
   const inState = () => storedCounts(cluster.node, world.databases.get('a')!)
-  const inMemory = () => ({
-    objects: liveObjects(),
-    ...tableSizes([cluster.nodes, lasting], Object.keys(bounds)),
-    timers: world.time.pending,
-    listeners: getEventListeners(workload.signal, 'abort').length,
-  })
+  const inMemory = async () => {
+    const roots = [cluster.nodes, lasting]
+    collectGarbage()
+    // Finalizers run in a later turn.
+    await world.pass(1_000)
+    return {
+      objects: liveObjects(roots, Object.keys(bounds)),
+      ...tableSizes(roots, Object.keys(bounds)),
+      timers: world.time.pending,
+      listeners: getEventListeners(workload.signal, 'abort').length,
+    }
+  }
 
   await cluster.settle()
   const stored = await inState()
   // Much is allocated on first use, so memory is compared with what it is after some rounds.
   await workload.repeat(rounds / 3)
-  const memory = inMemory()
+  const memory = await inMemory()
   await workload.repeat(rounds)
 
-  console.log('@@', _, [...risen(memory, inMemory(), bounds, rounds / 2), ...risen(stored, await inState(), bounds)].join('; '))
+  console.log('@@', _, [...risen(memory, await inMemory(), bounds, rounds / 2), ...risen(stored, await inState(), bounds)].join('; '))
 })

@@ -1,6 +1,7 @@
 /** The ordinary uses of the public API. */
 import { expect } from 'vitest'
 import { put } from '../../src/store/index.ts'
+import { codeOf } from '../node/auth/users.ts'
 import type { Process, SmallCluster } from './cluster.ts'
 import type { Counts } from './counts.ts'
 
@@ -25,7 +26,11 @@ export interface Use {
 export const ttlMs = 1_000
 const ignore = () => undefined
 const first = <T>(items: AsyncIterable<T>) => items[Symbol.asyncIterator]().next()
-const timesOut = (wait: Promise<unknown>) => expect(wait).rejects.toMatchObject({ code: 'Timeout' })
+
+/** Not `expect().rejects`, which keeps each error until the test ends. */
+async function failsWith(code: string, request: Promise<unknown>) {
+  expect(await codeOf(request)).toContain(code)
+}
 
 const removeKeys = ({ client }: Process) => client.store.deleteRange({ prefix: 'name' })
 
@@ -67,6 +72,22 @@ export const uses: Record<string, Use> = {
       await store.putIfAbsent(name, '2', { ttlMs })
     },
   },
+  'keys whose time to live slides': {
+    async run({ client: { store }, name }) {
+      const day = { ttlMs: 86_400_000 }
+      await store.put(name, '1', day)
+      await store.update(name, () => '2', day)
+      await store.txn().then(put(name, '3', day)).commit()
+      await store.put(name, '4', { ttlMs })
+    },
+  },
+  counters: {
+    run: ({ client: { store }, name }) => Promise.all([1, 2, 3].map((by) => store.add(name, by, { ttlMs }))),
+  },
+  'keys that are deleted before they expire': {
+    run: ({ client: { store }, name }) => store.put(name, '1', { ttlMs: 60_000 }),
+    remove: removeKeys,
+  },
   'leases and sessions': {
     async run({ client, name, signal, atEnd }) {
       const { id } = await client.leases.grant({ ttlMs })
@@ -93,8 +114,8 @@ export const uses: Record<string, Use> = {
     async run({ client: { sync }, name, signal, atEnd }) {
       const lock = await sync.lock(name, { ttlMs })
       expect(await sync.tryLock(name, { ttlMs })).toBeUndefined()
-      await timesOut(sync.lock(name, { ttlMs, signal, waitMs: 1 }))
-      await timesOut(sync.lock(name, { ttlMs, signal, waitMs: 50 }))
+      await failsWith('Timeout', sync.lock(name, { ttlMs, signal, waitMs: 1 }))
+      await failsWith('Timeout', sync.lock(name, { ttlMs, signal, waitMs: 50 }))
       atEnd(() => lock.unlock())
     },
   },
@@ -103,7 +124,7 @@ export const uses: Record<string, Use> = {
       const lock = await sync.lock(name, { ttlMs })
       const request = new AbortController()
       cluster.world.time.endOfTurn(() => request.abort())
-      await expect(sync.tryLock(name, { ttlMs, signal: request.signal })).rejects.toThrow('aborted')
+      await failsWith('AbortError', sync.tryLock(name, { ttlMs, signal: request.signal }))
       atEnd(() => lock.unlock())
     },
   },
@@ -122,7 +143,7 @@ export const uses: Record<string, Use> = {
     async run({ client: { sync }, name, signal, atEnd }) {
       const barrier = sync.barrier(name)
       await barrier.raise()
-      await timesOut(barrier.pass({ signal, waitMs: 20 }))
+      await failsWith('Timeout', barrier.pass({ signal, waitMs: 20 }))
       const latch = sync.latch(name, { count: 1 })
       await Promise.all([latch.wait({ signal }), latch.countDown()])
       atEnd(() => Promise.all([barrier.pass({ signal }), barrier.lift()]))
@@ -197,7 +218,7 @@ export const uses: Record<string, Use> = {
         const stream = app.stream<string>(name, { partitions: 1 })
         const handle = ({ value }) => (value === 'good' ? resolve(value) : Promise.reject(new Error(value)))
         const consumer = stream.consume(name, handle, { from: 'latest', attempts: 2, order: 'key', ttlMs })
-        stream.append(['bad', 'good'], { key: name, signal }).catch(reject)
+        consumer.ready().then(() => stream.append(['bad', 'good'], { key: name, signal })).catch(reject)
         atEnd(() => consumer.close())
       }),
     remove: removeStreams,
@@ -209,7 +230,9 @@ export const uses: Record<string, Use> = {
       await table.put('expiring', { name }, { ttlMs })
       await first(table.find({ where: { name } }))
     },
-    remove: ({client}) => client.store.deleteRange({prefix:'\0ndefault/'}),
+    async remove({ app }) {
+      for (const table of await app.tables()) await app.removeTable(table)
+    },
   },
   logins: {
     prepare: enableAuth,
@@ -228,7 +251,7 @@ export const uses: Record<string, Use> = {
       await auth.roleAdd(name)
       await auth.roleGrantPermission(name, { access: 'read', key: name })
       await auth.userGrantRole(name, name)
-      await expect(node.auth.authenticate(name, 'mistyped')).rejects.toMatchObject({ code: 'AuthFailed' })
+      await failsWith('AuthFailed', node.auth.authenticate(name, 'mistyped'))
       const { token } = await node.auth.authenticate(name, 'secret')
       await node.as(await node.auth.principalOf(token)).store.get(name)
     },

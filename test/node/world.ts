@@ -54,10 +54,11 @@ export class World {
   private running = true
   private end: () => void = () => undefined
 
-  constructor() {
+  /** While nothing else happens, time advances in steps of `beatMs`. */
+  constructor(beatMs = 5) {
     this.network = new MemoryNetwork({ scheduler: this.time, clock: this.time, random: this.random })
     const beat = (): void => {
-      if (this.running) this.time.after(5, beat)
+      if (this.running) this.time.after(beatMs, beat)
     }
     beat()
     void this.time.until(new Promise<void>((resolve) => (this.end = resolve)))

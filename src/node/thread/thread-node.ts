@@ -7,11 +7,11 @@ import type { NitroError } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
 import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
-import type { EngineSync } from '../../sync/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
 import type { NodeFor } from '../auth/node-for.ts'
 import { nodeInterfaces } from '../interfaces.ts'
+import { OpenSyncs } from '../open-syncs.ts'
 import { closeRules } from '../node.ts'
 import type { Node } from '../node.ts'
 import type { NodeOptions, ThreadNodeOptions } from '../options.ts'
@@ -37,7 +37,7 @@ class Interfaces {
   private readonly watches: WatchSession
   private readonly engine: Engine
   private readonly sessions: Sessions
-  private readonly syncs = new Set<EngineSync>()
+  private readonly syncs = new OpenSyncs()
   private readonly acting = new WeakMap<Principal, NodeFor>()
   private readonly stopped: Promise<NitroError | undefined>
 

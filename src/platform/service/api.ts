@@ -269,6 +269,13 @@ export interface App extends AsyncDisposable {
    * option.
    */
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In>
+  /** Lists the names of the namespace's tables. Throws `InvalidArgument` unless records are kept in the cluster. */
+  tables(): Promise<readonly string[]>
+  /**
+   * Deletes a table with its records and indexes, and returns whether it existed. If it is interrupted, some records are
+   * left. Throws `InvalidArgument` unless records are kept in the cluster.
+   */
+  removeTable(table: string): Promise<boolean>
   /**
    * Returns the settings stored in the cluster under `name`, by default the app's name. Throws `InvalidArgument` for an
    * invalid name.

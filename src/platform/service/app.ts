@@ -79,7 +79,7 @@ class ServiceApp implements App {
   private readonly broker: Broker | undefined
   private readonly caller: Caller
   private readonly configs: Configs
-  private readonly tables: Tables
+  private readonly recordTables: Tables
   private readonly streams: Streams
   /** The resolved results of `getContext()` and `state()`, for synchronous callers. */
   private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
@@ -132,7 +132,7 @@ class ServiceApp implements App {
       source: (service) => this.source(service),
       dial: (to, options) => this.dial(to, options),
     })
-    this.tables = new Tables({
+    this.recordTables = new Tables({
       ...this.ports,
       logger,
       backend: async () => ({
@@ -244,7 +244,15 @@ class ServiceApp implements App {
   }
 
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In> {
-    return this.tables.records(table, options)
+    return this.recordTables.records(table, options)
+  }
+
+  tables(): Promise<readonly string[]> {
+    return this.recordTables.names()
+  }
+
+  removeTable(table: string): Promise<boolean> {
+    return this.recordTables.remove(table)
   }
 
   async config<T = unknown>(options: ConfigOptions<T> = {}): Promise<Config<T>> {
@@ -406,7 +414,7 @@ class ServiceApp implements App {
     await each(() => this.server?.drain())
     await consumed
     await this.streams.close()
-    await each(() => this.tables.close())
+    await each(() => this.recordTables.close())
     this.isStopped = true
     this.configs.close()
     this.broker?.close()

@@ -5,15 +5,16 @@
 
 /** Wakes every waiter each time the signal fires. */
 export class ChangeSignal {
-  private waiters: (() => void)[] = []
+  /** All waiters share it, so that one that gives up leaves nothing here. */
+  private pending: Promise<void> | undefined
+  private wake: (() => void) | undefined
 
   next(): Promise<void> {
-    return new Promise((resolve) => this.waiters.push(resolve))
+    return (this.pending ??= new Promise((resolve) => (this.wake = resolve)))
   }
 
   fire(): void {
-    const waiters = this.waiters
-    this.waiters = []
-    for (const resolve of waiters) resolve()
+    this.wake?.()
+    this.pending = this.wake = undefined
   }
 }

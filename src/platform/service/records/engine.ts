@@ -14,7 +14,38 @@ export const tablesPrefix = (namespace: string): string => `\0${keyTags.product}
 export const tablePrefix = (namespace: string, name: string): string => `${tablesPrefix(namespace)}${name}/`
 
 export function engineRecords(store: Store): RecordStore {
-  return { table: (namespace, name) => new EngineTable(store, namespace, name) }
+  return new EngineRecords(store)
+}
+
+export class EngineRecords implements RecordStore {
+  private readonly store: Store
+
+  constructor(store: Store) {
+    this.store = store
+  }
+
+  table(namespace: string, name: string): TableStore {
+    return new EngineTable(this.store, namespace, name)
+  }
+
+  /** Reads one key of each table. */
+  async names(namespace: string): Promise<readonly string[]> {
+    const prefix = tablesPrefix(namespace)
+    const end = fromLatin1(prefix + upperBoundByte)
+    const names: string[] = []
+    for (let start = prefix; ;) {
+      const [entry] = (await this.store.range({ start: fromLatin1(start), end, limit: 1, keysOnly: true })).entries
+      if (entry === undefined) return names.sort()
+      const [name = ''] = latin1(entry.key, prefix.length).split('/')
+      names.push(name)
+      start = `${prefix}${name}0`
+    }
+  }
+
+  /** Deletes all keys of a table in one step, and returns whether it had any. */
+  async remove(namespace: string, name: string): Promise<boolean> {
+    return (await this.store.deleteRange({ prefix: tablePrefix(namespace, name) }, { atomic: true })).deleted > 0
+  }
 }
 
 export class EngineTable implements TableStore {

@@ -8,10 +8,14 @@ import { check, invalidInput, isPromise } from '../../../api/codec.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
 import type { Schema } from '../definition/contract.ts'
 import { serviceName } from '../definition/names.ts'
+import { NameCache } from '../name-cache.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
+import { EngineRecords } from './engine.ts'
 import { liveRecord, matchesOf, storedOf } from './find.ts'
+import type { Match } from './find.ts'
 import { cursorOf, idOf, queryOf } from './query.ts'
+import type { Query } from './query.ts'
 import { withRetries } from './retries.ts'
 import type { RetryPorts } from './retries.ts'
 import { isExpired } from './row.ts'
@@ -46,7 +50,7 @@ export interface TablesPorts extends Omit<TablePorts, 'capacities'>, RetryPorts 
 
 export class Tables {
   private readonly ports: TablesPorts & TablePorts
-  private readonly tables = new Map<string, Table>()
+  private readonly tables = new NameCache<Table>((name) => this.newTable(name), (table) => table.isIdle)
 
   constructor(ports: TablesPorts) {
     this.ports = { ...ports, capacities: ports.capacities ?? defaultCapacities }
@@ -63,17 +67,34 @@ export class Tables {
     }
     if (!isFieldList(indexes))
       throw wrongOption('indexes', indexes, `a list of at most ${indexesMax} fields, such as ['email']`)
-    return new DeclaredTable(this.table(name), schema, [...indexes], this.ports.random)
+    return new DeclaredTable(() => this.tables.get(name), schema, [...indexes], this.ports.random)
   }
 
-  private table(name: string): Table {
+  async names(): Promise<readonly string[]> {
+    const { store, namespace } = await this.inCluster('tables()')
+    return store.names(namespace)
+  }
+
+  /** Deletes the records one by one, so that the table is consistent if this is interrupted. */
+  async remove(typed: string): Promise<boolean> {
+    const name = tableName(typed)
+    const { store, namespace } = await this.inCluster('removeTable()')
+    await this.tables.get(name).clear()
+    return store.remove(namespace, name)
+  }
+
+  private async inCluster(call: string): Promise<{ readonly store: EngineRecords; readonly namespace: string }> {
+    const { store, namespace } = await this.ports.backend()
+    if (store instanceof EngineRecords) return { store, namespace }
+    throw new NitroError('InvalidArgument', `${call} needs records in the cluster; use the tools of your database`)
+  }
+
+  private newTable(name: string): Table {
     const open = async (): Promise<TableStore> => {
       const { store, namespace } = await this.ports.backend()
       return withRetries(store.table(namespace, name), this.ports)
     }
-    const table = this.tables.get(name) ?? new Table(name, open, this.ports)
-    this.tables.set(name, table)
-    return table
+    return new Table(name, open, this.ports)
   }
 
   /** Waits for pending writes. */
@@ -97,16 +118,20 @@ function isFieldList(list: unknown): boolean {
 }
 
 class DeclaredTable<T, In> implements Records<T, In> {
-  private readonly table: Table
+  private readonly lookUp: () => Table
   private readonly schema: Schema<In, T> | undefined
   private readonly indexes: readonly string[]
   private readonly random: Random
 
-  constructor(table: Table, schema: Schema<In, T> | undefined, indexes: readonly string[], random: Random) {
-    this.table = table
+  constructor(lookUp: () => Table, schema: Schema<In, T> | undefined, indexes: readonly string[], random: Random) {
+    this.lookUp = lookUp
     this.schema = schema
     this.indexes = indexes
     this.random = random
+  }
+
+  private get table(): Table {
+    return this.lookUp()
   }
 
   async get(typed: string): Promise<Stored<T> | undefined> {
@@ -183,10 +208,22 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const query = queryOf(given, this.indexes)
     let left = query.limit
     if (left === 0) return
-    for await (const match of matchesOf(this.table, this.indexes, query)) {
+    for await (const match of this.matches(query)) {
       yield { ...storedOf<T>(match), cursor: cursorOf(match.position, query.order) }
       if (--left === 0) return
     }
+  }
+
+  /** A table that was removed and made anew may number its indexes differently. So the layout is read again, beside the first page. */
+  private async *matches(query: Query): AsyncGenerator<Match, void> {
+    const { table, indexes } = this
+    const matches = matchesOf(table, indexes, query)
+    if (query.conditions.length === 0 && query.order === undefined) return yield* matches
+    const [wasCurrent, first] = await Promise.all([table.checkLayout(), matches.next()])
+    if (!wasCurrent) return yield* this.matches(query)
+    if (first.done === true) return
+    yield first.value
+    yield* matches
   }
 
   private get nowMs(): number {

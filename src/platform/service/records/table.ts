@@ -18,6 +18,7 @@ export const indexesMax = 16
 const attemptsMax = 100
 /** The minimum interval between sweeps for expired records, which writes trigger. */
 const sweepMs = 1_000
+const allRecords: TableSpan = { start: '\0', end: upperBoundByte, reverse: false, limit: Infinity }
 
 /** Memory limits for reads. */
 export interface Capacities {
@@ -64,6 +65,10 @@ export class Table {
     this.name = name
     this.store = store
     this.ports = ports
+  }
+
+  get isIdle(): boolean {
+    return this.writing.size === 0 && this.sweeping === undefined
   }
 
   /**
@@ -168,9 +173,25 @@ export class Table {
   private async backfill(fields: readonly string[]): Promise<void> {
     const count = fields.length
     const decide: Decide = (stored) => (stored !== undefined && stored.indexed < count ? { ...stored } : stored)
-    const span = { start: '\0', end: upperBoundByte, reverse: false, limit: Infinity }
-    for await (const items of this.pages('rows', span)) await this.changeAll(items, fields, decide)
-    await this.changeLayout((layout) => (layout && layout.whole < count ? { ...layout, whole: count } : undefined))
+    for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, fields, decide)
+    // The table may have been removed and made anew meanwhile.
+    const isSame = (layout: Layout): boolean => fields.every((field, at) => layout.fields[at] === field)
+    await this.changeLayout((layout) => (layout && isSame(layout) && layout.whole < count ? { ...layout, whole: count } : undefined))
+  }
+
+  /** Forgets the known layout and returns false if it is outdated. */
+  async checkLayout(): Promise<boolean> {
+    const { known } = this
+    if (known === undefined || (await (await this.store()).read(layoutId))?.stamp === known.stamp) return true
+    if (this.known === known) this.known = undefined
+    return false
+  }
+
+  /** Deletes all records, after this app's pending writes. */
+  async clear(): Promise<void> {
+    await Promise.all(this.writing.values())
+    await this.sweeping
+    for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, [], () => undefined)
   }
 
   /** The pages of a span of rows or entries. */

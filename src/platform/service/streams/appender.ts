@@ -111,6 +111,11 @@ export class Appender {
     })
   }
 
+  /** Whether nothing is under way, not even for an append that has timed out. */
+  get isIdle(): boolean {
+    return this.open.size === 0 && this.commands === 0
+  }
+
   /** Resolves when no append is pending. Supports only one waiter. */
   drained(): Promise<void> {
     return this.open.size === 0 ? Promise.resolve() : new Promise((resolve) => (this.whenIdle = resolve))

@@ -7,6 +7,7 @@ import type { Random } from '../../../../base/index.ts'
 import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
+import { NameCache } from '../name-cache.ts'
 import type {
   AppendOptions,
   AppendedOptions,
@@ -98,7 +99,10 @@ interface SharedStream {
 
 export class Streams {
   private readonly options: StreamsOptions & StreamPorts
-  private readonly shared = new Map<string, SharedStream>()
+  private readonly shared = new NameCache<SharedStream>(
+    (name) => ({ appender: this.newAppender(name), prepared: new Map(), beginning: new Set() }),
+    ({ appender, beginning }) => appender.isIdle && beginning.size === 0,
+  )
   private readonly consumers = new Set<GroupConsumer>()
   private readonly turns: TurnBudget
   private readonly ending = new AbortController()
@@ -175,7 +179,7 @@ export class Streams {
     const checked = stream.schema && checkValues(stream.schema, values)
     checked?.catch(() => undefined)
     const { events, bytes, isDelayed } = encodeEvents(values, options, traceContext)
-    const shared = this.sharedOf(stream.name)
+    const shared = this.shared.get(stream.name)
     const prepared = this.prepare(shared, stream, settingsKey)
     const isFree = checked === undefined && shared.beginning.size === 0
     const after = isFree ? prepared : Promise.all([checked, prepared, ...shared.beginning])
@@ -204,7 +208,7 @@ export class Streams {
     }
     const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options, traceContext))
     // Send the settings now, ahead of the transaction, which would otherwise create the stream with defaults.
-    this.prepare(this.sharedOf(name), stream, settingsKey)?.catch((error: unknown) => {
+    this.prepare(this.shared.get(name), stream, settingsKey)?.catch((error: unknown) => {
       this.options.logger.error(
         { stream: name, reason: messageOf(error) },
         'the settings of a stream could not be applied',
@@ -243,7 +247,7 @@ export class Streams {
       alone: (attempt) => this.alone(attempt),
       lagged: () => this.measureLag(),
     })
-    const { beginning } = this.sharedOf(stream.name)
+    const { beginning } = this.shared.get(stream.name)
     this.consumers.add(consumer)
     beginning.add(consumer.tried)
     void consumer.tried.then(() => beginning.delete(consumer.tried))
@@ -281,15 +285,6 @@ export class Streams {
       'nitrostate_stream_lag_events',
       [...this.consumers].reduce((sum, { lag }) => sum + lag, 0),
     )
-  }
-
-  private sharedOf(name: string): SharedStream {
-    let shared = this.shared.get(name)
-    if (shared === undefined) {
-      shared = { appender: this.newAppender(name), prepared: new Map(), beginning: new Set() }
-      this.shared.set(name, shared)
-    }
-    return shared
   }
 
   private newAppender(name: string): Appender | KeyedAppender {

@@ -79,6 +79,11 @@ export class KeyedAppender {
     }
   }
 
+  /** Whether nothing is under way, not even for an append that has timed out. */
+  get isIdle(): boolean {
+    return this.count === 0 && this.latest.size === 0
+  }
+
   /** Resolves when no append is pending. Supports only one waiter. */
   drained(): Promise<void> {
     return this.count === 0 ? Promise.resolve() : new Promise((resolve) => (this.whenIdle = resolve))
