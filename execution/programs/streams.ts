@@ -30,6 +30,7 @@ import type { Stream } from '../streams/stream.ts'
 import type { EntryTimes, NewEvents, Streams } from '../streams/streams.ts'
 import { firstUnhandled } from '../streams/unhandled.ts'
 import type { Sync } from '../sync/sync.ts'
+import { liftConsumerBarriers } from './consumer-barriers.ts'
 import { jobsFlag, programsFlag } from '../format/flags.ts'
 import type { Activation } from './activation.ts'
 
@@ -207,6 +208,10 @@ export class StreamCommands {
     const stream = this.streams.find(checkStreamName(args.stream))
     const group = latin1(args.group)
     if (stream === undefined || (group !== '' && !stream.groups.has(group))) return encodeChanged(false)
+    const { state, meter } = this.context
+    // The order of the map depends on when the member has loaded its state.
+    const removed = group === '' ? [...stream.groups.keys()].sort() : [group]
+    if (state.hasExpiryFlag()) for (const name of removed) liftConsumerBarriers(state, meter, stream, name)
     if (group === '') this.streams.remove(stream)
     else this.streams.groups.remove(stream, existingGroup(stream, args.group))
     return encodeChanged(true)

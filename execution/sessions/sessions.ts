@@ -204,12 +204,16 @@ export class Sessions {
 
   /** Finds the session whose id is at offset `at`. A cache hit allocates no string. */
   private find(bytes: Uint8Array, at: number): ClientSession | undefined {
-    const slot = ((bytes[at] as number) | ((bytes[at + 1] as number) << 8)) & (this.recent.length - 1)
+    const slot = this.slotOf(bytes[at] as number, bytes[at + 1] as number)
     const recent = this.recent[slot]
     if (recent !== undefined && recent.isOpen && hasId(recent, bytes, at)) return recent
     const session = this.open.get(latin1(bytes, at, at + sessionIdBytes))
     if (session !== undefined) this.recent[slot] = session
     return session
+  }
+
+  private slotOf(firstByte: number, secondByte: number): number {
+    return (firstByte | (secondByte << 8)) & (this.recent.length - 1)
   }
 
   private refusal(session: ClientSession, seq: number): Uint8Array | undefined {
@@ -247,6 +251,7 @@ export class Sessions {
     this.unlink(session)
     this.open.delete(session.id)
     session.isOpen = false
+    this.recent[this.slotOf(session.id.charCodeAt(0), session.id.charCodeAt(1))] = undefined
     this.keptBytes -= keptBytesOf(session)
     subtractHash(this.sum, session.hash)
     this.removedIds.push(session.id)

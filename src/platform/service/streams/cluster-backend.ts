@@ -43,6 +43,7 @@ function grantOf(
     partition,
     token: owned.token,
     signal: owned.signal,
+    // The machine knows this name too, and lifts the barrier when the group is removed.
     barrier: sync.barrier(`${assignmentName(name, group, number)}${partition}`, { namespace }),
     transactions: { store, guard, moved: (move) => streams.moved(stream, group, [move], { number }) },
     throwIfLost: () => owned.throwIfLost(),
