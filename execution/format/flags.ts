@@ -134,7 +134,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: expiryFlag,
     summary:
-      'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages.',
+      'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
   },
 ]
 

@@ -164,6 +164,15 @@ export interface LatchOptions extends NameOptions {
   readonly count: number
 }
 
+/** Options of {@link Sync.barriers}. */
+export type BarrierListOptions = Omit<SyncListOptions, 'kind'>
+
+/** A barrier that is raised, or a latch that has been counted down and has `left` steps to go. */
+export type BarrierStatus = { readonly namespace: Uint8Array; readonly name: Uint8Array } & (
+  | { readonly kind: 'barrier' }
+  | { readonly kind: 'latch'; readonly count: number; readonly left: number }
+)
+
 /** Options of {@link Sync.once}. */
 export interface OnceOptions extends Omit<
   AcquireOptions,
@@ -383,6 +392,11 @@ export interface Sync {
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */
   latch(name: BytesLike, options: LatchOptions): Latch
+  /**
+   * Lists the barriers and latches that the cluster stores until `lift` or `reset`, by namespace and name. It needs the
+   * permission to read all keys.
+   */
+  barriers(options?: BarrierListOptions): Promise<readonly BarrierStatus[]>
   /** Runs `job` by a schedule: once in the whole cluster for each scheduled time. A run is repeated only after the clocks were far ahead. */
   once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob
   /**

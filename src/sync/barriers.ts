@@ -2,10 +2,12 @@
  * Implements the distributed barrier and countdown latch. Each keeps its state in a cell (a small replicated value),
  * which waiters watch.
  */
-import { ByteReader, ByteWriter } from '../../base/index.ts'
-import type { Barrier, Latch, ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
+import { ByteReader, ByteWriter, compareBytes, equalBytes } from '../../base/index.ts'
+import { syncKinds } from '../../execution/codec.ts'
+import type { Barrier, BarrierListOptions, BarrierStatus, Engine, Latch, ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
 import type { Cell } from './cell.ts'
 import { otherCount } from './cell.ts'
+import { filterOf, hasPrefix, storedCells } from './listing.ts'
 
 const raised = Uint8Array.of(1)
 
@@ -80,10 +82,9 @@ export class CellLatch implements Latch {
   /** Throws `CapacityMismatch`. */
   private leftOf(value: Uint8Array | undefined): number {
     if (value === undefined) return this.count
-    const reader = new ByteReader(value)
-    const count = reader.uint()
+    const { count, left } = decodeLatch(value)
     if (count !== this.count) throw otherCount(count, this.count)
-    return reader.uint()
+    return left
   }
 
   private coded(left: number): Uint8Array {
@@ -92,4 +93,23 @@ export class CellLatch implements Latch {
     writer.uint(left)
     return writer.take()
   }
+}
+
+function decodeLatch(value: Uint8Array): { readonly count: number; readonly left: number } {
+  const reader = new ByteReader(value)
+  return { count: reader.uint(), left: reader.uint() }
+}
+
+export async function listBarriers(engine: Engine, options: BarrierListOptions): Promise<readonly BarrierStatus[]> {
+  const filter = filterOf(options)
+  const range = (args: Uint8Array): Promise<Uint8Array> => engine.query('kv', 'range', args, options)
+  const listed: BarrierStatus[] = []
+  for (const kind of ['barrier', 'latch'] as const) {
+    for await (const { resource, value } of storedCells(range, syncKinds[kind])) {
+      const { namespace, name } = resource
+      if (!equalBytes(namespace, filter.namespace ?? namespace) || !hasPrefix(name, filter)) continue
+      listed.push(kind === 'latch' ? { kind, namespace, name, ...decodeLatch(value) } : { kind, namespace, name })
+    }
+  }
+  return listed.sort((a, b) => compareBytes(a.namespace, b.namespace) || compareBytes(a.name, b.name))
 }

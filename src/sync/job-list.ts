@@ -1,19 +1,12 @@
 /** Implements `sync.jobs`, which joins the records of scheduled jobs with their locks. Members of every release answer its queries. */
 import { compareBytes, emptyBytes, equalBytes, isNitroError, latin1 } from '../../base/index.ts'
-import {
-  decodeRangeResult,
-  decodeSyncCellKey,
-  encodeRangeArgs,
-  syncCellKey,
-  syncCellRange,
-  syncKinds,
-} from '../../execution/codec.ts'
+import { syncCellKey, syncKinds } from '../../execution/codec.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { JobListOptions, JobStatus, ReadOptions } from '../api/index.ts'
 import { Cell } from './cell.ts'
 import { decodeJobRecord, isOverdue, withoutRunner } from './job-record.ts'
 import type { JobRecord } from './job-record.ts'
-import { filterOf, hasPrefix, pageSize, readResources } from './listing.ts'
+import { filterOf, hasPrefix, pageSize, readResources, storedCells } from './listing.ts'
 import type { NameFilter } from './listing.ts'
 import { partyOf } from './names.ts'
 import type { SyncPorts } from './ports.ts'
@@ -58,14 +51,8 @@ export async function* storedJobs(
   range: (args: Uint8Array) => Promise<Uint8Array>,
   limit = pageSize,
 ): AsyncGenerator<StoredJob> {
-  const all = syncCellRange(syncKinds.once)
-  for (let { start } = all; ;) {
-    const { records, more } = decodeRangeResult(new Uint8Array(await range(encodeRangeArgs({ ...all, start, limit }))))
-    for (const { key, value } of records) yield { resource: decodeSyncCellKey(key), record: decodeJobRecord(value) }
-    const last = records.at(-1)
-    if (!more || last === undefined) return
-    start = Uint8Array.of(...last.key, 0)
-  }
+  for await (const { resource, value } of storedCells(range, syncKinds.once, limit))
+    yield { resource, record: decodeJobRecord(value) }
 }
 
 async function readJobs(

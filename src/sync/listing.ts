@@ -1,7 +1,7 @@
-/** Reads the resources that have holders or waiters, page by page. */
+/** Reads the resources that have holders, waiters or a stored value, page by page. */
 import { equalBytes } from '../../base/index.ts'
-import { decodeSyncListResult, encodeSyncListArgs } from '../../execution/codec.ts'
-import type { SyncListItem, SyncListRequest } from '../../execution/codec.ts'
+import { decodeRangeResult, decodeSyncCellKey, decodeSyncListResult, encodeRangeArgs, encodeSyncListArgs, syncCellRange } from '../../execution/codec.ts'
+import type { SyncListItem, SyncListRequest, SyncResource } from '../../execution/codec.ts'
 import type { Engine, ReadOptions, SyncListOptions } from '../api/index.ts'
 import { nameBytes, namespaceBytes } from './names.ts'
 
@@ -35,5 +35,21 @@ export async function readResources(
     revision ??= page.revision
     resources.push(...page.resources)
     if (!page.more || page.resources.length === 0) return { revision, resources }
+  }
+}
+
+/** Yields all cells of one kind. `range` answers the query `kv.range`. */
+export async function* storedCells(
+  range: (args: Uint8Array) => Promise<Uint8Array>,
+  kind: number,
+  limit = pageSize,
+): AsyncGenerator<{ readonly resource: SyncResource; readonly value: Uint8Array }> {
+  const all = syncCellRange(kind)
+  for (let { start } = all; ;) {
+    const { records, more } = decodeRangeResult(new Uint8Array(await range(encodeRangeArgs({ ...all, start, limit }))))
+    for (const { key, value } of records) yield { resource: decodeSyncCellKey(key), value }
+    const last = records.at(-1)
+    if (!more || last === undefined) return
+    start = Uint8Array.of(...last.key, 0)
   }
 }

@@ -10,6 +10,8 @@ import type {
   Assignment,
   AssignOptions,
   Barrier,
+  BarrierListOptions,
+  BarrierStatus,
   BytesLike,
   DoubleBarrierOptions,
   Inspection,
@@ -38,7 +40,7 @@ import type {
 } from '../api/index.ts'
 import { Acquirer } from './acquire.ts'
 import { GroupMember } from './assign.ts'
-import { CellBarrier, CellLatch } from './barriers.ts'
+import { CellBarrier, CellLatch, listBarriers } from './barriers.ts'
 import { Cell } from './cell.ts'
 import { enterTogether } from './double-barrier.ts'
 import type { Grant } from './grant.ts'
@@ -168,6 +170,10 @@ export class EngineSync implements Sync {
     const options = readSyncOptions(given, latchRules, 'latch')
     const count = checkCount(options.count, 'count')
     return new CellLatch(new Cell(this.ports, named('latch', name, options), options), count)
+  }
+
+  async barriers(given: BarrierListOptions = {}): Promise<readonly BarrierStatus[]> {
+    return listBarriers(this.ports.engine, readSyncOptions(given, jobListRules, 'barriers'))
   }
 
   once(given: OnceOptions, job: (run: OnceRun) => unknown): OnceJob {

@@ -235,6 +235,19 @@ describe('a cancel', () => {
     expect(harness.machine.keyCount).toBe(0)
   })
 
+  it('is forgotten after two windows of later ones, so that they never fill a lease', () => {
+    const harness = sessions({ limits: { sessionWindow: 2, leaseKeys: 7 } })
+    harness.apply([acquire(door, 100, 1), cancel(door, 99, 2)])
+    for (let id = 30; id > 0; id--) {
+      expect(cancelOf(harness.run(cancel(door, id, 1)))).toBe('remembered')
+      expect(codeOf(harness.run(acquire(door, Math.min(30, id + 4), 1)))).toBe('Cancelled')
+      harness.flush()
+      harness.restart()
+    }
+    expect(codeOf(harness.run(acquire(door, 99, 2)))).toBe('Cancelled')
+    expect(queueOf(harness, door)).toEqual({ holders: [100], waiters: [] })
+  })
+
   it('for a lease that is gone leaves nothing', () => {
     const harness = sessions()
     expect(cancelOf(harness.run(cancel(door, 1, 9)))).toBe('remembered')

@@ -1,5 +1,6 @@
 /** Counts what a member stores and what a process keeps in memory, without knowing what any of it is for. */
 import v8 from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { latin1 } from '../../base/index.ts'
 import type { Kv } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
@@ -47,7 +48,9 @@ export function tableSizes(roots: readonly object[], leftOut?: readonly string[]
 }
 
 export function collectGarbage(): void {
-  v8.queryObjects(WeakRef, { format: 'count' })
+  v8.setFlagsFromString('--expose-gc')
+  runInNewContext('gc')()
+  v8.setFlagsFromString('--no-expose-gc')
 }
 
 /** The objects that survive a garbage collection, even if only closures and promises hold them, less the entries of `leftOut`. */
@@ -56,10 +59,13 @@ export function liveObjects(roots: readonly object[], leftOut: readonly string[]
   return v8.queryObjects(Object, { format: 'count' }) - entries
 }
 
-/** The records of a member's database by their first byte, the reserved keys by their tag, and what quotas count. */
+/** A second letter tells users, roles, invites and the like apart. */
+const kindOf = (key: string) => /^([atu][a-z]|.)/s.exec(key)![0]
+
+/** The records of a member's database by kind, the reserved keys by their tag, and what quotas count. */
 export async function storedCounts(node: Node, database: Kv): Promise<Counts> {
   const counts: Counts = {}
-  for await (const page of database.pages()) for (const [key] of page) add(counts, `records ${latin1(key)[0]}`)
+  for await (const page of database.pages()) for (const [key] of page) add(counts, `records ${kindOf(latin1(key))}`)
   for await (const { key } of node.store.entries({ start: '\0\0', end: '\x01' }))
     add(counts, `reserved keys ${latin1(key)[1]}`)
   for (const [name, count] of Object.entries(await node.admin.usage()))

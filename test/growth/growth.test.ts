@@ -10,6 +10,17 @@ import type { Use } from './uses.ts'
 /** For each of four kinds of process, and each of two ways of naming. */
 const rounds = 24
 
+const commonBounds = {
+  // Those of vanished clients stay until they are evicted.
+  'records s': limits.sessions,
+  // Keys and documents may each leave 1 KiB of dead records, in blocks of one or more.
+  'records b': 32,
+  // It keeps release 0.1.0 from opening a state with documents or streams.
+  'records a': 1,
+  // The latest state hashes of three members.
+  'Comparison.own': 3 * 512,
+}
+
 class Workload {
   readonly signal = new AbortController().signal
   private readonly cluster: SmallCluster
@@ -63,7 +74,7 @@ test.each(Object.entries(uses))('%s are never refused, and leave nothing behind'
     await cluster.stop()
   })
   const workload = new Workload(cluster, use, lasting)
-  const bounds = { 'records s': limits.sessions, 'Comparison.own': 3 * 512, ...use.bounds }
+  const bounds = { ...commonBounds, ...use.bounds }
   const inState = () => storedCounts(cluster.node, world.databases.get('a')!)
   const inMemory = async () => {
     const roots = [cluster.nodes, lasting]

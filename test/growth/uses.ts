@@ -1,5 +1,6 @@
 /** The ordinary uses of the public API. */
 import { expect } from 'vitest'
+import type { Node } from '../../src/node/index.ts'
 import { put } from '../../src/store/index.ts'
 import { codeOf } from '../node/auth/users.ts'
 import type { Process, SmallCluster } from './cluster.ts'
@@ -42,19 +43,27 @@ async function removeStreams({ client: { streams } }: Process) {
   for await (const { name } of streams.list()) await streams.remove(name)
 }
 
-async function removeSyncState({ client: { sync, store, engine } }: Process) {
-  const { encodeSetArgs } = await import('../../execution/codec.ts')
-  const { resourceOf } = await import('../../execution/format/sync-key.ts')
-  for await (const e of store.entries({prefix:'\0c'})) await engine.command('sync','set',encodeSetArgs({...resourceOf(Buffer.from(e.key).toString('latin1').slice(2)),token:0,ifRevision:e.modRevision,value:undefined}))
-}
-
 async function enableAuth(cluster: SmallCluster) {
   const { auth } = cluster.node
   await auth.userAdd('root', { password: 'secret' })
   await auth.userGrantRole('root', 'root')
   await auth.enable()
+  await cluster.node.streams.set('nitro/audit', { retainMs: 10_000 })
   cluster.login = { user: 'root', password: 'secret' }
 }
+
+const nameCaches = { 'NameCache.entries': 1_000 }
+const loginCaches = { 'TokenCache.known': 10_000, 'PasswordCache.known': 10_000 }
+/** Each has a record, so that its OIDC tokens are refused. Members keep a hash and a checksum of each record. */
+const deletedUsers = {
+  'records av': 10_000,
+  'Auth.revocations': 10_000,
+  'HashedRecords.stored': 10_000,
+  'RecordChecksums.checksums': 10_000,
+}
+
+/** The copy keeps the cache of tokens from holding the result. */
+const actingAs = async (node: Node, token: string) => node.as({ ...(await node.auth.principalOf(token)) })
 
 export const uses: Record<string, Use> = {
   keys: {
@@ -84,8 +93,9 @@ export const uses: Record<string, Use> = {
   counters: {
     run: ({ client: { store }, name }) => Promise.all([1, 2, 3].map((by) => store.add(name, by, { ttlMs }))),
   },
+  // Their leases run out as usual, and count against the quota until then.
   'keys that are deleted before they expire': {
-    run: ({ client: { store }, name }) => store.put(name, '1', { ttlMs: 60_000 }),
+    run: ({ client: { store }, name }) => store.put(name, '1', { ttlMs: 10_000 }),
     remove: removeKeys,
   },
   'leases and sessions': {
@@ -148,7 +158,10 @@ export const uses: Record<string, Use> = {
       await Promise.all([latch.wait({ signal }), latch.countDown()])
       atEnd(() => Promise.all([barrier.pass({ signal }), barrier.lift()]))
     },
-    remove: removeSyncState,
+    async remove({ client: { sync } }) {
+      for (const one of await sync.barriers())
+        await (one.kind === 'latch' ? sync.latch(one.name, { count: one.count }).reset() : sync.barrier(one.name).lift())
+    },
   },
   'double barriers': {
     async run({ client: { sync }, name, signal, atEnd }) {
@@ -162,7 +175,9 @@ export const uses: Record<string, Use> = {
         const job = sync.once({ name, everyMs: 200, ttlMs, signal, onError }, resolve)
         atEnd(() => job.stop())
       }),
-    remove: removeSyncState,
+    async remove({ client: { sync } }) {
+      for (const { name } of await sync.jobs()) await sync.removeJob(name)
+    },
   },
   assignments: {
     run: ({ client: { sync }, name, signal, atEnd }) =>
@@ -193,7 +208,7 @@ export const uses: Record<string, Use> = {
     },
     remove: removeDocuments,
   },
-  presence: {
+  presences: {
     async run({ client: { store }, name, atEnd }) {
       const [one, other] = [await store.presence(name), await store.presence(name)]
       one.set({ name })
@@ -213,6 +228,7 @@ export const uses: Record<string, Use> = {
     remove: removeStreams,
   },
   consumers: {
+    bounds: nameCaches,
     run: ({ app, name, signal, atEnd }) =>
       new Promise((resolve, reject) => {
         const stream = app.stream<string>(name, { partitions: 1 })
@@ -224,6 +240,7 @@ export const uses: Record<string, Use> = {
     remove: removeStreams,
   },
   records: {
+    bounds: nameCaches,
     async run({ app, name }) {
       const table = app.records<{ name: string }>(name, { indexes: ['name'] })
       await table.put('lasting', { name })
@@ -235,16 +252,18 @@ export const uses: Record<string, Use> = {
     },
   },
   logins: {
+    bounds: loginCaches,
     prepare: enableAuth,
     async run({ client, cluster: { node }, name }) {
       await client.store.get(name)
       const { token } = await node.auth.authenticate('root', 'secret', { address: name })
-      const user = node.as(await node.auth.principalOf(token))
+      const user = await actingAs(node, token)
       await user.sync.withLock(name, ignore, { ttlMs })
       ;(await user.store.presence(name)).close()
     },
   },
   users: {
+    bounds: { ...loginCaches, ...deletedUsers },
     prepare: enableAuth,
     async run({ client: { auth }, cluster: { node }, name }) {
       await auth.userAdd(name, { password: 'secret' })
@@ -253,7 +272,7 @@ export const uses: Record<string, Use> = {
       await auth.userGrantRole(name, name)
       await failsWith('AuthFailed', node.auth.authenticate(name, 'mistyped'))
       const { token } = await node.auth.authenticate(name, 'secret')
-      await node.as(await node.auth.principalOf(token)).store.get(name)
+      await (await actingAs(node, token)).store.get(name)
     },
     async remove({ client: { auth } }) {
       for (const user of await auth.userList()) if (user !== 'root') await auth.userDelete(user)

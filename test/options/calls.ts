@@ -116,6 +116,7 @@ async function syncCalls(sync: nitro.Sync, name: string): Promise<Calls> {
       observe: ['l'],
       semaphore: ['l'],
       barrier: ['l'],
+      barriers: [],
       enter: ['l'],
       latch: ['l'],
       inspect: ['l'],

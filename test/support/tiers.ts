@@ -92,6 +92,7 @@ export const long = [
   'test/node/bft*.test.ts',
   'test/node/verify/*.test.ts',
   'test/node/trust/bft-*.test.ts',
+  'test/growth/growth.test.ts',
   'test/node/disk-room.test.ts',
   'test/replica/{catching-up,running-short}.test.ts',
   'test/client/stalled-member.test.ts',
