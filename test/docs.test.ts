@@ -13,7 +13,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 /** The blocks of a page that are whole programs: those that import the package. */
 function programsOf(text: string): string[] {
   return [...text.matchAll(/^```ts\n(.*?)^```$/gms)].flatMap(([, code = '']) =>
-    // NestJS is not installed here. The scenario `toolchains` compiles its recipe.
+    // NestJS needs experimental decorators. The scenario `toolchains` and `test/stores` run its recipes.
     /from 'nitrostate/.test(code) && !code.includes('@nestjs/') ? [code] : [],
   )
 }
@@ -50,6 +50,7 @@ test('each TypeScript program in README.md and docs/coding and each example comp
           'nitrostate/service': [join(root, 'src/platform/service/index.ts')],
           'nitrostate/service/conformance': [join(root, 'src/platform/service/conformance/index.ts')],
           'nitrostate/testing': [join(root, 'src/testing/index.ts')],
+          'nitrostate/stores': [join(root, 'src/stores/index.ts')],
           'nitrostate/draws': [join(root, 'src/draws/index.ts')],
           'nitrostate/receipts': [join(root, 'src/proofs/verify-receipt.ts')],
           'nitrostate/mesh': [join(root, 'src/platform/mesh/index.ts')],
