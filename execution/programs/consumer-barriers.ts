@@ -20,7 +20,8 @@ export function liftConsumerBarriers(state: State, meter: Meter, stream: Stream,
   let lifted = 0
   // Keys sort by the length of the name first, and a partition's number has up to three digits.
   for (const digits of [1, 2, 3]) {
-    const first = (): KeyId | undefined => state.index.cursor(keyOf('0'.repeat(digits)), `${keyOf('9'.repeat(digits))}\0`, false)()
+    const first = (): KeyId | undefined =>
+      state.index.cursor(keyOf('0'.repeat(digits)), `${keyOf('9'.repeat(digits))}\0`, false)()
     for (let key = first(); key !== undefined; key = first()) state.remove(key, state.revision + 1, lifted++)
   }
   meter.charge(prices.operation * (1 + lifted))

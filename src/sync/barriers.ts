@@ -4,7 +4,16 @@
  */
 import { ByteReader, ByteWriter, compareBytes, equalBytes } from '../../base/index.ts'
 import { syncKinds } from '../../execution/codec.ts'
-import type { Barrier, BarrierListOptions, BarrierStatus, Engine, Latch, ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
+import type {
+  Barrier,
+  BarrierListOptions,
+  BarrierStatus,
+  Engine,
+  Latch,
+  ReadOptions,
+  RequestOptions,
+  WaitOptions,
+} from '../api/index.ts'
 import type { Cell } from './cell.ts'
 import { otherCount } from './cell.ts'
 import { filterOf, hasPrefix, storedCells } from './listing.ts'

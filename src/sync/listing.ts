@@ -1,6 +1,13 @@
 /** Reads the resources that have holders, waiters or a stored value, page by page. */
 import { equalBytes } from '../../base/index.ts'
-import { decodeRangeResult, decodeSyncCellKey, decodeSyncListResult, encodeRangeArgs, encodeSyncListArgs, syncCellRange } from '../../execution/codec.ts'
+import {
+  decodeRangeResult,
+  decodeSyncCellKey,
+  decodeSyncListResult,
+  encodeRangeArgs,
+  encodeSyncListArgs,
+  syncCellRange,
+} from '../../execution/codec.ts'
 import type { SyncListItem, SyncListRequest, SyncResource } from '../../execution/codec.ts'
 import type { Engine, ReadOptions, SyncListOptions } from '../api/index.ts'
 import { nameBytes, namespaceBytes } from './names.ts'

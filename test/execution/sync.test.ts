@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
 import { decodeSyncEntry, decodeSyncKey, syncKey, syncKinds } from '../../execution/index.ts'
+import { activateAll } from '../support/activation.ts'
 import { codeOf, errorOf, numbered, open } from './harness.ts'
 import {
   acquire,
@@ -237,6 +238,7 @@ describe('a cancel', () => {
 
   it('is forgotten after two windows of later ones, so that they never fill a lease', () => {
     const harness = sessions({ limits: { sessionWindow: 2, leaseKeys: 7 } })
+    activateAll(harness.machine)
     harness.apply([acquire(door, 100, 1), cancel(door, 99, 2)])
     for (let id = 30; id > 0; id--) {
       expect(cancelOf(harness.run(cancel(door, id, 1)))).toBe('remembered')

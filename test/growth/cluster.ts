@@ -12,7 +12,15 @@ import { createApp } from '../../src/platform/service/index.ts'
 import type { App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
 
-export const limits = { leases: 8, leaseKeys: 20, sessionWindow: 4, syncQueue: 6, syncCells: 4, sessions: 8, historyRevisions: 64 }
+export const limits = {
+  leases: 8,
+  leaseKeys: 20,
+  sessionWindow: 4,
+  syncQueue: 6,
+  syncCells: 4,
+  sessions: 8,
+  historyRevisions: 64,
+}
 const streamSizes = { streams: 4, groups: 4, ids: 4, waitingKeys: 4, delayedEvents: 4 }
 
 export interface Process {
@@ -34,7 +42,14 @@ export class SmallCluster {
     const { world } = this
     world.folding = inlineFolding(world.time, () => runFoldTask)
     const sizes = { logSegmentBytes: 16 << 10, logRetainEntries: 4, valueFileBytes: 4_096, streamSizes }
-    world.usual = { ...world.usual, limits, sizes, tickMs: 200, authTokenTtlMs: 10_000, initialSettings: { quotaKeys: 64, historyBytes: 4_096 } }
+    world.usual = {
+      ...world.usual,
+      limits,
+      sizes,
+      tickMs: 200,
+      authTokenTtlMs: 10_000,
+      initialSettings: { quotaKeys: 64, historyBytes: 4_096 },
+    }
     this.nodes = await world.form('a', 'b', 'c')
     await world.pass(2_000)
   }

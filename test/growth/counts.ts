@@ -6,7 +6,6 @@ import type { Kv } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { MemoryFiles } from '../../src/storage/index.ts'
-import { MemoryKv } from '../../src/storage/memory/kv.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 export type Counts = Record<string, number>
@@ -14,7 +13,7 @@ export type Counts = Record<string, number>
 const add = (counts: Counts, name: string, count = 1) => void (counts[name] = (counts[name] ?? 0) + count)
 
 /** These stand for what is outside a process. */
-const surroundings = [MemoryNetwork, MemoryFiles, MemoryKv, VirtualTime]
+const surroundings = [MemoryNetwork, MemoryFiles, VirtualTime]
 
 /** Each object that fields, maps, sets and arrays lead to, with the class and field that hold it. */
 function reachable(roots: readonly object[], leftOut: readonly string[] = []): Map<object, string> {

@@ -82,7 +82,8 @@ test.each(Object.entries(uses))('%s are never refused, and leave nothing behind'
     // Finalizers run in a later turn.
     await world.pass(1_000)
     return {
-      objects: liveObjects(roots, Object.keys(bounds)),
+      // The databases stand for disks, and their records are counted with the state.
+      objects: liveObjects([roots, world.databases], [...Object.keys(bounds), 'MemoryKv.store']),
       ...tableSizes(roots, Object.keys(bounds)),
       timers: world.time.pending,
       listeners: getEventListeners(workload.signal, 'abort').length,
@@ -96,5 +97,8 @@ test.each(Object.entries(uses))('%s are never refused, and leave nothing behind'
   const memory = await inMemory()
   await workload.repeat(rounds)
 
-  console.log('@@', _, [...risen(memory, await inMemory(), bounds, rounds / 2), ...risen(stored, await inState(), bounds)].join('; '))
+  expect(risen(stored, await inState(), bounds)).toEqual([])
+  // The last entries of the log and the last blocks differ by some objects, but by fewer than one for each round.
+  const objects = memory.objects + 4 * 2 * rounds
+  expect(risen(memory, await inMemory(), { ...bounds, objects }, rounds / 2)).toEqual([])
 })

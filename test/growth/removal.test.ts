@@ -40,7 +40,11 @@ test.each([
   [18, [9, 9]],
 ])('with flags up to %i, removing a group and then its stream leaves %j of nine barriers', async (flagsUpTo, left) => {
   const { streams, sync } = (await start({ flagsUpTo })).node
-  for (const [name, group] of [['a', 'x'], ['a', 'y'], ['b', 'x']] as const) {
+  for (const [name, group] of [
+    ['a', 'x'],
+    ['a', 'y'],
+    ['b', 'x'],
+  ] as const) {
     await streams.set(`shop/${name}`, { partitions: 256 })
     await streams.begin(`shop/${name}`, group, 1)
     const prefix = assignmentName(name, group, (await streams.status(`shop/${name}`))!.number)

@@ -69,7 +69,9 @@ export const uses: Record<string, Use> = {
   keys: {
     async run({ client: { store }, name, signal }) {
       await store.putIfAbsent(name, '0', { signal })
-      await Promise.all([1, 2, 3].map((by) => store.update(name, (entry) => `${entry!.json<number>() + by}`, { signal })))
+      await Promise.all(
+        [1, 2, 3].map((by) => store.update(name, (entry) => `${entry!.json<number>() + by}`, { signal })),
+      )
       await store.txn().then(put(name, '1')).commit({ signal })
       await store.history(name, { signal })
     },
@@ -86,7 +88,10 @@ export const uses: Record<string, Use> = {
       const day = { ttlMs: 86_400_000 }
       await store.put(name, '1', day)
       await store.update(name, () => '2', day)
-      await store.txn().then(put(name, '3', day)).commit()
+      await store
+        .txn()
+        .then(put(name, '3', day))
+        .commit()
       await store.put(name, '4', { ttlMs })
     },
   },
@@ -160,7 +165,9 @@ export const uses: Record<string, Use> = {
     },
     async remove({ client: { sync } }) {
       for (const one of await sync.barriers())
-        await (one.kind === 'latch' ? sync.latch(one.name, { count: one.count }).reset() : sync.barrier(one.name).lift())
+        await (one.kind === 'latch'
+          ? sync.latch(one.name, { count: one.count }).reset()
+          : sync.barrier(one.name).lift())
     },
   },
   'double barriers': {
@@ -219,7 +226,10 @@ export const uses: Record<string, Use> = {
   streams: {
     async run({ client: { streams }, name, signal }) {
       const stream = `default/${name}`
-      await streams.append(stream, [{ value: 'now', id: name }, { value: 'tomorrow', delayMs: 86_400_000 }])
+      await streams.append(stream, [
+        { value: 'now', id: name },
+        { value: 'tomorrow', delayMs: 86_400_000 },
+      ])
       await streams.begin(stream, name, 1)
       const { next } = await streams.read(stream, { from: 1, signal })
       await streams.move(stream, name, [{ partition: 0, next }])
@@ -234,7 +244,10 @@ export const uses: Record<string, Use> = {
         const stream = app.stream<string>(name, { partitions: 1 })
         const handle = ({ value }) => (value === 'good' ? resolve(value) : Promise.reject(new Error(value)))
         const consumer = stream.consume(name, handle, { from: 'latest', attempts: 2, order: 'key', ttlMs })
-        consumer.ready().then(() => stream.append(['bad', 'good'], { key: name, signal })).catch(reject)
+        consumer
+          .ready()
+          .then(() => stream.append(['bad', 'good'], { key: name, signal }))
+          .catch(reject)
         atEnd(() => consumer.close())
       }),
     remove: removeStreams,

@@ -2,7 +2,12 @@
 import { expect, test } from 'vitest'
 import { NameCache } from '../../src/platform/service/name-cache.ts'
 
-const cacheOfThree = () => new NameCache((name) => ({ name, isIdle: true }), ({ isIdle }) => isIdle, 3)
+const cacheOfThree = () =>
+  new NameCache(
+    (name) => ({ name, isIdle: true }),
+    ({ isIdle }) => isIdle,
+    3,
+  )
 const namesIn = (cache) => [...cache.values()].map(({ name }) => name).join('')
 
 test('a new name takes the place of the one that is unused for longest', () => {

@@ -50,7 +50,10 @@ export interface TablesPorts extends Omit<TablePorts, 'capacities'>, RetryPorts 
 
 export class Tables {
   private readonly ports: TablesPorts & TablePorts
-  private readonly tables = new NameCache<Table>((name) => this.newTable(name), (table) => table.isIdle)
+  private readonly tables = new NameCache<Table>(
+    (name) => this.newTable(name),
+    (table) => table.isIdle,
+  )
 
   constructor(ports: TablesPorts) {
     this.ports = { ...ports, capacities: ports.capacities ?? defaultCapacities }

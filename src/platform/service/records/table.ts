@@ -176,7 +176,9 @@ export class Table {
     for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, fields, decide)
     // The table may have been removed and made anew meanwhile.
     const isSame = (layout: Layout): boolean => fields.every((field, at) => layout.fields[at] === field)
-    await this.changeLayout((layout) => (layout && isSame(layout) && layout.whole < count ? { ...layout, whole: count } : undefined))
+    await this.changeLayout((layout) =>
+      layout && isSame(layout) && layout.whole < count ? { ...layout, whole: count } : undefined,
+    )
   }
 
   /** Forgets the known layout and returns false if it is outdated. */

@@ -56,10 +56,12 @@ interface Append extends Abortable {
   isSent: boolean
 }
 
+/** Shared, or a long-lived signal would keep a listener for each stream that it was ever used with. */
+const aborts = new AbortListeners()
+
 export class Appender {
   private readonly ports: AppenderPorts
   private readonly limits: AppenderLimits
-  private readonly aborts = new AbortListeners()
   private readonly ending = new AbortController()
   /** All pending appends, in call order. `waiting` is the subset that has not been sent. */
   private readonly open = new Set<Append>()
@@ -105,7 +107,7 @@ export class Appender {
       this.open.add(append)
       this.waiting.add(append)
       this.bytes += bytes
-      if (signal !== undefined) this.aborts.join(signal, append)
+      if (signal !== undefined) aborts.join(signal, append)
       this.wakeAt(deadlineMs)
       this.plan()
     })
@@ -209,7 +211,7 @@ export class Appender {
     if (!this.open.delete(append)) return false
     const { bytes, signal } = append.request
     this.bytes -= bytes
-    if (signal !== undefined) this.aborts.leave(signal, append)
+    if (signal !== undefined) aborts.leave(signal, append)
     if (this.open.size === 0) {
       this.alarm?.timer.cancel()
       this.alarm = undefined
