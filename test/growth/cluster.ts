@@ -4,13 +4,14 @@ import type { Scheduler } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../src/client/index.ts'
 import { runFoldTask } from '../../src/documents/fold-task.ts'
-// Virtual time would run on while a client loads this.
-import '../../src/documents/index.ts'
 import { inlineFolding } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 import type { App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
+
+// Virtual time would run on while a client loads this.
+await import('../../src/documents/index.ts')
 
 export const limits = {
   leases: 8,

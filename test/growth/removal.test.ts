@@ -69,10 +69,10 @@ test('a table of more keys than one transaction may change is removed, and its n
 test('an app that only reads finds the records of a table that was made anew with other indexes', async () => {
   const { appOf } = await start()
   const writer = appOf()
-  const users = appOf().records<any>('users', { indexes: ['age', 'city'] })
+  const users = appOf().records<Record<string, unknown>>('users', { indexes: ['age', 'city'] })
   expect(await ids(users.find({ where: { age: 36 } }))).toEqual([])
   await writer.removeTable('users')
-  await writer.records<any>('users', { indexes: ['city'] }).put('ada', { age: 36, city: 'London' })
+  await writer.records<Record<string, unknown>>('users', { indexes: ['city'] }).put('ada', { age: 36, city: 'London' })
   expect(await ids(users.find({ where: { age: 36 } }))).toEqual(['ada'])
 })
 
