@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
 import { decodeSyncEntry, decodeSyncKey, syncKey, syncKinds } from '../../execution/index.ts'
+import { activateAll } from '../support/activation.ts'
 import { codeOf, errorOf, numbered, open } from './harness.ts'
 import {
   acquire,
@@ -233,6 +234,20 @@ describe('a cancel', () => {
     expect(answerOf(harness.run(acquire(door, 2, 1))).outcome).toBe('granted')
     harness.run(revoke(1))
     expect(harness.machine.keyCount).toBe(0)
+  })
+
+  it('is forgotten after two windows of later ones, so that they never fill a lease', () => {
+    const harness = sessions({ limits: { sessionWindow: 2, leaseKeys: 7 } })
+    activateAll(harness.machine)
+    harness.apply([acquire(door, 100, 1), cancel(door, 99, 2)])
+    for (let id = 30; id > 0; id--) {
+      expect(cancelOf(harness.run(cancel(door, id, 1)))).toBe('remembered')
+      expect(codeOf(harness.run(acquire(door, Math.min(30, id + 4), 1)))).toBe('Cancelled')
+      harness.flush()
+      harness.restart()
+    }
+    expect(codeOf(harness.run(acquire(door, 99, 2)))).toBe('Cancelled')
+    expect(queueOf(harness, door)).toEqual({ holders: [100], waiters: [] })
   })
 
   it('for a lease that is gone leaves nothing', () => {

@@ -1,6 +1,6 @@
 /** Whole nodes on a memory network under virtual time. */
 import { systemWasm } from '../../base/index.ts'
-import type { Certificates, Clock, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
+import type { Certificates, Clock, Kv, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -26,6 +26,8 @@ export class World {
   readonly time = new VirtualTime()
   readonly network: MemoryNetwork
   readonly disks = new Map<string, MemoryFiles>()
+  /** The state database that each node has opened last. */
+  readonly databases = new Map<string, Kv>()
   /** The clocks of the nodes that do not go by `time`. */
   readonly clocks = new Map<string, Clock>()
   /** The nodes whose next state read returns a corrupted byte. */
@@ -52,10 +54,11 @@ export class World {
   private running = true
   private end: () => void = () => undefined
 
-  constructor() {
+  /** While nothing else happens, time advances in steps of `beatMs`. */
+  constructor(beatMs = 5) {
     this.network = new MemoryNetwork({ scheduler: this.time, clock: this.time, random: this.random })
     const beat = (): void => {
-      if (this.running) this.time.after(5, beat)
+      if (this.running) this.time.after(beatMs, beat)
     }
     beat()
     void this.time.until(new Promise<void>((resolve) => (this.end = resolve)))
@@ -79,6 +82,7 @@ export class World {
             value[value.length >> 1] = (value[value.length >> 1] as number) ^ 1
           return value
         }
+        this.databases.set(name, kv)
         return kv
       },
     }
