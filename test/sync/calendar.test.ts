@@ -78,7 +78,13 @@ test.each(zones)('schedules follow cron(8) through a leap year in %s', (timeZone
       else expect(next(afterMs), `after ${new Date(afterMs).toISOString()}`).toBe(expected)
     }
   }
-  const examples: [string][] = [['30 2,14 * * *'], ['30 23 * * 6'], ['15 0-4/2 * * 0'], ['*/30 0-3,23 * * 0,6'], ['0 * * * 0']]
+  const examples: [string][] = [
+    ['30 2,14 * * *'],
+    ['30 23 * * 6'],
+    ['15 0-4/2 * * 0'],
+    ['*/30 0-3,23 * * 0,6'],
+    ['0 * * * 0'],
+  ]
   fc.assert(fc.property(crons, agrees), { numRuns: 15, examples, seed: zones.indexOf(timeZone) })
 })
 

@@ -1,6 +1,6 @@
 /** Scheduled jobs that run once per cluster, and work items that are assigned among its members. */
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -159,6 +159,7 @@ describe('once', () => {
 })
 
 test('a listener that throws ends nothing', async () => {
+  using warnings = vi.spyOn(process, 'emitWarning').mockReturnValue()
   const { sync } = clients[0] as Client
   let [runs, works] = [0, 0]
   const onError = (): void => {
@@ -180,6 +181,7 @@ test('a listener that throws ends nothing', async () => {
   await Promise.all([job.stop(), member.leave()])
   expect(runs).toBeGreaterThan(5)
   expect(works).toBeGreaterThan(2)
+  expect(warnings).toHaveBeenCalledTimes(runs + works)
 })
 
 test('a grace that no timer can hold is refused', () => {
