@@ -249,6 +249,11 @@ export function messageOf(thrown: unknown): string {
  * use.
  */
 export function stackOf(thrown: unknown): string | undefined {
-  const defect = isNitroError(thrown, 'Internal') ? thrown.cause : thrown
-  return isError(defect) && !isNitroError(defect) ? defect.stack : undefined
+  try {
+    const defect = isNitroError(thrown, 'Internal') ? thrown.cause : thrown
+    return isError(defect) && !isNitroError(defect) ? defect.stack : undefined
+  } catch {
+    // Reading a stack can run the application's code.
+    return undefined
+  }
 }

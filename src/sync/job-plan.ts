@@ -15,18 +15,20 @@ import type { Schedule } from './schedule.ts'
 const aheadMsMax = 60_000
 /** A job that is further behind makes one run for all times that are due, so that no burst follows an outage. */
 const behindMax = { msBeyondTtl: 60_000, intervals: 100 }
+/** By how much more than its time to live a takeover may follow the death of a runner, as when the leader dies with it. */
+const takeoverSlackMs = 5_000
 
 export class JobPlan {
   readonly description: string
   private readonly schedule: Schedule
   private readonly runsMissed: boolean
-  private readonly behindMsMax: number
+  private readonly ttlMs: number
 
   constructor(schedule: Schedule, options: OnceOptions) {
     this.description = describeSchedule(options)
     this.schedule = schedule
     this.runsMissed = options.missed === 'run'
-    this.behindMsMax = (options.ttl ?? timeToLiveMs) + behindMax.msBeyondTtl
+    this.ttlMs = options.ttl ?? timeToLiveMs
   }
 
   /** The next time to run, or Infinity if there is none. */
@@ -39,13 +41,16 @@ export class JobPlan {
   }
 
   /** The record for a new runner. Instances with its schedule have been up since `sinceMs`. */
-  takenOver(found: JobRecord | undefined, sinceMs: number): JobRecord {
+  takenOver(found: JobRecord | undefined, sinceMs: number, nowMs: number): JobRecord {
     const schedule = this.description
     if (found === undefined) return { doneMs: sinceMs, missedMs: 0, failures: 0, schedule }
     const record = { ...withoutRunner(found), schedule }
     if (this.isChanged(found)) return { ...record, doneMs: Math.max(found.doneMs, sinceMs) }
     // The former runner was still at work by then, so the times that it has left were not missed.
     if ((found.lastRun?.endedMs ?? 0) >= sinceMs) return record
+    const diedMs = Math.floor(nowMs - this.ttlMs - takeoverSlackMs)
+    if (found.lastRun?.outcome === 'running' && diedMs > sinceMs && this.isLong(found.lastRun, diedMs))
+      return { ...record, missedMs: diedMs }
     return { ...record, missedMs: Math.max(found.missedMs, sinceMs) }
   }
 
@@ -53,20 +58,23 @@ export class JobPlan {
   begun(record: JobRecord, run: JobRun): JobRecord {
     const { scheduledMs, startedMs } = run
     const followingMs = this.after(scheduledMs)
-    const limitMs = Math.min(this.behindMsMax, behindMax.intervals * (followingMs - scheduledMs))
+    const limitMs = Math.min(this.ttlMs + behindMax.msBeyondTtl, behindMax.intervals * (followingMs - scheduledMs))
     const throughMs = startedMs - scheduledMs > limitMs ? startedMs : Math.min(record.missedMs, startedMs)
     return { ...record, doneMs: followingMs <= throughMs ? throughMs : scheduledMs, missedMs: 0, lastRun: run }
   }
 
   /** The record after a run. Only its duration makes a run long, so one that began late costs no further time. */
   ended(record: JobRecord, run: JobRun, endedMs: number, error: string | undefined): JobRecord {
-    const isLong = endedMs - run.startedMs >= this.after(run.scheduledMs) - run.scheduledMs
     return {
       ...record,
-      missedMs: isLong ? endedMs : 0,
+      missedMs: this.isLong(run, endedMs) ? endedMs : 0,
       failures: error === undefined ? 0 : record.failures + 1,
       lastRun: { ...run, endedMs, error, outcome: error === undefined ? 'succeeded' : 'failed' },
     }
+  }
+
+  private isLong(run: JobRun, endedMs: number): boolean {
+    return endedMs - run.startedMs >= this.after(run.scheduledMs) - run.scheduledMs
   }
 
   private isChanged({ schedule, doneMs }: JobRecord): boolean {

@@ -145,8 +145,11 @@ export class ScheduledJob implements OnceJob {
     const stored = await this.cell.read({ timeoutMs, signal })
     const nowMs = await this.learnSince(plan, clock)
     const turn: Turn = { grant, plan, clock, stored }
-    let record = plan.takenOver(stored && this.recordIn(stored), this.sinceMs)
+    const found = stored && this.recordIn(stored)
+    let record = plan.takenOver(found, this.sinceMs, nowMs)
     await this.write(turn, record, nowMs)
+    if (found?.lastRun?.outcome === 'running')
+      this.reporter.warn('a run lost its runner, and may be incomplete', { scheduledMs: found.lastRun.scheduledMs })
     for (;;) {
       const due = await this.untilDue(turn, record)
       if (due === undefined || !this.goesOn(grant)) return
@@ -213,7 +216,7 @@ export class ScheduledJob implements OnceJob {
     for (const detach of listeners) detach()
   }
 
-  /** Records a run, makes it, and records its outcome. A stop does not prevent a recorded run, which nobody else would make. */
+  /** Records a run, makes it, and records its outcome. After a stop it takes the record back, so that the successor makes the run. */
   private async runRecorded(turn: Turn, before: JobRecord, scheduledMs: number, startedMs: number): Promise<JobRecord> {
     const { grant, plan } = turn
     const { clock } = this.acquirer.ports
@@ -225,6 +228,10 @@ export class ScheduledJob implements OnceJob {
     this.unsettled = { run, record: before }
     await this.write(turn, begun, startedMs)
     grant.throwIfLost()
+    if (this.stopping.signal.aborted) {
+      await this.write(turn, before, nowMs())
+      return before
+    }
     const started = { ...run, startedMs: nowMs() }
     const error = await this.run(grant, scheduledMs)
     const ended = plan.ended(begun, started, nowMs(), error)
@@ -233,20 +240,21 @@ export class ScheduledJob implements OnceJob {
     return ended
   }
 
-  /** Writes the record, and asks until it knows the result or the grant is lost. Throws `NotHeld`, `LockLost`, `Conflict`. */
+  /** Writes the record, and asks until it knows the result or the grant is lost, but only once after a stop. Throws `NotHeld`, `LockLost`, `Conflict`. */
   private async write(turn: Turn, record: JobRecord, nowMs: number): Promise<void> {
     const { token, signal } = turn.grant
     const { timeoutMs } = this.facts.options
     const nextMs = turn.plan.nextMs(record, nowMs)
     const value = encodeJobRecord({ ...record, nextMs: nextMs === Infinity ? undefined : nextMs })
     for (;;) {
+      const isLast = this.stopping.signal.aborted
       try {
         turn.stored = (await this.cell.set(turn.stored, value, { token, timeoutMs, signal })).cell
         break
       } catch (error) {
         const isOpen =
           isNitroError(error) && (error.executed !== 'no' || error.code === 'Timeout' || error.code === 'Unavailable')
-        if (!isOpen || signal.aborted || isNitroError(error, 'Closed')) throw error
+        if (!isOpen || isLast || signal.aborted || isNitroError(error, 'Closed')) throw error
         this.reporter.error(error, 'a scheduled job is held up, and will try again')
         await pause(this.acquirer.ports.scheduler, rewriteMs, signal)
       }

@@ -31,8 +31,8 @@ export class Reporter {
   }
 
   /** Warns through the logger, or else with a process warning. */
-  warn(message: string): void {
-    this.write('warn', {}, message)
+  warn(message: string, fields: LogFields = {}): void {
+    this.write('warn', fields, message)
   }
 
   /** Calls code of the application at once, and reports what it throws or rejects with. */

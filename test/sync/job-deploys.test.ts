@@ -59,6 +59,47 @@ test('a run that outlasts a close keeps the lock until it expires, and is then s
   ])
 })
 
+test('the successor of a long run that died warns of it, and skips its times', async () => {
+  const client = await world.connect('solo')
+  await new Promise((begun) => client.sync.once(report, () => new Promise(() => begun())))
+  const times = []
+  const second = node.sync.once(report, ({ scheduledMs }) => times.push(scheduledMs))
+  await world.pass(30_000)
+  const diedMs = world.time.wallMs()
+  await client.close()
+  await world.until(() => second.isRunner && times.length > 0)
+  expect(times[0]).toBeGreaterThan(diedMs - 7_000)
+  expect(times[0]).toBeLessThanOrEqual(diedMs)
+  expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('lost its runner'))
+})
+
+test('a run that is being recorded when its job stops is made by the successor', async () => {
+  const client = await world.connect('solo')
+  const runs = []
+  const first = client.sync.once(report, ({ scheduledMs }) => runs.push(['first', scheduledMs]))
+  await world.until(() => runs.length === 1)
+  node.sync.once(report, ({ scheduledMs }) => runs.push(['second', scheduledMs]))
+  const dueMs = runs[0][1] + 1_000
+  world.network.delay('solo', 'client', 100)
+  await world.pass(dueMs + 50 - world.time.wallMs())
+  await first.stop()
+  await world.until(() => runs.length > 1)
+  expect(runs[1]).toEqual(['second', dueMs])
+  await client.close()
+})
+
+test('a stop during an outage does not wait for the lease', async () => {
+  const client = await world.connect('solo')
+  const job = client.sync.once({ ...report, ttlMs: 300_000, timeoutMs: 1_000 }, nothing)
+  await world.pass(1_500)
+  world.network.partition('solo', 'client')
+  await world.pass(1_500)
+  const fromMs = world.time.monotonicMs()
+  await job.stop()
+  expect(world.time.monotonicMs() - fromMs).toBeLessThan(15_000)
+  await client.close()
+})
+
 test.each(['Timeout', 'NotHeld'])('a run is made although the answer to its record is %s', async (code) => {
   const runs = []
   node.sync.once(report, ({ scheduledMs }) => runs.push(scheduledMs))

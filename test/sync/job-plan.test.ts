@@ -12,7 +12,7 @@ function runsOf({ found = stored, since, now, missed, every = 10 }) {
   const options = { name: 'x', every: every * 1_000, missed }
   const plan = new JobPlan(scheduleOf(options), options)
   const [runs, nowMs] = [[], now * 1_000]
-  for (let record = plan.takenOver(found, since * 1_000); plan.nextMs(record, nowMs) <= nowMs;) {
+  for (let record = plan.takenOver(found, since * 1_000, nowMs); plan.nextMs(record, nowMs) <= nowMs;) {
     const run = { scheduledMs: plan.nextMs(record, nowMs), startedMs: nowMs }
     runs.push(run.scheduledMs / 1_000)
     record = plan.ended(plan.begun(record, run), run, nowMs)

@@ -16,8 +16,8 @@ export const jobs: readonly Mutant[] = [
     patches: [
       {
         file: 'src/sync/once.ts',
-        find: 'this.recordIn(stored), this.sinceMs)',
-        replace: 'this.recordIn(stored), Math.floor(nowMs))',
+        find: 'takenOver(found, this.sinceMs,',
+        replace: 'takenOver(found, Math.floor(nowMs),',
       },
     ],
     breaks: ['due times run once'],

@@ -44,6 +44,7 @@ interface Write {
 /** The product rounds times to milliseconds. */
 const roundingMs = 2
 const handOverMs = 100
+const takeoverSlackMs = 5_000
 
 const overlaps = (span: Span, fromMs: number, toMs = fromMs): boolean => span.fromMs <= toMs && span.toMs >= fromMs
 
@@ -55,9 +56,11 @@ export class DueTimes implements Picture, SyncListener {
   private readonly places = new Map<Acquisition, Place>()
   private readonly writes: Write[] = []
   private readonly nowMs: () => number
+  private readonly ttlMs: number
   private revision = 0
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, ttlMs: number) {
+    this.ttlMs = ttlMs
     this.nowMs = nowMs
   }
 
@@ -83,6 +86,9 @@ export class DueTimes implements Picture, SyncListener {
       const { doneMs, missedMs, lastRun } = decodeJobRecord(view.value())
       const [, place] = [...this.places].findLast(([{ token }]) => token !== 0 && token < view.revision) ?? []
       const beginsMs = lastRun?.outcome === 'running' ? lastRun.scheduledMs : undefined
+      // A runner that is stopped takes back the record of a run that it has not begun.
+      const last = this.writes.at(-1)
+      if (last?.place === place && doneMs < (last?.beginsMs ?? 0)) this.writes.pop()
       if (place !== undefined)
         this.writes.push({ atMs: this.nowMs(), place, passedMs: Math.max(doneMs, missedMs), beginsMs })
       return true
@@ -146,6 +152,10 @@ export class DueTimes implements Picture, SyncListener {
       coverage.hit('job: due during a long run')
       return true
     }
+    // A run that lost its runner counts as having lasted until shortly before that runner's lease began to run out.
+    const before = this.writes[this.writes.indexOf(write) - 1]
+    const wasInterrupted = before?.beginsMs !== undefined && before.place !== write.place
+    if (wasInterrupted && dueMs < write.atMs - this.ttlMs - takeoverSlackMs + roundingMs) return true
     // Its runner died or lost the job between recording the run and beginning it.
     if (write.beginsMs === dueMs) return this.hadFault(write.atMs)
     return !this.couldKnow(write, dueMs)

@@ -50,7 +50,7 @@ class JobDeploys {
     this.world = world
     this.random = world.random.split('jobs')
     this.outside = new VirtualProcess('deployer', world.time).begin()
-    this.checker = world.checkers.add(world.watched.sync.log.add(new DueTimes(() => this.nowMs)))
+    this.checker = world.checkers.add(world.watched.sync.log.add(new DueTimes(() => this.nowMs, ttlMs)))
     this.missed = this.random.pick(['skip', 'run'] as const)
     this.everyMs = this.random.pick([400, 900])
   }
