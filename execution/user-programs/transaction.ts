@@ -122,8 +122,8 @@ export class StateTransaction implements Transaction {
   }
 
   put(key: KeyInput, value: string | Uint8Array, options: PutOptions = noOptions): void {
-    if (this.state.hasExpiryFlag() && options.lease === undefined && options.ttlMs)
-      return this.putWithTtl(this.written(key, value, 0), options.ttlMs)
+    if (this.state.hasExpiryFlag() && !options.lease && (options.ttlMs || Number.isNaN(options.ttlMs)))
+      return this.putWithTtl(this.written(key, value, 0), options.ttlMs as number)
     if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options)
     const { lease = 0 } = options
     const written = this.written(key, value, lease)

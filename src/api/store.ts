@@ -273,7 +273,7 @@ export interface Store extends DocumentStore {
   /**
    * Reads a key, calls `change` with the record, and writes the result. The update is retried if the key was modified
    * in between, so `change` may be called several times. Throws `Conflict` when `attempts` is exhausted, and rethrows
-   * errors from `change`. After a conflict, this store's updates of the key take turns; the wait counts towards `timeoutMs`.
+   * errors from `change`. After a conflict, this store's updates of the key take turns unless `change` is slow; the wait counts towards `timeoutMs`.
    */
   update(
     key: BytesLike,

@@ -24,8 +24,11 @@ import type { Turn } from './update-queue.ts'
 
 const defaultAttempts = 100
 const defaultTimeoutMs = 10_000
-/** A function that takes longer than this loses its turn, because it may be waiting for an update that is behind it. */
-const turnMsMax = 250
+/**
+ * A function that takes longer than this loses its turn, and does not queue for its next attempt. It would hold up the others, and may
+ * even be waiting for one of them. A call that has lost many times gets longer, since only taking turns can then help it.
+ */
+const turnMsOf = (attempt: number): number => (attempt <= 10 ? 1 : 50)
 
 /** What an `update` needs to keep to its deadline. */
 export interface UpdatePorts {
@@ -90,29 +93,33 @@ export async function update(
     throw late()
   }
   let turn: Turn | undefined
-  const endTurn = (): void => {
-    turn?.end()
-    turn = undefined
-  }
   try {
     for (let attempt = 1; attempt <= attempts; attempt++) {
       if (turn !== undefined) {
         await inTime(ports.scheduler, leftMs(), turn.begun, signal, late)
         before = turn.queue.entry
       }
-      const value = await within(ports.scheduler, leftMs(), signal, change(before), turn && endTurn)
+      const current = turn
+      let isSlow = false
+      const value = await within(ports.scheduler, leftMs(), signal, change(before), turnMsOf(attempt), () => {
+        isSlow = true
+        current?.end()
+      })
       const options = { signal, timeoutMs: leftMs() }
       if (value === undefined || (value === null && before === undefined))
         return { revision: before?.modRevision ?? 0, entry: before, attempts: attempt }
       const expiry = { lease, ttlMs: ttlAppliesTo === 'all keys' || before === undefined ? ttlMs : undefined }
       const sentMs = ports.clock.monotonicMs()
       const result = await compareAndSwap(store, own, before, value, expiry, options)
-      if (!result.succeeded) turn ??= queueOf(updater, own).join()
-      turn?.queue.record(result, ports.clock.monotonicMs() - sentMs)
+      turn = result.succeeded || isSlow ? undefined : queueOf(updater, own).join()
+      const queue = (turn ?? current)?.queue
+      queue?.record(result, ports.clock.monotonicMs() - sentMs)
+      current?.end()
       if (result.succeeded) return { revision: result.revision, entry: result.entry, attempts: attempt }
+      before = result.entry
     }
   } finally {
-    endTurn()
+    turn?.end()
   }
   throw new NitroError('Conflict', `the key was changed by others in between, ${attempts} times`, {
     details: { attempts },
@@ -132,7 +139,8 @@ async function within(
   leftMs: number,
   signal: AbortSignal | undefined,
   value: Change | Promise<Change>,
-  endTurn: (() => void) | undefined,
+  turnMs: number,
+  endTurn: () => void,
 ): Promise<Change> {
   if (value === null || typeof value !== 'object' || isBytes(value)) {
     signal?.throwIfAborted()
@@ -140,8 +148,8 @@ async function within(
   }
   const late = (): Error =>
     new NitroError('Timeout', 'the function given to update did not end in time', { executed: 'no' })
-  const timer = endTurn && scheduler.after(turnMsMax, endTurn)
-  return inTime(scheduler, leftMs, value, signal, late).finally(() => timer?.cancel())
+  const timer = scheduler.after(turnMs, endTurn)
+  return inTime(scheduler, leftMs, value, signal, late).finally(() => timer.cancel())
 }
 
 /** Replaces the record if it has not changed since it was read. Resolves with the key's current record. */

@@ -1,5 +1,5 @@
 /** Reads and writes sessions so that a request which is still running cannot undo a logout. */
-import { systemClock } from '../../base/index.ts'
+import { isNitroError, systemClock } from '../../base/index.ts'
 import type { Condition } from '../api/index.ts'
 import { key, put } from '../store/index.ts'
 import { leaseMs, unexpired } from './expiry.ts'
@@ -86,7 +86,14 @@ export class SessionRecords {
   }
 
   async destroy(id: string): Promise<void> {
-    await this.#space.store.put(this.#space.key(id), destroyed, { ttlMs: destroyedMs })
+    const { store } = this.#space
+    try {
+      await store.put(this.#space.key(id), destroyed, { ttlMs: destroyedMs })
+    } catch (error) {
+      if (!isNitroError(error) || !['NoSpace', 'DiskFull', 'LimitExceeded'].includes(error.code)) throw error
+      // A full cluster has no room for the mark, but must not refuse a logout.
+      await store.delete(this.#space.key(id))
+    }
   }
 
   #seenAs(id: string, session: object): Seen | undefined {

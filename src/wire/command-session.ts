@@ -300,6 +300,8 @@ export class CommandSession extends MachineRequests<Command> {
     // Only the machine gives these errors, and its answer to a number is final: nothing else ever happened under that number.
     else if ((error.code === 'AuthOldRevision' || error.code === 'NoSpace') && command.seq > 0)
       this.fail(command, error)
+    // Likewise, only the machine reads the arguments of a write. The store relies on that when it falls back to older commands.
+    else if (error.code === 'MalformedFrame' && command.program === 'kv') this.fail(command, error)
     else super.refused(command, error)
   }
 

@@ -122,6 +122,18 @@ describe.each([
     expect(await createLeases(engine, world.time, 2).list()).toEqual(entries.map(({ lease }) => lease))
   })
 
+  test('writes that are repeated at another member succeed once', async () => {
+    await form(3, options)
+    const client = await world.connect('a', 'b', 'c')
+    await client.store.put('k', 'v')
+    await world.pass(1000)
+    const leader = nodes.find((node) => node.status().role === 'leader')
+    for (const name of 'abc'.replace(leader.status().name, '')) world.network.partition(leader.status().name, name)
+    const writes = [client.store.add('n', 1), client.store.put('k', 'v', { ttlMs: dayMs })]
+    expect((await Promise.all(writes))[0].value).toBe(1)
+    await client.close()
+  })
+
   test('concurrent adds of three members get a sum each, and keep the first expiry', async () => {
     const { store } = await form(3, options)
     await store.add('n', 0, { ttlMs: 60_000 })
@@ -159,23 +171,38 @@ describe('update', () => {
     expect((await store.get('n')).text()).toBe('6')
   })
 
-  test('calls that time out or throw in the queue let the others go on, whatever they did to their record', async () => {
+  test('calls that are aborted or throw in the queue let the others go on, whatever they did to their record', async () => {
     const { store } = await form(1)
-    const slow = (entry) => (entry ? world.pass(200).then(() => increment(entry)) : '1')
+    const stop = new AbortController()
+    const aborting = (entry) => (entry && stop.abort({ code: 'aborted' }), increment(entry))
     const throwing = (entry) => {
       if (entry === undefined) return '1'
       entry.value.fill(0x39)
       throw Object.assign(new Error(), { code: 'thrown' })
     }
-    const calls = [[increment], [slow], [increment, { timeoutMs: 100 }], [throwing], [increment]]
+    const calls = [[increment], [aborting], [increment, { signal: stop.signal }], [throwing], [increment]]
     const outcomes = calls.map((args) =>
       store.update('n', ...args).then(
         ({ entry }) => entry.text(),
         ({ code }) => code,
       ),
     )
-    expect(await Promise.all(outcomes)).toEqual(['1', '2', 'Timeout', 'thrown', '3'])
+    expect(await Promise.all(outcomes)).toEqual(['1', '2', 'aborted', 'thrown', '3'])
   })
+
+  test.each([
+    { callers: 200, takesMs: 100, seats: 3 },
+    { callers: 20, takesMs: 300, seats: 20 },
+    { callers: 150, takesMs: 10, seats: 150 },
+  ])(
+    '$callers functions of $takesMs ms, of which $seats write, all end in time',
+    async ({ callers, takesMs, seats }) => {
+      const { store } = await form(1)
+      const book = (entry) => world.pass(takesMs).then(() => (entry?.version === seats ? undefined : increment(entry)))
+      await all(callers, () => store.update('n', book))
+      expect((await store.get('n')).text()).toBe(String(seats))
+    },
+  )
 
   test('takes every value that put takes', async () => {
     const { store } = await form(1)

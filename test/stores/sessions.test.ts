@@ -225,3 +225,14 @@ test('a mistake in the setup names its remedy', async () => {
   expect(() => sessionStore(store, { ttlMs: 0 })).toThrow('above 0')
   for (const base of [undefined, session]) expect(() => onExpress(store, {}, { base })).toThrow('base: session.Store')
 })
+
+test('a logout works when there is no room for its mark', async () => {
+  const { store, world, answer } = await begin()
+  const sessions = sessionStore(store)
+  await call(sessions, 'set', 'a', { user: 'ada' })
+  // As for a session from before the upgrade, the rewrite frees no automatic lease.
+  await store.put('sessions/=a', '', { ignoreValue: true })
+  await answer(world.node('n1').admin.configure({ quotaKeys: 1 }))
+  await call(sessions, 'destroy', 'a')
+  expect(await call(sessions, 'get', 'a')).toBeNull()
+})
