@@ -83,7 +83,8 @@ const allowed: Readonly<Record<string, string>> = {
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
-  examples: 'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit pino',
+  examples:
+    'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit pino',
   // The API reference is read by the compiler, and its signatures are wrapped by the formatter.
   scripts: 'esbuild rolldown oxfmt typescript/unstable/ast typescript/unstable/sync node:',
 }
