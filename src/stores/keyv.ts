@@ -85,7 +85,10 @@ class NitroKeyvStore implements KeyvStore {
 
   async set(name: string, value: unknown, ttl?: number): Promise<boolean> {
     if (typeof value !== 'string')
-      throw new NitroError('InvalidArgument', 'keyvStore keeps text, so leave the serialization of Keyv on')
+      throw new NitroError(
+        'InvalidArgument',
+        'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
+      )
     const text = JSON.stringify({ name, expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined, value })
     await this.#space.store.put(this.#key(name), text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
     return true

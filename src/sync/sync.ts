@@ -197,7 +197,10 @@ export class EngineSync implements Sync {
     const resource = resourceFor('once', name, namespace)
     const grant = await this.acquirer.acquire({ resource, mode: 'exclusive', capacity: 1 }, { ...options, wait: 0 })
     if (grant === undefined) {
-      throw new NitroError('Conflict', `the job ${text(resource.name)} still has instances; stop them first`)
+      throw new NitroError(
+        'Conflict',
+        `the job ${text(resource.name)} still has instances; stop them first, and wait for the ttlMs of one that has crashed`,
+      )
     }
     try {
       const cell = new Cell(this.ports, resource)
