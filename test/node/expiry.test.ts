@@ -154,10 +154,11 @@ describe('update', () => {
   test('a long queue at the leader does not starve the followers', async () => {
     const { store } = await form(3)
     const leader = nodes.find((node) => node.status().role === 'leader')
+    for (const from of 'abc') for (const to of 'abc'.replace(from, '')) world.network.delay(from, to, 2)
     await Promise.all(
-      nodes.map((node) => all(node === leader ? 300 : 3, () => node.store.update('n', increment, { attempts: 50 }))),
+      nodes.map((node) => all(node === leader ? 300 : 1, () => node.store.update('n', increment, { attempts: 50 }))),
     )
-    expect((await store.get('n')).text()).toBe('306')
+    expect((await store.get('n')).text()).toBe('302')
   })
 
   test('a function that updates its own key during its turn does not wait for itself', async () => {

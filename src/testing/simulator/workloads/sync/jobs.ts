@@ -2,7 +2,7 @@
  * Takes a scheduled job through deploys, some of which change its schedule or meet a fault. It has a cluster of its own
  * with right clocks, because only then can a checker say exactly who was up at a due time.
  */
-import { isNitroError } from '../../../../../base/index.ts'
+import { isNitroError, silentLogger } from '../../../../../base/index.ts'
 import type { OnceJob } from '../../../../api/index.ts'
 import type { Client } from '../../../../client/index.ts'
 import { DueTimes } from '../../../checkers/sync/due-times.ts'
@@ -16,7 +16,9 @@ import type { SeededRandom } from '../../../runtime/random.ts'
 import { clientFaults } from '../../faults/clients.ts'
 
 const ttlMs = 2_000
-const traits = { followLeader: true, skew: { rate: 1, wallOffsetMs: 0, sleeps: true } }
+/** Without a logger of their own, instances would print a process warning for each interrupted run. */
+const logger = { ...silentLogger }
+const traits = { options: () => ({ logger }), followLeader: true, skew: { rate: 1, wallOffsetMs: 0, sleeps: true } }
 /** Within this time after a fault, there is a leader again, and clients have reconnected. */
 const recoveryMs = 6_000
 
