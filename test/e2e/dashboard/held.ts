@@ -40,6 +40,9 @@ export async function held(report: Report, fixture: Fixture): Promise<void> {
       await tab.shows(/nobody\s+\d+ s ago\s+failed\s+no paper[^]*\d\d:\d\d/)
       await expectText(tab)
       await tab.audit('jobs')
+      await tab.go('#/')
+      await tab.shows(/A scheduled job is failing or overdue/)
+      await sync.removeJob('invoices')
     },
   )
 
