@@ -55,6 +55,8 @@ export class DueTimes implements Picture, SyncListener {
   readonly faults: Span[] = []
   private readonly places = new Map<Acquisition, Place>()
   private readonly writes: Write[] = []
+  /** These runners were recording a run when they were closed, so they were not idle. */
+  private readonly tookBack = new Set<Place | undefined>()
   private readonly nowMs: () => number
   private readonly ttlMs: number
   private revision = 0
@@ -88,7 +90,10 @@ export class DueTimes implements Picture, SyncListener {
       const beginsMs = lastRun?.outcome === 'running' ? lastRun.scheduledMs : undefined
       // A runner that is stopped takes back the record of a run that it has not begun.
       const last = this.writes.at(-1)
-      if (last?.place === place && doneMs < (last?.beginsMs ?? 0)) this.writes.pop()
+      if (last?.place === place && doneMs < (last?.beginsMs ?? 0)) {
+        this.writes.pop()
+        this.tookBack.add(place)
+      }
       if (place !== undefined)
         this.writes.push({ atMs: this.nowMs(), place, passedMs: Math.max(doneMs, missedMs), beginsMs })
       return true
@@ -179,7 +184,7 @@ export class DueTimes implements Picture, SyncListener {
     if (closedMs === undefined || this.hadFault(closedMs)) return undefined
     if (this.runs.some((run) => run.by === instance && overlaps(run, closedMs, closedMs + handOverMs))) return undefined
     const held = this.placesOf(instance).find(({ grantedMs, toMs }) => grantedMs < closedMs && toMs > closedMs)
-    return held && held.toMs - closedMs
+    return held === undefined || this.tookBack.has(held) ? undefined : held.toMs - closedMs
   }
 
   private hadFault(atMs: number): boolean {
