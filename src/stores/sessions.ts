@@ -1,5 +1,5 @@
 /** The store for express-session and `@fastify/session`. */
-import { NitroError, OptionRules, warnOnce } from '../../base/index.ts'
+import { NitroError, OptionRules, isError, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { allUnexpired } from './expiry.ts'
 import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
@@ -99,6 +99,6 @@ function callBack<T>(work: Promise<unknown>, done: (error: unknown, result?: T) 
 }
 
 function warnOfFailure(error: unknown): void {
-  if (error instanceof Error)
+  if (isError(error))
     warnOnce('sessionStore', () => `a call of the session store failed, and had no callback: ${error.message}`)
 }

@@ -118,7 +118,8 @@ test('a leader that falls after an hour without a write takes nothing from a lea
   expect(await world.until(() => world.converged(), 100_000)).toBe(true)
   const { appliedIndex = 0 } = world.node('n1')?.status() ?? {}
   await world.run(hourMs / (1 + rho))
-  expect(world.node('n1')?.status().appliedIndex).toBe(appliedIndex)
+  // The only entries are those that store log time, twice a minute.
+  expect(world.node('n1')?.status().appliedIndex).toBeLessThanOrEqual(appliedIndex + 120)
   const fellAtMs = world.clock.nowMs()
   world.crash(world.leader() ?? '')
   expect(await world.until(() => world.leader() !== undefined, 100_000)).toBe(true)
