@@ -25,7 +25,11 @@ export async function olderRelease(release: Release): Promise<Older> {
   cluster(1, { seed: 0 })
   unite([product.NitroError, older.NitroError])
   unite([product.ProgramError, older.ProgramError])
-  return { version: release.version, openNode: older.openNode, flagsUpTo: lastFlagOf(release) }
+  // From 0.3.0 on, a node gets its code for BFT and modules through ports, and must not get that of this build.
+  const codePath = 'dist/src/testing/ports/preloaded-code.js'
+  const code = existsSync(join(folder, codePath)) ? (await load(codePath)).preloadedCode : {}
+  const openNode = (options) => older.openNode({ ...options, ports: { ...options.ports, ...code } })
+  return { version: release.version, openNode, flagsUpTo: lastFlagOf(release) }
 }
 
 /**
