@@ -10,7 +10,7 @@ import type { KeyId } from '../keys/key-table.ts'
 import type { State } from '../keys/state.ts'
 import type { Stream } from '../streams/stream.ts'
 
-/** Takes one revision, if the group has any. */
+/** Deletes the raised barriers of a group in one revision. If there are none, the revision stays as it is. */
 export function liftConsumerBarriers(state: State, meter: Meter, stream: Stream, group: string): void {
   const slash = stream.name.indexOf('/')
   const namespace = fromLatin1(stream.name.slice(0, slash))
