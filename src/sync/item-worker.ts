@@ -29,7 +29,7 @@ export interface Job {
 /** The errors that closing the node or client causes go only to `onError`. */
 export function report({ acquirer, options }: Job, item: string | undefined, error: unknown, message: string): void {
   const reporter = new Reporter(acquirer.ports.logger, { group: text(nameBytes(options.group)), item }, options.onError)
-  if (acquirer.isClosing && isNitroError(error)) reporter.tellHandler(error)
+  if (acquirer.isClosing && holds(() => isNitroError(error))) reporter.tellHandler(error)
   else reporter.error(error, message)
 }
 
@@ -134,7 +134,7 @@ export class ItemWorker {
         await scope.run(async () => work(owned))
         return
       } catch (error) {
-        if (signal.aborted && followsFromAbort(error, signal)) return
+        if (signal.aborted && holds(() => followsFromAbort(error, signal))) return
         report(this.job, this.item, error, 'the work on an item has failed')
       }
       await pause(acquirer.ports.scheduler, retryMs, signal)
@@ -160,6 +160,15 @@ export class ItemWorker {
 
   private movedError(): NitroError {
     return new NitroError('NotHeld', `${this.item} goes to another member`)
+  }
+}
+
+/** Tests a value that the application has thrown. Even looking at one can throw, as with a revoked proxy. */
+function holds(test: () => boolean): boolean {
+  try {
+    return test()
+  } catch {
+    return false
   }
 }
 

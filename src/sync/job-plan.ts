@@ -13,8 +13,8 @@ import type { Schedule } from './schedule.ts'
 
 /** The job waits for a recorded time that is at most this far ahead, so that small clock corrections don't repeat a run. */
 const aheadMsMax = 60_000
-/** A job that is further behind makes one run for all times that are due, so that no burst follows an outage. */
-const behindMax = { msBeyondTtl: 60_000, intervals: 100 }
+/** A job that is more intervals behind makes one run for all times that are due, since it might never catch up. */
+const intervalsBehindMax = 1_000
 /** By how much more than its time to live a takeover may follow the death of a runner, as when the leader dies with it. */
 const takeoverSlackMs = 5_000
 
@@ -54,12 +54,16 @@ export class JobPlan {
     return { ...record, missedMs: Math.max(found.missedMs, sinceMs) }
   }
 
-  /** The record before a run. A run that stands for several times has the first of them, and all are recorded as done. */
-  begun(record: JobRecord, run: JobRun): JobRecord {
+  /**
+   * The record before a run. A run that stands for several times has the first of them, and all are recorded as done.
+   * `jumpedToMs` is where the clock last jumped to; nobody has waited for the times that it left out.
+   */
+  begun(record: JobRecord, run: JobRun, jumpedToMs: number): JobRecord {
     const { scheduledMs, startedMs } = run
     const followingMs = this.after(scheduledMs)
-    const limitMs = Math.min(this.ttlMs + behindMax.msBeyondTtl, behindMax.intervals * (followingMs - scheduledMs))
-    const throughMs = startedMs - scheduledMs > limitMs ? startedMs : Math.min(record.missedMs, startedMs)
+    const limitMs = intervalsBehindMax * (followingMs - scheduledMs)
+    const missedMs = Math.min(Math.max(record.missedMs, jumpedToMs), startedMs)
+    const throughMs = startedMs - scheduledMs > limitMs ? startedMs : missedMs
     return { ...record, doneMs: followingMs <= throughMs ? throughMs : scheduledMs, missedMs: 0, lastRun: run }
   }
 

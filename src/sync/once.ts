@@ -28,6 +28,8 @@ const retryMs = 1_000
 const rewriteMs = 250
 /** The longest interval between checks of the wall clock, which may jump. */
 const clockCheckMs = 10_000
+/** A larger step of the time is a correction of a clock, or the end of the system's sleep. */
+const jumpMs = 60_000
 /** How much of an error's message is recorded. */
 const errorLengthMax = 200
 
@@ -61,6 +63,9 @@ export class ScheduledJob implements OnceJob {
   private readonly createdMs: number
   /** Since when instances with this schedule are known to have been up, by the cluster's clock. */
   private sinceMs = Infinity
+  /** By how much the time was last seen to be ahead of the monotonic clock. */
+  private originMs: number | undefined
+  private jumpedToMs = 0
   /** This instance's last run, and what the record should be if it still shows that run as running. */
   private unsettled: { readonly run: JobRun; readonly record: JobRecord } | undefined
 
@@ -148,13 +153,27 @@ export class ScheduledJob implements OnceJob {
     const found = stored && this.recordIn(stored)
     let record = plan.takenOver(found, this.sinceMs, nowMs)
     await this.write(turn, record, nowMs)
-    if (found?.lastRun?.outcome === 'running')
-      this.reporter.warn('a run lost its runner, and may be incomplete', { scheduledMs: found.lastRun.scheduledMs })
+    if (found !== undefined) this.warnOfLosses(plan, found, record, nowMs)
     for (;;) {
       const due = await this.untilDue(turn, record)
       if (due === undefined || !this.goesOn(grant)) return
       record = await this.runRecorded(turn, record, due.dueMs, due.nowMs)
     }
+  }
+
+  private warnOfLosses(plan: JobPlan, { lastRun, missedMs }: JobRecord, takenOver: JobRecord, nowMs: number): void {
+    if (lastRun?.outcome === 'running')
+      this.reporter.warn('a run lost its runner, and may be incomplete', { scheduledMs: lastRun.scheduledMs })
+    const fromMs = plan.nextMs({ ...takenOver, missedMs }, nowMs)
+    if (fromMs >= plan.nextMs(takenOver, nowMs)) return
+    const message = "a scheduled job skips the times at which no instance could run it; missed: 'run' makes up for them"
+    this.reporter.warn(message, { fromMs, toMs: takenOver.missedMs })
+  }
+
+  private noticeJump(nowMs: number): void {
+    const originMs = nowMs - this.acquirer.ports.clock.monotonicMs()
+    if (Math.abs(originMs - (this.originMs ?? originMs)) > jumpMs) this.jumpedToMs = Math.floor(nowMs)
+    this.originMs = originMs
   }
 
   /** Updates `sinceMs` from the age of this instance and from the waiters. The holder may have died long ago. Returns the time. */
@@ -167,6 +186,7 @@ export class ScheduledJob implements OnceJob {
       if (schedule === plan.description) this.sinceMs = Math.min(this.sinceMs, Number(since))
     }
     const nowMs = await clock.nowMs()
+    this.noticeJump(nowMs)
     const ageMs = this.acquirer.ports.clock.monotonicMs() - this.createdMs
     this.sinceMs = Math.min(this.sinceMs, Math.max(0, Math.floor(nowMs - ageMs)))
     return nowMs
@@ -194,6 +214,7 @@ export class ScheduledJob implements OnceJob {
     let dueMs = Infinity
     while (this.goesOn(grant)) {
       const nowMs = presentTime(doneMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
+      this.noticeJump(nowMs)
       const nextMs = plan.nextMs(record, nowMs)
       const wasRewound = dueMs < doneMs
       if (nextMs < doneMs && !wasRewound) {
@@ -224,13 +245,17 @@ export class ScheduledJob implements OnceJob {
     const run: JobRun = { outcome: 'running', scheduledMs, startedMs, token: grant.token, label }
     const offsetMs = startedMs - clock.monotonicMs()
     const nowMs = (): number => Math.round(clock.monotonicMs() + offsetMs)
-    const begun = plan.begun(before, run)
+    const begun = plan.begun(before, run, this.jumpedToMs)
     this.unsettled = { run, record: before }
     await this.write(turn, begun, startedMs)
     grant.throwIfLost()
     if (this.stopping.signal.aborted) {
       await this.write(turn, before, nowMs())
       return before
+    }
+    if (begun.doneMs > Math.max(scheduledMs, before.missedMs)) {
+      const times = { fromMs: scheduledMs, toMs: begun.doneMs }
+      this.reporter.warn('a scheduled job is far behind the clock, and makes one run for all times that are due', times)
     }
     const started = { ...run, startedMs: nowMs() }
     const error = await this.run(grant, scheduledMs)

@@ -70,6 +70,13 @@ test.each(
   expect(warn).not.toHaveBeenCalled()
 })
 
+test('a thrown value that cannot be looked at is logged too', async () => {
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  revoke()
+  await callbacks['work that cleans up'](() => Promise.reject(proxy))
+  expect(log).toHaveBeenCalledExactlyOnceWith(expect.anything(), 'the work on an item has failed')
+})
+
 test('a rejection of onInvalid is logged', async () => {
   await client.store.put('c/a', '?')
   for await (const _ of client.store.collection('c/').list({ onInvalid: rejects })) expect.unreachable()

@@ -1,5 +1,5 @@
 /** Scheduled jobs while the wall clock of their runner or of the cluster is wrong. */
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { OnceJob, OnceOptions } from '../../src/api/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -80,6 +80,17 @@ test.each(['the same', 'another'])('%s runner reports a stored time in the futur
   await world.pass(6_000)
   expectPunctualRuns(4)
   expect(errors).toMatchObject([{ code: 'Conflict', message: expect.stringContaining('in the future') }])
+})
+
+test('when all clocks jump ahead, one run stands for the times between, with a warning', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
+  start()
+  await world.pass(2_500)
+  runs = []
+  aheadMs = { runner: 300_000, cluster: 300_000 }
+  await world.pass(2_000)
+  expect(runs).toHaveLength(2)
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('makes one run for all'), 'NitroStateWarning']])
 })
 
 test('a cluster whose clock falls behind neither stops a job nor repeats its times', async () => {

@@ -133,6 +133,37 @@ test.each([
   expect(runs.map((atMs) => atMs - runs[0])).toEqual(expected)
 })
 
+test('every time of a long outage is run afterwards', async () => {
+  const client = await world.connect('solo')
+  const runs = []
+  client.sync.once({ ...report, everyMs: 10_000 }, ({ scheduledMs }) => runs.push(scheduledMs))
+  await world.until(() => runs.length === 1)
+  world.network.partition('solo', 'client')
+  await world.pass(90_000)
+  expect(runs).toHaveLength(1)
+  world.network.heal('solo', 'client')
+  await world.pass(25_000)
+  expect(runs).toEqual(Array.from({ length: 12 }, (_, i) => runs[0] + i * 10_000))
+  await client.close()
+})
+
+test.each([
+  ['skip', 100, 0],
+  ['skip', 2_500, 1],
+  ['run', 2_500, 0],
+])('with missed: %s, %i ms without an instance give %i warnings', async (missed, downMs, count) => {
+  let lastMs
+  const first = node.sync.once(report, ({ scheduledMs }) => (lastMs = scheduledMs))
+  await world.until(() => lastMs !== undefined)
+  await first.stop()
+  await world.pass(downMs)
+  warn.mockClear()
+  node.sync.once({ ...report, missed }, nothing)
+  await world.pass(1_500)
+  const skipped = [expect.objectContaining({ fromMs: lastMs + 1_000 }), expect.stringContaining('skips the times')]
+  expect(warn.mock.calls).toEqual(count === 0 ? [] : [skipped])
+})
+
 test('only a schedule that never falls due gives a warning', () => {
   warn.mockClear()
   for (const cron of ['0 0 31 2 *', '0 0 29 2 *']) node.sync.once({ name: cron, cron }, nothing)
