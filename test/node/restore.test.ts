@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { isNitroError } from '../../base/index.ts'
+import { isNitroError, silentLogger } from '../../base/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { Node, RestoreResult } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
@@ -89,6 +89,26 @@ test.each([
   open.add(node)
   expect((await node.store.put('new', 'v')).revision).toBe(expected + 1)
   expect(await files.list('data')).not.toContain('seed-revision')
+})
+
+test.each([-5, 5])('a restored cluster warns only if it is ahead of the clock (%i min)', async (minutes) => {
+  await backUp(2, 'a')
+  world.time.wallMs = () => Date.UTC(2030, 0, 1) + world.time.monotonicMs()
+  const minRevision = (Math.floor(world.time.wallMs()) + minutes * 60_000) * 1_000
+  await restoreSnapshot({
+    file: 'backups/one',
+    dataDir: 'data',
+    name: 'a',
+    listen: 'a:1',
+    files: world.disk('a'),
+    minRevision,
+  })
+  const warnings = []
+  const logger = { ...silentLogger, warn: (_, message) => warnings.push(message), child: () => logger }
+  const node = await world.open('a', { logger })
+  open.add(node)
+  await node.ready()
+  expect(warnings.some((one) => one.endsWith(`--min-revision ${minRevision + 1e9}`))).toBe(minutes > 0)
 })
 
 test('members that were restored with different minRevision do not form a cluster', async () => {

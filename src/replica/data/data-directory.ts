@@ -51,7 +51,7 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from './call-journal.ts'
 import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
-import { revisionGapOf } from './seed-revision.ts'
+import { revisionGapOf, warnIfAheadOfClock } from './seed-revision.ts'
 import { type SmallFiles, smallFilesIn } from './small-files.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, voteLogLocation } from './vote-log-files.ts'
@@ -197,8 +197,10 @@ export class DataDirectory {
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
     const data = await this.create(raftId, async (machine, state, log) => {
       const isRestored = machine.appliedIndex > 0
-      if (isRestored)
+      if (isRestored) {
         machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
+        warnIfAheadOfClock(this.ports.logger, machine.revision, this.ports.clock.wallMs())
+      }
       startRevisions(machine, founders)
       if (machine.auth.unsignedRole !== undefined && operatorOf(founders) === undefined) {
         // Only operators can end the requirement, or give a key to an administrator who has lost theirs.

@@ -6,7 +6,7 @@
  * such a cluster ahead of the clock, where the next recovery could not pass it. So it continues exactly at the time.
  */
 import { NitroError, fromLatin1, latin1, replaceFile } from '../../../base/index.ts'
-import type { Files } from '../../../base/index.ts'
+import type { Files, Logger } from '../../../base/index.ts'
 
 /** The name of the file that holds the least revision, in decimal digits, until the cluster has formed. An exact one follows `=`. */
 export const minRevisionName = 'seed-revision'
@@ -58,6 +58,14 @@ export function recoveryRevision(backup: BackupEnd, wallMs: number): number {
   const nowMs = Math.max(Math.floor(wallMs), 1)
   if (!isAheadOfClock(backup) || backup.lastWriteMs === 0) return nowMs * 1000
   return Math.max(nowMs * 1000, backup.revision + revisionGap + (nowMs - backup.lastWriteMs) * 500)
+}
+
+/** A restore reads no clock, so its gap can pass the time. Nothing in older data tells a later recovery of that, so the operator must know. */
+export function warnIfAheadOfClock(logger: Logger, revision: number, wallMs: number): void {
+  if (!isAheadOfClock({ revision, lastWriteMs: wallMs })) return
+  const minutes = Math.ceil((revision / 1000 - wallMs) / 60_000)
+  const advice = `if you replace this cluster from older data within that time, restore with --min-revision ${revision + revisionGap}`
+  logger.warn({ revision }, `revisions and fencing tokens are ${minutes} min ahead of the clock: ${advice}`)
 }
 
 function isAheadOfClock({ revision, lastWriteMs }: BackupEnd): boolean {
