@@ -38,6 +38,11 @@ export interface OpenFileOptions {
    * nothing left to do. For files in which each write is synced anyway.
    */
   readonly durableWrites?: boolean
+  /**
+   * Commits wait for this file. The caller is its only writer, and runs one operation on it at a time, so the adapter may replace
+   * the file by a copy.
+   */
+  readonly isLog?: boolean
 }
 
 /** The room on a disk. */
@@ -47,6 +52,8 @@ export interface FileSystemSpace {
   readonly totalBytes: number
   /** Free inodes. */
   readonly freeFiles?: number
+  /** The size of a block is unknown, so the bytes may be far fewer. */
+  readonly mayBeOverstated?: boolean
 }
 
 /** A file system. Paths use `/`. */
@@ -69,6 +76,8 @@ export interface Files {
   space?(directory: string): Promise<FileSystemSpace | undefined>
   /** A text that changes whenever writes that were not synced may have been lost; undefined if the system has none. */
   bootId?(): Promise<string | undefined>
+  /** Whether other work fills the process's thread pool, so that the state database is slow whatever the disk does. */
+  isPoolFull?(): boolean
   /** Repeats an operation that failed with `DiskFull` when there is room, or throws. A member adds this to its own files. */
   retryWithRoom?<T>(failure: unknown, again: () => Promise<T>): Promise<T>
 }

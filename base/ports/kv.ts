@@ -58,8 +58,8 @@ export interface Kv extends KvView {
 export interface KvFactory {
   /**
    * Opens the store at `path`. With `create`, the store must not exist yet; without `create`, it must exist.
-   * Throws `DirectoryLocked` if another process has it open, `StateDamaged` if it can't be opened,
-   * and `DiskFull` or `DirectoryUnusable` for these problems. `bufferBytes` suggests a size for the store's write buffer.
+   * Throws `DirectoryLocked` if another process has it open, `StateDamaged` if it is damaged or missing,
+   * and `DiskFull`, `DirectoryUnusable` or `DiskFailed` for errors of the system. `bufferBytes` suggests a size for the store's write buffer.
    */
   open(path: string, options: { readonly create: boolean; readonly bufferBytes?: number }): Promise<Kv>
 }

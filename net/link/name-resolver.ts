@@ -4,7 +4,7 @@
  * A look-up by the operating system cannot be cancelled, and blocks a thread until it ends, which takes many seconds if
  * a name server is silent. In Node, that thread belongs to the small pool that also writes to the disk. So all callers
  * that ask for a name share one look-up, and only one look-up at a time runs in the pool. While that one is slow, other
- * names are looked up outside the pool.
+ * names are looked up outside the pool. So is its own name, because it may only be waiting behind the application's work.
  */
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 
@@ -13,8 +13,8 @@ export interface NameResolverOptions<Answer> {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Looks a name up on a thread of the shared pool. */
   readonly lookUp: (host: string) => Promise<Answer>
-  /** Looks a name up without the pool, and without waiting for other names. This may cost more. */
-  readonly lookUpIsolated: (host: string) => Promise<Answer>
+  /** Looks a name up without the pool, and without waiting for other names. This may cost more. `inPool` is its slow look-up, if it has one. */
+  readonly lookUpIsolated: (host: string, inPool?: Promise<Answer>) => Promise<Answer>
 }
 
 /** A look-up that takes longer than this is slow. No name waits longer for other names. */
@@ -71,7 +71,16 @@ export class NameResolver<Answer> {
     })
   }
 
-  private async lookUpInPool(host: string): Promise<Answer> {
+  private lookUpInPool(host: string): Promise<Answer> {
+    const { scheduler, lookUpIsolated } = this.options
+    const inPool = this.occupyPool(host)
+    return new Promise((resolve, reject) => {
+      const timer = scheduler.after(slowMs, () => void lookUpIsolated(host, inPool).then(resolve, reject))
+      void inPool.then(resolve, reject).then(() => timer.cancel())
+    })
+  }
+
+  private async occupyPool(host: string): Promise<Answer> {
     this.busySinceMs = this.options.clock.monotonicMs()
     try {
       return await this.options.lookUp(host)

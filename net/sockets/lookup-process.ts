@@ -2,7 +2,6 @@
  * Looks host names up in a child process, which has a thread pool of its own. A worker thread would share our pool, and
  * a DNS client would miss the hosts file and the system's other sources of names. The child runs only while it is needed.
  */
-import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { getDefaultResultOrder } from 'node:dns'
 import type { LookupAddress, LookupAllOptions } from 'node:dns'
@@ -38,8 +37,8 @@ export class LookupProcess {
   }
 
   /**
-   * Rejects as `dns.lookup` does. Resolves with undefined if the child cannot be started, or ends before it answers. A
-   * name must not be asked for again before its answer.
+   * Rejects as `dns.lookup` does. Resolves with undefined if the child cannot be started, or ends before it answers. If a
+   * name is asked for again before its answer, only the later call settles.
    */
   async lookUp(host: string, options: LookupAllOptions): Promise<LookupAddress[] | undefined> {
     const child = (this.child ??= this.start())
@@ -68,6 +67,7 @@ export class LookupProcess {
     if (!/^node(?:js|-?\d+)?(?:\.exe)?$/.test(basename(this.executable))) return undefined
     let child: ChildProcess
     try {
+      const { spawn } = process.getBuiltinModule('node:child_process')
       child = spawn(this.executable, [`--dns-result-order=${getDefaultResultOrder()}`, '--eval', program], {
         env: { ...process.env, NODE_OPTIONS: '', UV_THREADPOOL_SIZE: String(poolThreads) },
         stdio: ['ignore', 'ignore', 'ignore', 'ipc'],

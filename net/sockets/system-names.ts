@@ -4,12 +4,13 @@ import type { LookupAddress, LookupAllOptions } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 import { systemClock, systemScheduler } from '../../base/index.ts'
 import { NameResolver } from '../link/name-resolver.ts'
-import type { LookupProcess } from './lookup-process.ts'
+import { LookupProcess } from './lookup-process.ts'
 
 /** The options with which Node's sockets look a name up. */
 const options: LookupAllOptions = { all: true, hints: process.platform === 'win32' ? 0 : nodeDns.ADDRCONFIG }
 
-let isolated: Promise<LookupProcess> | undefined
+/** Its code is not loaded on demand, because loading needs the pool. */
+let isolated: LookupProcess | undefined
 
 function lookUp(host: string): Promise<LookupAddress[]> {
   return new Promise((resolve, reject) => {
@@ -17,9 +18,9 @@ function lookUp(host: string): Promise<LookupAddress[]> {
   })
 }
 
-async function lookUpIsolated(host: string): Promise<LookupAddress[]> {
-  isolated ??= import('./lookup-process.ts').then((loaded) => new loaded.LookupProcess())
-  return (await (await isolated).lookUp(host, options)) ?? lookUp(host)
+async function lookUpIsolated(host: string, inPool?: Promise<LookupAddress[]>): Promise<LookupAddress[]> {
+  isolated ??= new LookupProcess()
+  return (await isolated.lookUp(host, options)) ?? inPool ?? lookUp(host)
 }
 
 /** All transports share one resolver, because they share the thread pool that it protects. */

@@ -1,10 +1,10 @@
 /** The `Memory` port of a real process, from V8's statistics and the operating system. */
 import { readFileSync } from 'node:fs'
-import { totalmem } from 'node:os'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { resourceLimits } from 'node:worker_threads'
 import type { Memory } from '../replica/index.ts'
+import { memoryLimit } from '../storage/index.ts'
 
 const mebibyte = 1 << 20
 /** V8 reserves three semi-spaces for the young generation. */
@@ -36,7 +36,7 @@ export function processMemory(): Memory {
         heapUsedBytes = oldGenerationBytes()
         if (performance.now() - refreshedMs >= refreshMs) {
           refreshedMs = performance.now()
-          limitBytes = Math.min(totalmem() || Infinity, process.constrainedMemory() || Infinity)
+          limitBytes = memoryLimit()
           cachedBytes = mappedFileBytes()
         }
         usedBytes = Math.max(0, process.memoryUsage.rss() - cachedBytes)

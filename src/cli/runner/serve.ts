@@ -47,7 +47,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   supervisor.reportWaiting(() => 'waiting for the cluster')
   void stopped.then(() => supervisor.reportStopping())
   const nitrostate = [process.execPath, mainPath]
-  const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
+  const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, memoryBytes: memoryLimit(), clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
   try {
     const metrics = flags.metricsListen === undefined ? undefined : await serveMetrics(flags.metricsListen, 'runner')

@@ -31,6 +31,8 @@ export interface FlusherEvents {
   diskFull(error: unknown): void
   /** Whether the machine is between two entries. */
   atBoundary(): boolean
+  /** Whether a flush has to wait for the application's work in the thread pool. */
+  isPoolFull?(): boolean
   /** What the next flush should rewrite beyond its usual share. */
   rewrite?(): Rewrite | undefined
 }
@@ -40,6 +42,9 @@ interface SealedFlush {
   readonly flush: Flush
   readonly position: DurablePosition
 }
+
+/** So many times `flushBytes` may gather while the thread pool is full, so that a burst of work does not stop applying. */
+const fullPoolFactor = 8
 
 /** Flushes one machine at a time. */
 export class Flusher {
@@ -89,9 +94,13 @@ export class Flusher {
     else this.timer ??= this.scheduler.after(this.sizes.flushIntervalMs, () => this.start())
   }
 
-  /** The flush in flight. */
+  /** The flush in flight, unless it waits for the thread pool and so says nothing about the disk. */
   get pendingWrite(): object | undefined {
-    return this.running
+    return this.waitsForPool ? undefined : this.running
+  }
+
+  get waitsForPool(): boolean {
+    return this.running !== undefined && this.events.isPoolFull?.() === true
   }
 
   /** Whether the database may be copied: false while it is being repaired or replaced, or waits for room. */
@@ -105,7 +114,9 @@ export class Flusher {
    * disk would lead to a long block of the event loop.
    */
   get behind(): boolean {
-    return this.running !== undefined && (this.machine?.overlayBytes ?? 0) >= this.sizes.flushBytes
+    if (this.running === undefined) return false
+    const flushes = (this.machine?.overlayBytes ?? 0) / this.sizes.flushBytes
+    return flushes >= 1 && (flushes >= fullPoolFactor || !this.waitsForPool)
   }
 
   /** Whether no flush is in flight or scheduled. */

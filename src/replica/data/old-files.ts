@@ -16,6 +16,8 @@ const copiedNames = memberFileNames(({ setAside }) => setAside === 'copy')
 const dataNames = [...memberFileNames(({ madeBy }) => madeBy === 'entry'), 'seed']
 const healable: ReadonlySet<string> = new Set(['Removed', 'LogDamaged', 'IdentityLost', 'QuorumLost'])
 
+const isSystemError = (error: unknown): boolean => isNitroError(error, 'DiskFailed') || isNitroError(error, 'DirectoryUnusable')
+
 export class OldFiles {
   /** Whether files have been set aside that the replica has not made up for yet. */
   exist = false
@@ -97,10 +99,14 @@ export class OldFiles {
     const { files, folder } = this
     for (const name of await files.list(folder)) {
       const path = `${folder}/${name}`
+      const failures: unknown[] = []
+      const failed = (error: unknown): undefined => void failures.push(error)
       const owner =
-        (await readIdentity(files, path).catch(() => undefined))?.clusterId ??
-        (await readMembership(files, path).catch(() => undefined))?.configuration.clusterId
-      if (owner === undefined || equalBytes(owner, clusterId)) await files.remove(path)
+        (await readIdentity(files, path).catch(failed))?.clusterId ??
+        (await readMembership(files, path).catch(failed))?.configuration.clusterId
+      if (owner === undefined && failures.some(isSystemError))
+        this.logger.warn({ path }, 'kept files that could not be read; the next start tries again')
+      else if (owner === undefined || equalBytes(owner, clusterId)) await files.remove(path)
       else this.logger.warn({ path }, 'kept the files of another cluster; delete them when they are no longer needed')
     }
     if ((await files.list(folder)).length === 0) await this.discard()

@@ -78,6 +78,7 @@ export class StoredState {
       failed,
       diskFull: (error) => void options.space.retryWithRoom(error, () => this.flushAgain()).catch(failed),
       atBoundary: () => applier.atBoundary,
+      isPoolFull: () => ports.files.isPoolFull?.() === true,
       rewrite: () => (data.state.keepsGarbage ? undefined : this.reclaimer.rewrite()),
     })
     this.reclaimer = new Reclaimer({ space: options.space, state: data.state, flusher: this.flusher, sizes, failed })
@@ -147,7 +148,8 @@ export class StoredState {
     this.snapshots.tick()
     this.ownState.tick()
     this.holds.tick()
-    const { data, space } = this.options
+    const { applier, data, space } = this.options
+    if (this.flusher.waitsForPool) applier.resume()
     // Moving a damaged block would take the state out of use, so garbage stays for as long as there is room.
     data.state.keepsGarbage = this.damage.readError !== undefined && space.level === 'ok'
     if (this.damage.found !== undefined && this.flusher.isIntact) this.backgroundRepair.tick()

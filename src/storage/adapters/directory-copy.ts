@@ -7,7 +7,8 @@ import type { Kv } from '../../../base/index.ts'
 import { lockName } from '../lock.ts'
 import { witnessName } from '../log/witness.ts'
 import { isOpenHere, levelFactory } from './level.ts'
-import { diskError, nodeFiles } from './node-files.ts'
+import { diskError } from './disk-error.ts'
+import { nodeFiles } from './node-files.ts'
 
 /** Every release holds this lock for as long as a node runs. */
 const stateLock = `state/${lockName}`

@@ -10,13 +10,24 @@ import { basename, dirname, join } from 'node:path'
 import type { ClassicLevel } from 'classic-level'
 import type { Kv, KvChange, KvFactory, KvRange, KvRecord, KvSnapshot } from '../../../base/index.ts'
 import { NitroError, isError, messageOf } from '../../../base/index.ts'
+import { waitForDescriptors } from './descriptor-shortage.ts'
 import { LevelCompaction } from './level-compaction.ts'
 import type { Compactable } from './level-compaction.ts'
 import { scrubLevel } from './level-scrub.ts'
-import { diskError, nodeFiles } from './node-files.ts'
+import { diskError } from './disk-error.ts'
+import { nodeFiles } from './node-files.ts'
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>
 type LevelSnapshot = ReturnType<Level['snapshot']>
+
+/** For a new log, a new table, a table that is read, and the directory. */
+const descriptorsToWrite = 4
+const descriptorsToOpen = 16
+
+/** After one file that it could not open, LevelDB refuses all writes. Most writes open none, so they are tried in the end. */
+function beforeWrite(): Promise<void> {
+  return waitForDescriptors(descriptorsToWrite).catch(() => undefined)
+}
 
 async function* pagesOf(
   level: Level,
@@ -54,7 +65,10 @@ function compactable(level: Level): Compactable {
     valueBytes: (key) => level.getSync(key)?.length ?? 0,
     // Closing waits for a batch or a compaction, but not for the measurement that follows it.
     tableBytes: async () => (level.status === 'open' ? level.approximateSize(...allKeys).catch(fail) : 0),
-    compact: () => level.compactRange(...allKeys).catch(fail),
+    async compact() {
+      await beforeWrite()
+      if (level.status === 'open') await level.compactRange(...allKeys).catch(fail)
+    },
   }
 }
 
@@ -71,6 +85,7 @@ class LevelKv implements Kv {
   }
 
   async batch(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
+    await beforeWrite()
     try {
       this.compaction.beforeBatch(changes)
       // A batch given as a list costs six times as much: each operation is copied, and gets its options one by one.
@@ -84,7 +99,7 @@ class LevelKv implements Kv {
       if (options.sync && process.platform === 'darwin') await nodeFiles.syncDirectory(this.level.location)
       await this.compaction.afterBatch()
     } catch (error) {
-      throw levelError(error, this.level.location)
+      throw levelError(error, this.level.location, 'write')
     }
   }
 
@@ -143,6 +158,10 @@ async function loadLevel(): Promise<typeof ClassicLevel> {
 export function levelFactoryOf(pageRecords: number): KvFactory {
   return {
     async open(path, { create, bufferBytes = 4 << 20 }) {
+      // If LevelDB cannot open its own log, it silently goes on without the records in it.
+      await waitForDescriptors(descriptorsToOpen).catch((error: unknown) => {
+        throw diskError(error, 'open', path)
+      })
       const Database = await loadLevel()
       const location = await canonicalPath(path)
       if (inUse.has(location)) {
@@ -179,20 +198,25 @@ async function canonicalPath(path: string): Promise<string> {
 
 /**
  * Converts a LevelDB error to a NitroError. The innermost cause has the details, and system errors appear only in its
- * message text.
+ * message text. Only what shows that stored bytes are wrong or lost is damage.
  */
-function levelError(thrown: unknown, path: string): NitroError {
+export function levelError(thrown: unknown, path: string, operation: 'read' | 'write' = 'read'): NitroError {
   if (thrown instanceof NitroError) return thrown
   let cause = thrown
   while (isError(cause) && isError(cause.cause)) cause = cause.cause
   const message = messageOf(cause)
   const code = isError(cause) && 'code' in cause ? String(cause.code) : ''
   const details = { path, errno: code }
-  const fail = (known: 'DirectoryLocked' | 'DiskFull' | 'DirectoryUnusable' | 'StateDamaged'): NitroError =>
+  const fail = (known: NitroError['code']): NitroError =>
     new NitroError(known, `state database ${path}: ${message}`, { details, cause: thrown })
   if (code === 'LEVEL_LOCKED') return fail('DirectoryLocked')
   if (/No space left|File too large|quota exceeded/i.test(message)) return fail('DiskFull')
-  if (/Permission denied|Read-only file system|Not a directory/i.test(message)) return fail('DirectoryUnusable')
+  if (/Permission denied|Operation not permitted|Read-only file system|Not a directory/i.test(message)) return fail('DirectoryUnusable')
   if (code.startsWith('E')) return diskError(cause, 'open', path)
-  return fail('StateDamaged')
+  if (/^(?:Corruption|Invalid argument|NotFound): /.test(message)) return fail('StateDamaged')
+  // A table that is too short gives "Invalid argument".
+  if (/: (?:No such file or directory|Is a directory|Invalid argument)$/.test(message)) return fail('StateDamaged')
+  if (/: The system cannot find the (?:file|path)/.test(message)) return fail('StateDamaged')
+  const isUnreadable = operation === 'read' && /: (?:Input\/output|I\/O) error$/.test(message)
+  return fail(isUnreadable ? 'StateDamaged' : 'DiskFailed')
 }

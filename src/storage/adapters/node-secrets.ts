@@ -2,6 +2,7 @@
 import { createHmac, scrypt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import type { ScryptCost, Secrets } from '../../../base/index.ts'
+import { runRepeatable } from './thread-pool.ts'
 
 const keyBytes = 32
 
@@ -11,9 +12,9 @@ const poolThreads = 4
 /** Node's scrypt and HMAC. Key derivations use at most half of the processors, and half of the pool. */
 export const nodeSecrets: Secrets = {
   derive: (password, salt, cost) =>
-    new Promise((resolve, reject) => {
+    runRepeatable<Uint8Array>('passwords', () => new Promise((resolve, reject) => {
       scrypt(password, salt, keyBytes, optionsOf(cost), (error, key) => (error === null ? resolve(key) : reject(error)))
-    }),
+    }), (thread) => thread.call('scrypt', password, salt, keyBytes, optionsOf(cost))),
   mac: (key, data) => createHmac('sha256', key).update(data).digest(),
   atOnce: Math.max(1, Math.floor(Math.min(availableParallelism(), poolThreads) / 2)),
 }

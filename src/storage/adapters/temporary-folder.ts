@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
-import { diskError, nodeFiles } from './node-files.ts'
+import { diskError } from './disk-error.ts'
+import { nodeFiles } from './node-files.ts'
 
 export interface TemporaryFolder {
   readonly path: string

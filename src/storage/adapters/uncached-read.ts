@@ -4,6 +4,7 @@
  */
 import { constants, promises } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
+import { runRepeatable } from './thread-pool.ts'
 
 /** Direct reads need a position, a length and a memory address that are multiples of the disk's block size. */
 const alignmentBytes = 4096
@@ -14,14 +15,22 @@ const allocationBytes = 16
 export async function readUncached(path: string, offset: number, length: number): Promise<Uint8Array> {
   const start = offset - (offset % alignmentBytes)
   const span = Math.ceil((offset + length - start) / alignmentBytes) * alignmentBytes
+  const bytes = await runRepeatable<Uint8Array>(
+    'files',
+    () => readInPool(path, start, span),
+    (thread) => thread.call('readAligned', path, start, span, alignmentBytes, allocationBytes),
+  )
+  return bytes.subarray(offset - start, offset - start + length)
+}
+
+async function readInPool(path: string, start: number, span: number): Promise<Uint8Array> {
   const { O_DIRECT, O_RDONLY } = constants as { readonly O_DIRECT?: number; readonly O_RDONLY: number }
   const memory = new Uint8Array(span + alignmentBytes)
   const direct =
     O_DIRECT === undefined
       ? undefined
       : await withFile(path, O_RDONLY | O_DIRECT, (file) => readAligned(file, memory, start, span)).catch(ifInvalid)
-  const bytes = direct ?? (await withFile(path, O_RDONLY, (file) => fill(file, memory.subarray(0, span), start)))
-  return bytes.subarray(offset - start, offset - start + length)
+  return direct ?? withFile(path, O_RDONLY, (file) => fill(file, memory.subarray(0, span), start))
 }
 
 /** JavaScript does not show the address of a buffer, so each place in it is tried until the system accepts one. */

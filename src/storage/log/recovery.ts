@@ -20,7 +20,7 @@ import { damaged } from './damage.ts'
 import { bodyIsIntact, decodeHeader, isTorn, recordHeaderBytes, recordSize } from './record.ts'
 import type { RecordHeader } from './record.ts'
 import type { SegmentHeader } from './segment.ts'
-import { decodeSegmentHeader, firstChain, nextSegmentName, segmentName, segmentSequence } from './segment.ts'
+import { copyPrefix, decodeSegmentHeader, firstChain, nextSegmentName, segmentName, segmentSequence } from './segment.ts'
 import { EntryWindow } from './window.ts'
 import type { WitnessState } from './witness.ts'
 import { readWitness, witnessName } from './witness.ts'
@@ -193,7 +193,7 @@ export async function recover(
   const names = await files.list(directory)
   const found = names.map(segmentSequence).filter((sequence) => sequence !== undefined)
   const obsolete = found.filter((sequence) => sequence < facts.firstSegment).map(segmentName)
-  if (names.includes(nextSegmentName)) obsolete.push(nextSegmentName)
+  obsolete.push(...names.filter((name) => name === nextSegmentName || name.startsWith(copyPrefix)))
   const sequences = found.filter((sequence) => sequence >= facts.firstSegment)
   for (let sequence = facts.firstSegment; sequence <= facts.lastSegment; sequence++) {
     if (!sequences.includes(sequence)) throw damaged('a segment is missing', segmentName(sequence))

@@ -21,6 +21,9 @@ const format = 1
 /** Name of the file that is zeroed ahead of its use. */
 export const nextSegmentName = 'wal-next.tmp'
 
+/** Begins the name of a copy that is about to replace a file of the log (ADR 0079). */
+export const copyPrefix = 'copy-of-'
+
 export function segmentName(sequence: number): string {
   return `wal-${String(sequence).padStart(12, '0')}`
 }
@@ -126,7 +129,7 @@ export async function prepareSegment(
   const path = `${directory}/${nextSegmentName}`
   await files.remove(path)
   const reused = used === undefined ? undefined : await reuse(files, `${directory}/${used}`, path, capacity)
-  const file = reused ?? (await files.open(path, { create: true, durableWrites: true }))
+  const file = reused ?? (await files.open(path, { create: true, durableWrites: true, isLog: true }))
   try {
     for (let at = 0; at < capacity; at += zeros.length) {
       await file.write(at, zeros.subarray(0, Math.min(zeros.length, capacity - at)))
@@ -143,7 +146,7 @@ export async function prepareSegment(
 
 async function reuse(files: Files, from: string, path: string, capacity: number): Promise<FileHandle | undefined> {
   await files.rename(from, path)
-  const file = await files.open(path, { durableWrites: true })
+  const file = await files.open(path, { durableWrites: true, isLog: true })
   let isUsable = false
   try {
     isUsable = (await file.size()) === capacity

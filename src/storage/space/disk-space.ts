@@ -214,6 +214,10 @@ export class DiskSpace {
     this.announcedBytes = 0
     const found = await files.space?.(this.directory)
     const { freeFiles = 0, totalBytes = Infinity } = found ?? {}
+    if (found?.mayBeOverstated === true && this.totalBytes === Infinity) {
+      const advice = 'compare it with df; if it is too large, upgrade Node or install the program stat'
+      this.ports.logger.warn({ totalBytes }, `the size of the disk is uncertain: ${advice}`)
+    }
     this.countsFiles ||= freeFiles > 0
     const freeBytes = Math.min(found?.freeBytes ?? Infinity, this.countsFiles ? freeFiles * bytesPerFile : Infinity)
     this.limits = diskLimits(totalBytes, this.shortBytes)

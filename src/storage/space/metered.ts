@@ -28,6 +28,7 @@ export function meteredFiles(files: Files, space: DiskSpace): Files {
     remove: (path) => at(path, () => files.remove(path)),
     syncDirectory: (directory) => files.syncDirectory(directory),
     retryWithRoom: (failure, again) => space.retryWithRoom(failure, again),
+    isPoolFull: () => files.isPoolFull?.() === true,
     bootId: async () => files.bootId?.(),
     async space(directory) {
       if (!isInside(directory)) return files.space?.(directory)

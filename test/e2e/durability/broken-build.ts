@@ -13,9 +13,8 @@ const syncFaults: Readonly<Record<SyncFault, string>> = {
 
 /** Makes such a copy, with O_DSYNC disabled, in `directory`. Returns the path of its executable. */
 export function breakBuild(directory: string, lie: SyncFault): Promise<string> {
-  const file = 'src/storage/adapters/node-files.ts'
   return patchedBuild(directory, [
-    { file, find: flag, replace: '0 : 0' },
-    { file, find: sync, replace: syncFaults[lie] },
+    { file: 'src/storage/adapters/node-files.ts', find: flag, replace: '0 : 0' },
+    { file: 'src/storage/adapters/node-file-handle.ts', find: sync, replace: syncFaults[lie] },
   ])
 }

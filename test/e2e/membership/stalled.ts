@@ -7,9 +7,13 @@ import type { ScenarioContext } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-/** Opening a named pipe without a writer blocks a thread of libuv's pool, as a call to a hung disk does. */
+/**
+ * Opening a named pipe without a writer blocks a thread of libuv's pool, as a call to a hung disk does. The threads to
+ * which the node then turns do not answer either.
+ */
 const blockPoolOnSignal = (pipe: string): string => `process.on('SIGUSR2', () => {
   for (let thread = 0; thread < 64; thread++) require('node:fs').open(${JSON.stringify(pipe)}, 'r', () => {})
+  require('node:worker_threads').Worker.prototype.postMessage = () => {}
   console.error('the pool is blocked')
 })`
 

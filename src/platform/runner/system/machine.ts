@@ -24,6 +24,8 @@ export interface MachineOptions {
   readonly directory: string
   /** The command that runs the NitroState CLI. */
   readonly nitrostate: readonly string[]
+  /** The limit of the container. Default: all memory of the machine. */
+  readonly memoryBytes?: number
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly logger: Logger
@@ -55,7 +57,7 @@ export function openMachine(options: MachineOptions): SystemMachine {
   }
 }
 
-function open({ directory, nitrostate, clock, scheduler, logger }: MachineOptions): SystemMachine {
+function open({ directory, nitrostate, memoryBytes, clock, scheduler, logger }: MachineOptions): SystemMachine {
   const layout = new Layout(directory)
   layout.make()
   const table = processTable()
@@ -78,7 +80,7 @@ function open({ directory, nitrostate, clock, scheduler, logger }: MachineOption
     probes: systemProbes(),
     environment: { ...process.env, HOME: layout.home, PATH: path },
     node: process.versions.node,
-    memoryMb: Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / (1 << 20)),
+    memoryMb: Math.floor((memoryBytes ?? totalmem()) / (1 << 20)),
     openLog: (place) => logs.open(place),
     readLogs: (question, signal) => readLogs(question, files, signal),
     close() {
