@@ -4,6 +4,7 @@
  *   browser   the README's command, and one user in Debian's `chromium`; `NITROSTATE_PICTURES` names a folder for screenshots
  *   load      200,000 requests of 2,000 users, through three rolling deploys and two killed leaders
  *   report    the report runs once for each due time, through 20 rolling deploys
+ *   signups   100 users sign up at once, with scrypt at its real cost, and no lock and no leader is lost
  *
  * With `--short`, the load is 5,000 requests of 100 users with one deploy and one killed leader, and the report gets two deploys.
  */
@@ -13,8 +14,9 @@ import { chosenParts, main } from './harness/index.ts'
 import { browser } from './shop/browser.ts'
 import { load } from './shop/load.ts'
 import { scheduledReport } from './shop/report.ts'
+import { signups } from './shop/signups.ts'
 
-const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport })
+const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport, signups })
 
 await main('shop', async ({ report, directory }) => {
   process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')

@@ -32,7 +32,14 @@ describe('the resolver', () => {
     await time.pass(3_000)
     expect(await time.until(Promise.all([first, ask('dead')]))).toEqual(['EAI_AGAIN', 'EAI_AGAIN'])
     void ask('dead')
-    expect([pool, isolated]).toEqual([['dead', 'dead'], []])
+    expect([pool, isolated]).toEqual([['dead', 'dead'], ['dead']])
+  })
+
+  test('a name that waits in a full pool is found outside it', async () => {
+    const time = new VirtualTime()
+    const lookUps = { lookUp: () => new Promise(() => {}), lookUpIsolated: async (host) => `address of ${host}` }
+    const resolver = new NameResolver({ scheduler: time, clock: time, ...lookUps })
+    expect([await time.until(resolver.resolve('a')), time.monotonicMs()]).toEqual(['address of a', 500])
   })
 
   test('quick names take turns in the pool, and are looked up again each time', async () => {

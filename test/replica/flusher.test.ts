@@ -10,7 +10,7 @@ import { ManualClock, founded, putCommand, settled } from './support.ts'
 
 const sizes = { ...defaultSizes, flushBytes: 10_000, flushIntervalMs: 50 }
 
-function setUp(flushed: () => void = () => undefined) {
+function setUp(flushed: () => void = () => undefined, isPoolFull = () => false) {
   const time = new ManualClock()
   const told: string[] = []
   const writes: { readonly changes: readonly KvChange[]; resolve(): void; reject(error: Error): void }[] = []
@@ -36,6 +36,7 @@ function setUp(flushed: () => void = () => undefined) {
       },
       failed: (error) => told.push(`failed ${String(error)}`),
       atBoundary: () => boundary.now,
+      isPoolFull,
     },
   )
   const put = (bytes = 10): void => {
@@ -64,6 +65,18 @@ test('what was applied is flushed once the interval is over, in one batch for al
   await written()
   expect(told).toEqual(['durable 3'])
   expect(flusher.durable).toMatchObject({ index: 3, term: 2, revision: 2, configuration: founded(3) })
+})
+
+test('a flush that waits for a full thread pool is no stall, and holds applying back only much later', () => {
+  let isFull = false
+  const { flusher, put } = setUp(undefined, () => isFull)
+  put(20_000)
+  put(20_000)
+  expect([flusher.behind, flusher.pendingWrite]).toEqual([true, expect.anything()])
+  isFull = true
+  expect([flusher.behind, flusher.pendingWrite]).toEqual([false, undefined])
+  put(60_000)
+  expect(flusher.behind).toBe(true)
 })
 
 test('much at once is flushed at once; what comes meanwhile is the next batch', async () => {

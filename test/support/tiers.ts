@@ -80,6 +80,7 @@ export const slow = [
 export const long = [
   'test/sync/calendar.test.ts',
   'test/mesh/devices.test.ts',
+  'test/node/load/shortages.test.ts',
   'test/sim/member-files.test.ts',
   'test/storage/etcd/snapshot.test.ts',
   'test/stores/{keyv,keyv-suite,nest}.test.ts',

@@ -5,6 +5,7 @@ import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../platform/runner/index.ts'
 import { ReadinessNotifier, homePath, processHost } from '../../server/index.ts'
+import { memoryLimit } from '../../storage/index.ts'
 import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'
 import { localAddressFor, connectToCluster } from './connect.ts'
@@ -47,7 +48,14 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   supervisor.reportWaiting(() => 'waiting for the cluster')
   void stopped.then(() => supervisor.reportStopping())
   const nitrostate = [process.execPath, mainPath]
-  const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, memoryBytes: memoryLimit(), clock, scheduler, logger })
+  const machine = openMachine({
+    directory: homePath(flags.dataDir),
+    nitrostate,
+    memoryBytes: memoryLimit(),
+    clock,
+    scheduler,
+    logger,
+  })
   const undo: (() => unknown)[] = [() => machine.close()]
   try {
     const metrics = flags.metricsListen === undefined ? undefined : await serveMetrics(flags.metricsListen, 'runner')

@@ -16,7 +16,8 @@ const copiedNames = memberFileNames(({ setAside }) => setAside === 'copy')
 const dataNames = [...memberFileNames(({ madeBy }) => madeBy === 'entry'), 'seed']
 const healable: ReadonlySet<string> = new Set(['Removed', 'LogDamaged', 'IdentityLost', 'QuorumLost'])
 
-const isSystemError = (error: unknown): boolean => isNitroError(error, 'DiskFailed') || isNitroError(error, 'DirectoryUnusable')
+const isSystemError = (error: unknown): boolean =>
+  isNitroError(error, 'DiskFailed') || isNitroError(error, 'DirectoryUnusable')
 
 export class OldFiles {
   /** Whether files have been set aside that the replica has not made up for yet. */

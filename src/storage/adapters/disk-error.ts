@@ -23,4 +23,3 @@ export function diskError(thrown: unknown, operation: string, path: string): Nit
     cause: thrown,
   })
 }
-

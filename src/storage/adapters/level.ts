@@ -211,7 +211,8 @@ export function levelError(thrown: unknown, path: string, operation: 'read' | 'w
     new NitroError(known, `state database ${path}: ${message}`, { details, cause: thrown })
   if (code === 'LEVEL_LOCKED') return fail('DirectoryLocked')
   if (/No space left|File too large|quota exceeded/i.test(message)) return fail('DiskFull')
-  if (/Permission denied|Operation not permitted|Read-only file system|Not a directory/i.test(message)) return fail('DirectoryUnusable')
+  if (/Permission denied|Operation not permitted|Read-only file system|Not a directory/i.test(message))
+    return fail('DirectoryUnusable')
   if (code.startsWith('E')) return diskError(cause, 'open', path)
   if (/^(?:Corruption|Invalid argument|NotFound): /.test(message)) return fail('StateDamaged')
   // A table that is too short gives "Invalid argument".

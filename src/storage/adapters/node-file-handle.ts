@@ -153,7 +153,11 @@ export class NodeFileHandle implements FileHandle {
     logFiles.delete(this)
     // Node wants a descriptor closed by the thread that opened it. So this stays in the pool, but nobody waits for a full one.
     const closed = call((settle) => fs.close(this.descriptor, settle)).catch((error: unknown) => error)
-    const error = await runRepeatable('commits', () => closed, () => Promise.resolve(undefined))
+    const error = await runRepeatable(
+      'commits',
+      () => closed,
+      () => Promise.resolve(undefined),
+    )
     if (error !== undefined) throw diskError(error, 'close', this.path)
   }
 
@@ -234,4 +238,3 @@ function skipBytes(parts: readonly Uint8Array[], written: number): readonly Uint
   if (rest > 0) left[0] = (left[0] as Uint8Array).subarray(rest)
   return left
 }
-

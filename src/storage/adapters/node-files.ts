@@ -57,7 +57,13 @@ export const nodeFiles: Files = {
 
   async readFile(path: string): Promise<Uint8Array | undefined> {
     try {
-      return await withDescriptors(() => runRepeatable<Uint8Array>('files', () => fs.promises.readFile(path), (thread) => thread.call('readFileSync', path)))
+      return await withDescriptors(() =>
+        runRepeatable<Uint8Array>(
+          'files',
+          () => fs.promises.readFile(path),
+          (thread) => thread.call('readFileSync', path),
+        ),
+      )
     } catch (thrown) {
       const error = diskError(thrown, 'read', path)
       if (error.code === 'NotFound') return undefined
@@ -69,7 +75,13 @@ export const nodeFiles: Files = {
 
   async list(directory: string): Promise<string[]> {
     try {
-      const names = await withDescriptors(() => runRepeatable<string[]>('files', () => fs.promises.readdir(directory), (thread) => thread.call('readdirSync', directory)))
+      const names = await withDescriptors(() =>
+        runRepeatable<string[]>(
+          'files',
+          () => fs.promises.readdir(directory),
+          (thread) => thread.call('readdirSync', directory),
+        ),
+      )
       return names.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
     } catch (thrown) {
       const error = diskError(thrown, 'list', directory)
@@ -93,11 +105,16 @@ export const nodeFiles: Files = {
 
   syncDirectory,
 
-  bootId: () => withDescriptors(() => fs.promises.readFile('/proc/sys/kernel/random/boot_id', 'utf8')).catch(() => undefined),
+  bootId: () =>
+    withDescriptors(() => fs.promises.readFile('/proc/sys/kernel/random/boot_id', 'utf8')).catch(() => undefined),
 
   async space(directory) {
     const stats = await attempt('measure', directory, () =>
-      runRepeatable<fs.StatsFs>('commits', () => fs.promises.statfs(directory), (thread) => thread.call('statfsSync', directory)),
+      runRepeatable<fs.StatsFs>(
+        'commits',
+        () => fs.promises.statfs(directory),
+        (thread) => thread.call('statfsSync', directory),
+      ),
     )
     return spaceOf(directory, stats)
   },
@@ -163,5 +180,7 @@ async function syncDirectory(directory: string): Promise<void> {
       await handle.close()
     }
   }
-  await attempt('sync directory', directory, () => runRepeatable('commits', inPool, (thread) => thread.call('syncDirectory', directory)))
+  await attempt('sync directory', directory, () =>
+    runRepeatable('commits', inPool, (thread) => thread.call('syncDirectory', directory)),
+  )
 }

@@ -12,9 +12,16 @@ const poolThreads = 4
 /** Node's scrypt and HMAC. Key derivations use at most half of the processors, and half of the pool. */
 export const nodeSecrets: Secrets = {
   derive: (password, salt, cost) =>
-    runRepeatable<Uint8Array>('passwords', () => new Promise((resolve, reject) => {
-      scrypt(password, salt, keyBytes, optionsOf(cost), (error, key) => (error === null ? resolve(key) : reject(error)))
-    }), (thread) => thread.call('scrypt', password, salt, keyBytes, optionsOf(cost))),
+    runRepeatable<Uint8Array>(
+      'passwords',
+      () =>
+        new Promise((resolve, reject) => {
+          scrypt(password, salt, keyBytes, optionsOf(cost), (error, key) =>
+            error === null ? resolve(key) : reject(error),
+          )
+        }),
+      (thread) => thread.call('scrypt', password, salt, keyBytes, optionsOf(cost)),
+    ),
   mac: (key, data) => createHmac('sha256', key).update(data).digest(),
   atOnce: Math.max(1, Math.floor(Math.min(availableParallelism(), poolThreads) / 2)),
 }

@@ -61,7 +61,10 @@ export async function openLog(options: LogOptions): Promise<DurableLog> {
   const recovered = await recover(files, directory, crypto, incarnation, options.retain)
   const hook = options.hooks ?? ((): void => undefined)
   for (const name of recovered.obsolete) await files.remove(`${directory}/${name}`)
-  const active = await files.open(`${directory}/${segmentName(recovered.active.sequence)}`, { durableWrites: true, isLog: true })
+  const active = await files.open(`${directory}/${segmentName(recovered.active.sequence)}`, {
+    durableWrites: true,
+    isLog: true,
+  })
   const opened = [active]
   try {
     const { position } = recovered.active

@@ -20,7 +20,14 @@ import { damaged } from './damage.ts'
 import { bodyIsIntact, decodeHeader, isTorn, recordHeaderBytes, recordSize } from './record.ts'
 import type { RecordHeader } from './record.ts'
 import type { SegmentHeader } from './segment.ts'
-import { copyPrefix, decodeSegmentHeader, firstChain, nextSegmentName, segmentName, segmentSequence } from './segment.ts'
+import {
+  copyPrefix,
+  decodeSegmentHeader,
+  firstChain,
+  nextSegmentName,
+  segmentName,
+  segmentSequence,
+} from './segment.ts'
 import { EntryWindow } from './window.ts'
 import type { WitnessState } from './witness.ts'
 import { readWitness, witnessName } from './witness.ts'

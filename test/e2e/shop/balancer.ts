@@ -9,6 +9,8 @@ export interface Question {
   readonly cookie?: string
   /** With a form, the request is a POST. */
   readonly form?: Readonly<Record<string, string>>
+  /** Default: a minute. */
+  readonly timeoutMs?: number
 }
 
 export interface Answer {
@@ -52,7 +54,10 @@ export class Balancer {
     }
   }
 
-  private sendTo(port: number, { path, from, cookie = '', form }: Question): Promise<Omit<Answer, 'attempts'>> {
+  private sendTo(
+    port: number,
+    { path, from, cookie = '', form, timeoutMs = 60_000 }: Question,
+  ): Promise<Omit<Answer, 'attempts'>> {
     const headers = { cookie, 'x-forwarded-for': from, 'content-type': 'application/x-www-form-urlencoded' }
     const options = { host: '127.0.0.1', port, path, method: form ? 'POST' : 'GET', headers, agent: this.agent }
     return new Promise((resolve, reject) => {
@@ -65,7 +70,7 @@ export class Balancer {
           resolve({ status: response.statusCode ?? 0, location, cookie: cookies?.[0].split(';')[0], page }),
         )
       })
-      sent.setTimeout(60_000, () => sent.destroy(new Error(`${path} got no answer within a minute`)))
+      sent.setTimeout(timeoutMs, () => sent.destroy(new Error(`${path} got no answer within ${timeoutMs} ms`)))
       sent.on('error', reject).end(form && new URLSearchParams(form).toString())
     })
   }
