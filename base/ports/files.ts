@@ -67,6 +67,11 @@ export interface Files {
   syncDirectory(directory: string): Promise<void>
   /** Measures the disk that holds a directory (statfs). Without this method or its result, the disk counts as unlimited. */
   space?(directory: string): Promise<FileSystemSpace | undefined>
+  /**
+   * Returns a test of whether `path` still leads to the file that it names now, which the caller keeps open. The test never
+   * rejects, and is true if the system cannot tell.
+   */
+  track?(path: string): () => Promise<boolean>
   /** A text that changes whenever writes that were not synced may have been lost; undefined if the system has none. */
   bootId?(): Promise<string | undefined>
   /** Repeats an operation that failed with `DiskFull` when there is room, or throws. A member adds this to its own files. */

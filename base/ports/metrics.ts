@@ -19,6 +19,10 @@ export const metricTable = {
     'counter',
     'Absent learners that this member removed as the leader of discovered replicas.',
   ],
+  nitrostate_replicas_other_cluster: [
+    'gauge',
+    '1 while this replica knows of another cluster at the addresses of discover.',
+  ],
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
   nitrostate_server_lag_entries: ['gauge', 'Committed entries that this member is known not to have applied yet.'],

@@ -28,7 +28,7 @@ import type {
   Trust,
 } from '../api/index.ts'
 import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.ts'
-import { Replica } from '../replica/index.ts'
+import { Replica, workerDirectory } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import { Sessions, createSettingsAdmin, holderMs, tracedEngine } from '../store/index.ts'
@@ -168,11 +168,12 @@ export async function openLocalNode<const List extends readonly Program[] = read
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options
   if (options.listen !== undefined) await nodeListener.open(options.listen)
-  else if (discovery !== undefined) {
-    advertise = await listenOnFree(nodeListener, discovery.list, ports)
-    dataDir &&= `${dataDir}/${parseAddress(advertise).port}`
-  }
   try {
+    if (options.listen === undefined && discovery !== undefined) {
+      advertise = await listenOnFree(nodeListener, discovery.list, ports)
+      const listed = discovery.list.map((address) => parseAddress(address).port)
+      dataDir &&= await workerDirectory(ports, dataDir, parseAddress(advertise).port, listed)
+    }
     const { tickMs } = resolved
     const replica = await Replica.open(
       {
@@ -218,6 +219,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly address: string
   readonly stopped: Promise<NitroError | undefined>
   readonly replica: Replica
+  /** Lets another thread give up its sessions, too, when this node stops serving because of another cluster. */
+  onConflict: ((conflict: NitroError) => void) | undefined
   private readonly ports: ReplicaPorts
   private readonly nodeListener: NodeListener
   private readonly service: AdminService
@@ -419,6 +422,11 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     while (!this.replica.ended) {
       await this.replica.nextChange()
       this.clients.review()
+      const conflict = this.replica.group?.conflict
+      if (conflict !== undefined) {
+        this.sessions.loseAll(conflict)
+        this.onConflict?.(conflict)
+      }
       const address = this.service.leaderAddress()
       if (address === this.leaderAddress) continue
       this.leaderAddress = address

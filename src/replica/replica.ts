@@ -434,6 +434,7 @@ export class Replica {
     const { group } = this
     if (this.ready) return ''
     if (group === undefined) return this.noGroupError().message
+    if (group.conflict !== undefined) return group.conflict.message
     const missing = group.leaderId === 0 ? (this.discovery?.waitingFor ?? '') : ''
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
@@ -470,7 +471,7 @@ export class Replica {
   /** Whether this node has applied state and knows a leader. A member that was just admitted has no state until its first snapshot. */
   get ready(): boolean {
     const { group } = this
-    if (group === undefined || this.ending !== undefined) return false
+    if (group === undefined || this.ending !== undefined || group.conflict !== undefined) return false
     return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0 && group.parts.modules.areReady
   }
 

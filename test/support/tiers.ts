@@ -108,6 +108,8 @@ export const long = [
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',
   'test/node/replicas/voters.test.ts',
+  'test/node/replicas/{other-clusters,restoring}.test.ts',
+  'test/node/directory-gone.test.ts',
   'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',
   'test/node/recovery/endless-work.test.ts',

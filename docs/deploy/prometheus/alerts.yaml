@@ -160,6 +160,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses requests, because its state differs from that of other members.'
+      - alert: NitroStateSecondCluster
+        expr: nitrostate_replicas_other_cluster{job="nitrostate-node"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has discovered replicas that belong to another cluster.'
       - alert: NitroStateDamageFound
         expr: increase(nitrostate_scrub_damage_found_total{job="nitrostate-node"}[1h]) > 0
         labels: { severity: warning }

@@ -101,6 +101,8 @@ export interface ToApplication {
   output(output: Output, sizeBytes: number): void
   lock(path: string, create: boolean): Promise<void>
   unlock(path: string): Promise<void>
+  /** The node refuses requests because of another cluster, so its sessions are lost. */
+  conflict(reason: string): void
   stopped(reason: ErrorCopy | undefined): void
 }
 

@@ -2,8 +2,8 @@
  * The `Node` that an application gets with `thread: true`. Store, sessions, locks and the like are built on this thread,
  * as a client builds them, so an application that hangs loses its locks.
  */
-import { isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
-import type { Logger, NitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
 import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
@@ -67,6 +67,7 @@ class Interfaces {
       watch: (request, listener) => this.watches.watch(request, listener),
     })
     this.sessions = new Sessions({ ...this.timing, leases: createLeases(this.engine, systemScheduler), holderMs })
+    thread.channel.handle({ conflict: (reason) => this.sessions.loseAll(new NitroError('Unavailable', reason)) })
     this.stopped = thread.ended.then((reason) => {
       for (const sync of this.syncs) sync.close()
       this.sessions.close()

@@ -26,6 +26,7 @@ async function open(): Promise<Opened> {
   const flushResults = serveEngine(channel, node, shared)
   serveMethods(channel, node, data, report)
   channel.handle({ report })
+  node.onConflict = ({ message }) => channel.send('conflict', message)
   channel.beforeFlush = () => {
     // As for a client, the outcomes of calls are in the journal before anybody learns of them.
     node.replica.group?.parts.replay?.beforeSend()

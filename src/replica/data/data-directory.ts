@@ -39,6 +39,7 @@ import {
 import type { Configuration, Founder } from '../members/configuration.ts'
 import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
+import { checkEmptyStart } from './layouts.ts'
 import type { MemberData } from './member-data.ts'
 import { memberFileNames } from './member-files.ts'
 import { MemberKeys } from './member-keys.ts'
@@ -130,6 +131,7 @@ export class DataDirectory {
         { details: { name } },
       )
     }
+    await checkEmptyStart(ports, dataDir, entries)
     const incarnation = random.bytes(incarnationBytes)
     const identity: Identity = {
       // Replicas share their options, and a name has at most 63 characters.

@@ -9,6 +9,7 @@ import type { Configuration, Founder } from '../members/configuration.ts'
 import { membersMax } from '../ports/discovery-options.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
 import type { Greeting } from './greeting.ts'
+import { choosingAdvice } from './other-clusters.ts'
 import { replicasOf } from './survey.ts'
 import type { Survey } from './survey.ts'
 
@@ -28,10 +29,10 @@ export function entryStep(survey: Survey, options: DiscoveryOptions, isSettled: 
   if (members.length > 0) return joiningStep(survey, members)
   if (survey.failures.length > 0) return wait(`waiting for ${survey.failures.join(', ')}`)
   const candidates = candidatesOf(survey, options)
-  const obstacle = tooFew(candidates, options) ?? foundingObstacle(survey, candidates)
-  if (obstacle !== undefined) return wait(obstacle)
   // A backup needs to be restored only once. The others get its data when they join.
   const restored = candidates.filter(({ seed }) => seed !== '')
+  const obstacle = tooFew(candidates, options, restored.length > 0) ?? foundingObstacle(survey, candidates)
+  if (obstacle !== undefined) return wait(obstacle)
   const founders = restored.length > 0 ? restored : candidates
   if (!founders.includes(survey.self)) return wait(`waiting for ${namesOf(founders)} to found the cluster`)
   if (!isSettled) return wait(`found ${namesOf(candidates)}, and waiting a few seconds for further replicas`)
@@ -82,16 +83,20 @@ function candidatesOf(survey: Survey, { dns, list }: DiscoveryOptions): readonly
   )
 }
 
-function tooFew(candidates: readonly Greeting[], { dns, list, bootstrapExpect }: DiscoveryOptions): string | undefined {
+function tooFew(candidates: readonly Greeting[], options: DiscoveryOptions, isRestored = false): string | undefined {
+  const { dns, list, bootstrapExpect, voters } = options
   const found = namesOf(candidates)
   if (dns === undefined) {
     return candidates.length < list.length ? `the ${list.length} listed addresses lead only to ${found}` : undefined
   }
-  if (bootstrapExpect === undefined) {
+  // To restore a backup is to ask for a new cluster, once.
+  const expected = bootstrapExpect ?? (isRestored ? voters : undefined)
+  if (expected === undefined) {
     return `no cluster is behind ${dns.host}, and replicas found one through DNS only with bootstrapExpect; found ${found}`
   }
-  if (candidates.length >= bootstrapExpect) return undefined
-  return `waiting for ${bootstrapExpect} replicas behind ${dns.host} (bootstrapExpect); found only ${found}`
+  if (candidates.length >= expected) return undefined
+  const option = bootstrapExpect === undefined ? 'voters' : 'bootstrapExpect'
+  return `waiting for ${expected} replicas behind ${dns.host} (${option}); found only ${found}`
 }
 
 function foundingObstacle(survey: Survey, candidates: readonly Greeting[]): string | undefined {
@@ -118,14 +123,14 @@ function foundingObstacle(survey: Survey, candidates: readonly Greeting[]): stri
 }
 
 /** Describes the clusters of a survey if there are several. */
-export function clusterConflict(survey: Survey): string | undefined {
+function clusterConflict(survey: Survey): string | undefined {
   const replicas = replicasOf(survey)
   const ids = new Set(replicas.map(({ clusterId }) => clusterId).filter((id) => id !== ''))
   if (ids.size < 2) return undefined
   const clusters = [...ids].map(
     (id) => `${id.slice(0, 8)} with ${namesOf(replicas.filter((one) => one.clusterId === id))}`,
   )
-  return `discover leads to ${ids.size} clusters: ${clusters.join('; ')}. Give each its own name and joinSecret, or stop one`
+  return `discover leads to ${ids.size} clusters: ${clusters.join('; ')}. ${choosingAdvice}`
 }
 
 /** Whether every discovered address has answered, and enough replicas for a new cluster are there. */

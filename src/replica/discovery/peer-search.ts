@@ -11,8 +11,9 @@ import { memberById, memberByName } from '../members/configuration.ts'
 import type { Founder, Member } from '../members/configuration.ts'
 import { resetAfterMs } from './context.ts'
 import type { DiscoveryContext } from './context.ts'
-import { clusterConflict, isComplete, missingQuorum, namesOf } from './decisions.ts'
+import { isComplete, missingQuorum, namesOf } from './decisions.ts'
 import type { Greeting } from './greeting.ts'
+import { type Conflict, OtherClusters } from './other-clusters.ts'
 import { Streak } from './streak.ts'
 import { lacksOnly } from './survey.ts'
 import type { Survey } from './survey.ts'
@@ -34,13 +35,20 @@ export class PeerSearch {
   private awaySinceMs = new Map<number, number>()
   /** The addresses that answered the last counted survey, if it showed that the quorum is gone. */
   private answeredWithoutQuorum: readonly string[] = []
-  private conflict: string | undefined
+  private readonly otherClusters: OtherClusters
+  private conflict: Conflict | undefined
+  private hasSurveyed = false
 
   constructor(context: DiscoveryContext, group: Group, addressBook: AddressBook) {
     this.context = context
     this.group = group
     this.addressBook = addressBook
     this.quorumGone = new Streak(context.ports.clock)
+    this.otherClusters = new OtherClusters(
+      context.ports.clock,
+      context.options.list,
+      hex(addressBook.configuration.clusterId),
+    )
   }
 
   /** Runs until the replica stops. Throws `QuorumLost`. */
@@ -50,7 +58,9 @@ export class PeerSearch {
     for (;;) {
       const unlinked = this.peers().filter(({ id }) => !this.group.peers.linked(id))
       this.noteAbsences(unlinked)
-      const isWell = unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
+      this.reviewConflict()
+      const mayBeOutnumbered = this.isSmall || this.conflict?.mayServe === false
+      const isWell = !mayBeOutnumbered && unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
       if (!isWell || ports.clock.monotonicMs() >= routineAtMs) {
         await this.search(unlinked)
         routineAtMs = isWell ? ports.clock.monotonicMs() + routineEveryMs : 0
@@ -71,6 +81,15 @@ export class PeerSearch {
     return this.group.ordering.reachesLeader
   }
 
+  /** Whether this cluster has too few members to have most of the listed addresses. */
+  private get isSmall(): boolean {
+    return 2 * this.addressBook.configuration.members.length <= this.context.options.list.length
+  }
+
+  private linkedAddresses(): readonly string[] {
+    return this.peers().flatMap(({ id }) => this.group.peers.helloOf(id)?.address ?? [])
+  }
+
   private peers(): readonly Member[] {
     return this.addressBook.configuration.members.filter(({ id }) => id !== this.group.selfId)
   }
@@ -81,6 +100,8 @@ export class PeerSearch {
    */
   heard(greeting: Greeting): void {
     const { group } = this
+    this.otherClusters.saw(greeting.address, greeting)
+    this.reviewConflict()
     const table = decodeTable(greeting.table)
     if (table === undefined || greeting.clusterId !== hex(this.addressBook.configuration.clusterId)) return
     if (table.configuration.nextId > group.selfId && memberById(table.configuration, group.selfId) === undefined) {
@@ -122,23 +143,40 @@ export class PeerSearch {
   }
 
   private async search(unlinked: readonly Member[]): Promise<void> {
-    const { ports, surveyor, waitsFor } = this.context
+    const { surveyor, waitsFor } = this.context
     const hadLeader = this.hasLeader
-    const linked = this.peers().flatMap(({ id }) => this.group.peers.helloOf(id)?.address ?? [])
+    const linked = this.linkedAddresses()
     const lastKnown = new Set((hadLeader ? unlinked : this.peers()).map(({ address }) => address))
     const survey = await surveyor.survey(hadLeader ? linked : [], [...lastKnown])
     if (!this.group.halted) this.stopDialing([...linked, ...survey.answers.keys()])
-    const conflict = clusterConflict(survey)
-    if (conflict !== undefined && conflict !== this.conflict)
-      ports.logger.error({ reason: conflict }, 'found another cluster')
-    this.conflict = conflict
+    // `heard` has recorded each replica at the address that it advertises, which the list may spell differently.
+    for (const [address, greeting] of survey.answers) {
+      if (address !== greeting.address) this.otherClusters.saw(address, greeting)
+    }
+    this.hasSurveyed = true
+    this.reviewConflict()
     const missing = hadLeader || this.hasLeader ? undefined : missingQuorum(survey, this.addressBook.configuration)
-    waitsFor(missing === undefined ? '' : (conflict ?? describeLoss(survey, missing)))
+    waitsFor(missing === undefined ? '' : (this.conflict?.message ?? describeLoss(survey, missing)))
     // Survivors restart one after the other. If each made the others count anew, a reset would take a minute for each.
     if (missing !== undefined && lacksOnly(survey, this.answeredWithoutQuorum)) return
     const isGone = missing !== undefined && isComplete(survey, this.context.options)
     this.answeredWithoutQuorum = isGone ? [...survey.answers.keys()] : []
     this.checkQuorum(isGone)
+  }
+
+  private reviewConflict(): void {
+    const { ports, surveyor } = this.context
+    const members = this.addressBook.configuration.members.map(({ address }) => address)
+    const conflict = this.otherClusters.review([surveyor.address, ...this.linkedAddresses()], members)
+    if (conflict !== undefined && conflict.message !== this.conflict?.message)
+      ports.logger.error({ reason: conflict.message }, 'found another cluster')
+    this.conflict = conflict
+    ports.metrics.set('nitrostate_replicas_other_cluster', conflict === undefined ? 0 : 1)
+    const reason = conflict?.mayServe === false ? conflict.message : undefined
+    // A sole voter needs no link to elect itself, and would grant locks before the first greeting.
+    const isLooking = this.isSmall && !this.hasSurveyed
+    this.group.setConflict(reason ?? (isLooking ? 'looking for other clusters at the listed addresses' : undefined))
+    this.group.health.set('another cluster', reason)
   }
 
   private checkQuorum(isGone: boolean): void {

@@ -61,6 +61,8 @@ export class Group implements MemberStatus {
   readonly peers: Peers
   readonly data: MemberData
   readonly parts: Parts
+  /** The error for all requests while another cluster may be serving in the place of this one. */
+  conflict: NitroError | undefined
   private readonly partList: PartList
   private readonly options: GroupOptions
   private readonly streamReads: StreamReads
@@ -237,7 +239,7 @@ export class Group implements MemberStatus {
       },
       deployed: this.parts.modules,
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
-      refusal: () => this.parts.divergence.refusal,
+      refusal: () => this.refusal,
       isBft: this.ordering.isBft,
       isSigned,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
@@ -251,8 +253,7 @@ export class Group implements MemberStatus {
       source: () => this.machine,
       documents: () => documentsOf(this.machine),
       gate: () => this.machine?.gate,
-      refusal: (caller) =>
-        this.parts.divergence.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
+      refusal: (caller) => this.refusal ?? (caller === 'owner' ? undefined : this.applier.joiningRefusal),
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })
@@ -544,6 +545,19 @@ export class Group implements MemberStatus {
     this.halt()
     void this.flusher.pause()
     this.options.events.fatal(error)
+  }
+
+  private get refusal(): NitroError | undefined {
+    return this.parts.divergence.refusal ?? this.conflict
+  }
+
+  /** Refuses all requests for this reason, or with undefined serves again. The member goes on replicating and voting. */
+  setConflict(reason: string | undefined): void {
+    const before = this.conflict
+    if (reason === before?.message || this.stopped) return
+    this.conflict = reason === undefined ? undefined : new NitroError('Unavailable', reason)
+    if (before === undefined && this.conflict !== undefined) this.interruptRequests(this.conflict)
+    this.changed()
   }
 
   /** Ends the requests that are under way, because their answers may be wrong. */

@@ -11,6 +11,7 @@ import { type LoadModules, type MemberModules, modulesOf } from '../modules/memb
 import type { MemberContext } from '../part/member-context.ts'
 import type { MemberPart } from '../part/member-part.ts'
 import { ReplayCheck } from '../replay/replay-check.ts'
+import { DirectoryWatch } from '../scrub/directory-watch.ts'
 import { Scrubber } from '../scrub/scrubber.ts'
 import { MemberSpace } from '../space/member-space.ts'
 import { Autopilot } from '../voters/autopilot.ts'
@@ -46,6 +47,7 @@ export const optionalFrames: readonly number[] = [memberFrames.cosign, memberFra
 /** The parts that need only the context, and that nobody asks directly. Most new parts belong here. */
 export const independentParts: readonly ((context: MemberContext) => MemberPart)[] = [
   (context) => new Scrubber(context),
+  (context) => new DirectoryWatch(context),
 ]
 
 export function createParts(context: MemberContext, inputs: PartInputs): Parts {

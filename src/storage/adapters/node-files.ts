@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { dirname, resolve as absolute } from 'node:path'
 import type { ErrorCode, FileHandle, Files, OpenFileOptions } from '../../../base/index.ts'
 import { NitroError, isError, messageOf } from '../../../base/index.ts'
+import { trackFile } from './track-file.ts'
 import { readUncached } from './uncached-read.ts'
 
 const codeOf: Readonly<Record<string, ErrorCode>> = {
@@ -251,6 +252,8 @@ export const nodeFiles: Files = {
   remove: (path) => attempt('remove', path, () => fs.promises.rm(path, { recursive: true, force: true })),
 
   syncDirectory,
+
+  track: trackFile,
 
   bootId: () => fs.promises.readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => undefined),
 

@@ -22,6 +22,7 @@ export function meteredFiles(files: Files, space: DiskSpace): Files {
     },
     readFile: (path) => files.readFile(path),
     ...(files.readUncached === undefined ? {} : { readUncached: files.readUncached.bind(files) }),
+    ...(files.track === undefined ? {} : { track: files.track.bind(files) }),
     list: (directory) => files.list(directory),
     makeDirectory: (directory) => at(directory, () => files.makeDirectory(directory)),
     rename: (from, to) => at(to, () => files.rename(from, to)),

@@ -1,0 +1,41 @@
+/**
+ * Stops a member whose data directory was deleted, emptied, moved or replaced. Writes to open files go on succeeding after
+ * that, although no start would find them.
+ */
+import { NitroError } from '../../../base/index.ts'
+import type { MemberContext } from '../part/member-context.ts'
+import type { MemberPart } from '../part/member-part.ts'
+
+type DirectoryWatchOptions = Pick<MemberContext, 'ports' | 'settings' | 'failed'>
+
+const checkEveryMs = 500
+
+export class DirectoryWatch implements MemberPart {
+  private readonly options: DirectoryWatchOptions
+  private readonly isInPlace: (() => Promise<boolean>) | undefined
+  private dueMs = 0
+
+  constructor(options: DirectoryWatchOptions) {
+    this.options = options
+    // The log keeps this file open, and never replaces it.
+    this.isInPlace = options.ports.files.track?.(`${options.settings.dataDir}/log/witness`)
+  }
+
+  tick(): void {
+    const { failed, ports, settings } = this.options
+    if (this.isInPlace === undefined || ports.clock.monotonicMs() < this.dueMs) return
+    this.dueMs = Infinity
+    void this.isInPlace().then((isInPlace) => {
+      if (isInPlace) this.dueMs = ports.clock.monotonicMs() + checkEveryMs
+      else failed(goneError(settings.dataDir))
+    })
+  }
+}
+
+/** Unlike `LogDamaged`, this code does not make a discovered replica set aside whatever is at the path now. */
+function goneError(path: string): NitroError {
+  const message =
+    `${path} or its log was deleted, moved or replaced while this node ran, so further writes would be lost. ` +
+    'If it was moved, move it back. Otherwise replace this member, or restore a backup if it was the only one'
+  return new NitroError('DirectoryUnusable', message, { details: { path }, executed: 'maybe' })
+}

@@ -1,0 +1,96 @@
+import { describe, expect, it } from 'vitest'
+import { restoreSnapshot } from '../../../src/node/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { Replicas } from './world.ts'
+
+const alone = { discover: undefined, joinSecret: undefined, bootstrapExpect: undefined, voters: undefined }
+const workers = { discover: 'localhost:7411,localhost:7412', voters: 1, listen: undefined }
+
+const worker = (world: Replicas, name: string) =>
+  world.start(name, { ports: { transport: world.network.transport('localhost') } }, 'a')
+
+/** Leaves the directory of a single node on the disk `a`, and its backup. */
+async function useOnce(world: Replicas, dataDir: string) {
+  const node = await world.start('a', { ...alone, dataDir })
+  await node.store.put('key', 'value')
+  await world.disk('a').makeDirectory('backups')
+  await saveSnapshotFile(world.disk('a'), 'backups/one', node.admin.snapshot(), nodeCrypto)
+  await world.kill('a')
+}
+
+async function restored(options: object, dataDir = 'data') {
+  const world = new Replicas(options)
+  await useOnce(world, 'old')
+  await restoreSnapshot({ file: 'backups/one', dataDir, files: world.disk('a'), minRevision: 5e15 })
+  return world
+}
+
+async function expectData(world: Replicas) {
+  await world.ready(...world.nodes.keys())
+  for (const node of world.nodes.values()) {
+    expect((await node.store.get('key'))?.text()).toBe('value')
+    expect(node.status().revision).toBeGreaterThanOrEqual(5e15)
+  }
+}
+
+describe('a restored backup', () => {
+  it('is taken by one of the workers that start together', async () => {
+    const world = await restored(workers)
+    await Promise.all([worker(world, 'x'), worker(world, 'y')])
+    await expectData(world)
+    expect(await world.disk('a').list('data')).toEqual(['7411', '7412'])
+  })
+
+  it('is taken whole by a worker that crashed while it moved the files', async () => {
+    const world = await restored(workers)
+    await world.disk('a').makeDirectory('data/7412')
+    await world.disk('a').rename('data/seed', 'data/7412/seed')
+    for (const name of ['x', 'y']) await worker(world, name)
+    await expectData(world)
+  })
+
+  it('never replaces the data that workers have', async () => {
+    const world = await restored(workers)
+    await useOnce(world, 'data/7412')
+    await worker(world, 'x')
+    expect(world.lines.join()).toContain('the backup that was restored into data is not used')
+    expect(await world.disk('a').list('data')).toContain('seed')
+  })
+
+  it('founds a cluster through DNS without bootstrapExpect, once there are enough replicas to vote', async () => {
+    const world = await restored({ bootstrapExpect: undefined })
+    await expect((await world.start('a')).ready({ timeoutMs: 8_000 })).rejects.toThrow(
+      '3 replicas behind peers (voters)',
+    )
+    await world.run('b', 'c')
+    await expectData(world)
+  })
+})
+
+describe('a node that would start empty', () => {
+  it('refuses beside a backup in a folder that it does not use', async () => {
+    const world = await restored(workers, 'data/n1')
+    await expect(worker(world, 'x')).rejects.toThrow('data/n1 holds some')
+    await expect(world.start('a', alone)).rejects.toThrow('data/n1 holds some')
+  })
+
+  it('refuses as a worker beside the files of a single node, and frees its port', async () => {
+    const world = new Replicas(workers)
+    await useOnce(world, 'data')
+    for (const name of ['x', 'y']) await expect(worker(world, name)).rejects.toThrow('move its files into data/7411')
+  })
+
+  it('refuses as a worker beside an unfinished recovery', async () => {
+    const world = new Replicas(workers)
+    await world.disk('a').makeDirectory('data/recovery.tmp')
+    await expect(worker(world, 'x')).rejects.toThrow('has not finished')
+  })
+
+  it('refuses beside the folder of a worker, and only warns if it is a worker of another list', async () => {
+    const world = new Replicas(workers)
+    await useOnce(world, 'data/7500')
+    await expect(world.start('a', alone)).rejects.toThrow('data/7500 holds some')
+    await worker(world, 'x')
+    expect(world.lines.join()).toContain('data/7500 holds some')
+  })
+})
