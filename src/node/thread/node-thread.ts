@@ -48,6 +48,8 @@ export class NodeThread {
     this.channel = new Channel(main.port1)
     this.channel.handle({
       status: (status) => void (this.status = status),
+      // No session exists until the node is open.
+      conflict: () => undefined,
       position: (position, isAuthEnabled) => {
         this.position = position
         this.isAuthEnabled = isAuthEnabled

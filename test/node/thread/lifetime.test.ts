@@ -1,10 +1,12 @@
 /** How a node in a worker thread opens, stops and dies. */
 import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { BroadcastChannel } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openNode } from '../../../src/node/index.ts'
+import { freePorts } from '../../e2e/harness/ports.ts'
 
 const programs = new URL('programs.ts', import.meta.url)
 let dataDir
@@ -34,6 +36,21 @@ test('a second opener on any thread is refused, and the directory stays locked a
   }
   const opener = `new (require('classic-level').ClassicLevel)(${JSON.stringify(path)}).open()`
   expect(String(spawnSync(process.execPath, ['-e', opener]).stderr)).toContain('LEVEL_LOCKED')
+})
+
+test('a node that meets another cluster behind its list ends the sessions of the application', async () => {
+  const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
+  const replica = (at) => ({ discover, joinSecret: 'x'.repeat(32), listen: discover[at], dataDir: `${dataDir}/r${at}` })
+  for (const at of [0, 1]) {
+    await using alone = await openNode({ dataDir: replica(at).dataDir })
+    await alone.ready()
+  }
+  await using node = await openNode({ ...replica(0), thread: true })
+  const { signal } = await node.session({ ttlMs: 3_600_000 })
+  const lost = once(signal, 'abort')
+  await using _ = await openNode(replica(1))
+  await lost
+  expect(signal.reason.message).toContain('only 1 of the 3 listed addresses')
 })
 
 test('a module of programs that is missing is named', async () => {
