@@ -28,7 +28,7 @@ test.each(Object.entries(mishaps))('a node stops when its directory is %s', asyn
   await node.store.put('a', '1')
   happen(dataDir)
   expect(await node.stopped).toMatchObject({ code: 'DirectoryUnusable', details: { path: dataDir } })
-  await expect(node.store.put('a', '2')).rejects.toThrow()
+  await expect(node.store.put('a', '2')).rejects.toMatchObject({ code: 'Closed' })
 })
 
 test('neither a write nor an error of the system counts as the loss of a file', async () => {

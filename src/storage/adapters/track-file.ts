@@ -17,7 +17,8 @@ export function trackFile(path: string): () => Promise<boolean> {
   return async () => {
     for (const one of paths) {
       const found = await promises.stat(one, { bigint: true }).then(idOf, idAfter)
-      if (found === undefined || (found !== missing && found === (original ??= found))) return true
+      original ??= found
+      if (found === undefined || (found !== missing && found === original)) return true
     }
     return false
   }

@@ -44,7 +44,7 @@ describe('clusters behind one list', () => {
     await world.start('b')
     await world.pass(500)
     expect(lock.signal.aborted).toBe(true)
-    await expect(store.get('from', { consistency: 'committed', timeoutMs: 500 })).rejects.toThrow()
+    await expect(store.get('from', { consistency: 'committed', timeoutMs: 500 })).rejects.toThrow('Choose the cluster')
     world.network.partition('a', 'b')
     await world.pass(80_000)
     expect(await serving(world)).toBe('')
