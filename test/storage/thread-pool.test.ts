@@ -112,6 +112,17 @@ describe('with a full pool', () => {
     expect(onDisk()).toEqual(['log: .ab.'])
   })
 
+  test('a file that goes on in a copy does not count as lost, until it is', async () => {
+    const file = await create('log')
+    const isInPlace = nodeFiles.track(`${root}/log`)
+    const land = delayNextCall()
+    await file.write(0, utf8('a'))
+    await land()
+    expect(await isInPlace()).toBe(true)
+    rmSync(`${root}/log`)
+    expect(await isInPlace()).toBe(false)
+  })
+
   test('if no copy can be made, the queued write counts', async () => {
     const file = await create('log')
     mkdirSync(`${root}/copy-of-log`)

@@ -28,6 +28,8 @@ export const logFiles: Set<NodeFileHandle> = new Set()
 export class NodeFileHandle implements FileHandle {
   /** That of a log file follows its renames. */
   path: string
+  /** The newest copy that has replaced this file, or is about to. */
+  copyStats: fs.BigIntStats | undefined
   private descriptor: number
   private readonly flags: number
   private readonly workload: Workload
@@ -193,6 +195,7 @@ export class NodeFileHandle implements FileHandle {
       copy = fs.openSync(copyPath, this.flags)
       await change(thread, copy)
       await thread.call('fsyncSync', copy)
+      this.copyStats = await thread.call<fs.BigIntStats>('fstatSync', copy, { bigint: true })
       await thread.call('renameSync', copyPath, path)
     } catch {
       // Without room or descriptors for a copy, the queued call decides.

@@ -9,6 +9,7 @@ import { diskError } from './disk-error.ts'
 import { spaceOf } from './file-system-space.ts'
 import { NodeFileHandle, call, logFiles } from './node-file-handle.ts'
 import { runRepeatable, threadPool } from './thread-pool.ts'
+import { trackFile } from './track-file.ts'
 import { readUncached } from './uncached-read.ts'
 
 /** Renames that a thread has made, but that are still queued in the pool. Their old name must stay unused until they have failed. */
@@ -104,6 +105,8 @@ export const nodeFiles: Files = {
     ),
 
   syncDirectory,
+
+  track: trackFile,
 
   bootId: () =>
     withDescriptors(() => fs.promises.readFile('/proc/sys/kernel/random/boot_id', 'utf8')).catch(() => undefined),
