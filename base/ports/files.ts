@@ -83,6 +83,8 @@ export interface Files {
   bootId?(): Promise<string | undefined>
   /** Whether other work fills the process's thread pool, so that the state database is slow whatever the disk does. */
   isPoolFull?(): boolean
+  /** Whether writes are just moving out of the full pool, so that their delay says nothing about the disk. */
+  isLeavingPool?(): boolean
   /** Repeats an operation that failed with `DiskFull` when there is room, or throws. A member adds this to its own files. */
   retryWithRoom?<T>(failure: unknown, again: () => Promise<T>): Promise<T>
 }

@@ -15,7 +15,8 @@ describe('the choice between pool and thread', () => {
     const pool = new ThreadPool({
       later: (run) => world.timers.push(run),
       probe: (done) => world.probes.push(done),
-      async startThread() {
+      async startThread(replied) {
+        world.replied = replied
         if (!world.canStart) throw new Error('EMFILE')
         world.threads++
         return { stop: () => world.threads-- }
@@ -30,7 +31,7 @@ describe('the choice between pool and thread', () => {
     }
     const others = { workload: 'commits', inThread: async () => 'thread', takeOver: async () => 'taken over' }
     const run = (result = Promise.resolve('pool')) => pool.run({ ...others, inPool: () => result })
-    return { world, pass, run, hang: () => run(new Promise(() => {})) }
+    return { pool, world, pass, run, hang: () => run(new Promise(() => {})) }
   }
 
   test('quick calls cause no probe and leave no timer, and a slow disk starts no thread', async () => {
@@ -54,6 +55,18 @@ describe('the choice between pool and thread', () => {
     expect([await run(), world.threads]).toEqual(['thread', 1])
     await pass(2_000)
     expect([await run(), world.threads]).toEqual(['pool', 0])
+  })
+
+  test('a write that moves to a thread is excused only while it makes progress', async () => {
+    const { pool, world, pass } = setUp()
+    const hang = () => new Promise(() => {})
+    world.isFull = true
+    void pool.run({ workload: 'commits', inPool: hang, takeOver: hang })
+    await pass(125)
+    world.replied()
+    expect(pool.isLeaving).toBe(true)
+    await pass(200)
+    expect(pool.isLeaving).toBe(false)
   })
 
   test('the pool serves while no thread can be started', async () => {

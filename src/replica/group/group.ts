@@ -372,7 +372,7 @@ export class Group implements MemberStatus {
     const isHeld = this.parts.space.mustWait() || this.stored.isHeldForRepair
     const shouldKeepUp = machine !== undefined && !isHeld && this.catchUp.wasDone && this.parts.modules.areReady
     return {
-      commitWrite: foreground.pendingWrite,
+      commitWrite: this.options.ports.files.isLeavingPool?.() === true ? undefined : foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
       commitIndex: shouldKeepUp && !this.applier.isBlocked ? ordering.commitIndex : 0,
       appliedIndex: machine?.appliedIndex ?? 0,

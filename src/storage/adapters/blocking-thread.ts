@@ -76,8 +76,9 @@ export class BlockingThread {
   private failure: Error | undefined
 
   /** Rejects if no thread can be started, as under Node's permission model or without descriptors. */
-  static async start(): Promise<BlockingThread> {
+  static async start(replied?: () => void): Promise<BlockingThread> {
     const thread = new BlockingThread()
+    if (replied !== undefined) thread.worker.on('message', replied)
     await thread.nextReply()
     return thread
   }

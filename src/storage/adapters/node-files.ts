@@ -123,6 +123,7 @@ export const nodeFiles: Files = {
   },
 
   isPoolFull: () => threadPool.isFull,
+  isLeavingPool: () => threadPool.isLeaving,
 }
 
 async function rename(from: string, to: string): Promise<void> {

@@ -24,7 +24,7 @@ export interface ThreadPoolPorts {
   /** Runs a function after one tick. */
   readonly later: (run: () => void) => void
   readonly probe: (done: () => void) => void
-  readonly startThread: () => Promise<BlockingThread>
+  readonly startThread: (replied: () => void) => Promise<BlockingThread>
 }
 
 interface QueuedCall {
@@ -37,6 +37,8 @@ interface QueuedCall {
 const tickMs = 25
 const slowCallTicks = 2
 const slowProbeTicks = 3
+/** Progress stays visible for this long, so that a member sees it at its next tick. */
+const progressTicks = 8
 /** The threads end when the pool has not been full for this long. */
 const quietTicks = 300_000 / tickMs
 /** How often a thread that could not be started is tried again. */
@@ -49,6 +51,10 @@ export class ThreadPool {
   private readonly threads = new Map<Workload, Promise<BlockingThread | undefined>>()
   private readonly failedStarts: Workload[] = []
   private callsInThreads = 0
+  private takeOvers = 0
+  private startingThreads = 0
+  /** When a call that was taken over last made progress. */
+  private progressTick = -Infinity
   private ticks = 0
   private isTicking = false
   /** When the unanswered probe was queued. */
@@ -64,6 +70,11 @@ export class ThreadPool {
     return this.probeTick !== undefined && this.ticks - this.probeTick >= slowProbeTicks
   }
 
+  /** Whether queued calls are moving to a thread, and make progress. On a disk that hangs, this soon becomes false. */
+  get isLeaving(): boolean {
+    return this.fullTick !== undefined && (this.startingThreads > 0 || this.ticks - this.progressTick < progressTicks)
+  }
+
   run<T>({ workload, inPool, inThread, takeOver }: PoolCall<T>): Promise<T> {
     if (this.fullTick !== undefined)
       return this.keepThreads(this.threadFor(workload).then((thread) => (thread ? inThread(thread) : inPool())))
@@ -72,7 +83,7 @@ export class ThreadPool {
       const call: QueuedCall = {
         tick: this.ticks,
         workload,
-        takeOver: takeOver && ((thread): void => resolve(this.keepThreads(takeOver(thread, result)))),
+        takeOver: takeOver && ((thread): void => resolve(this.countTakeOver(takeOver(thread, result)))),
       }
       this.queued.add(call)
       result.then(
@@ -88,11 +99,29 @@ export class ThreadPool {
     return until.finally(() => this.callsInThreads--)
   }
 
+  private countTakeOver<T>(until: Promise<T>): Promise<T> {
+    this.takeOvers++
+    return this.keepThreads(until).finally(() => this.takeOvers--)
+  }
+
   private threadFor(workload: Workload): Promise<BlockingThread | undefined> {
-    const thread =
-      this.threads.get(workload) ?? this.ports.startThread().catch(() => void this.failedStarts.push(workload))
+    const thread = this.threads.get(workload) ?? this.startThread(workload)
     this.threads.set(workload, thread)
     return thread
+  }
+
+  private async startThread(workload: Workload): Promise<BlockingThread | undefined> {
+    this.startingThreads++
+    try {
+      return await this.ports.startThread(() => {
+        if (workload === 'commits' && this.takeOvers > 0) this.progressTick = this.ticks
+      })
+    } catch {
+      this.failedStarts.push(workload)
+      return undefined
+    } finally {
+      this.startingThreads--
+    }
   }
 
   private keepTicking(): void {
@@ -136,7 +165,7 @@ export const threadPool: ThreadPool = new ThreadPool({
   later: (run) => void setTimeout(run, tickMs).unref(),
   // This needs neither a disk nor a descriptor.
   probe: (done) => randomFill(new Uint8Array(1), done),
-  startThread: () => BlockingThread.start(),
+  startThread: (replied) => BlockingThread.start(replied),
 })
 
 /** Runs a call that does no harm if it runs once more, at any later time. */

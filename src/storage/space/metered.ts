@@ -30,6 +30,7 @@ export function meteredFiles(files: Files, space: DiskSpace): Files {
     syncDirectory: (directory) => files.syncDirectory(directory),
     retryWithRoom: (failure, again) => space.retryWithRoom(failure, again),
     isPoolFull: () => files.isPoolFull?.() === true,
+    isLeavingPool: () => files.isLeavingPool?.() === true,
     bootId: async () => files.bootId?.(),
     async space(directory) {
       if (!isInside(directory)) return files.space?.(directory)
