@@ -172,10 +172,15 @@ export class Replica {
         })
       },
       announcesAddress: () => this.moves?.announcesAddress === true,
+      isStranger: (other, expected) => this.discovery?.isStranger(other, expected) === true,
       linkedAs: (name) => this.links.helloOf(name),
       logger: ports.logger,
     })
+    this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
+    const environment = this.discovery?.environment
     const events: LinkEvents = {
+      approve: environment && ((peer) => environment.approve(peer)),
+      probed: (hello) => environment?.reached(hello),
       hello: (channel, security, peer) => this.handshakes.helloTo(peer, channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
       isAuthenticRefusal: (refusal, security, peer) => this.handshakes.isAuthenticRefusal(refusal, security, peer),
@@ -193,7 +198,6 @@ export class Replica {
       refused: (name, error) => this.refused(name, error),
     }
     this.links = new Links(options, ports, events, keyProofs)
-    this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
   }
 
   /** Where others reach this node. A discovered replica that listens on all interfaces learns that from its peers. */

@@ -29,6 +29,7 @@ import { editors } from './engine/editors.ts'
 import { expiry } from './engine/expiry.ts'
 import { logins } from './engine/logins.ts'
 import { raft } from './engine/raft.ts'
+import { clones } from './engine/clones.ts'
 import { replicas } from './engine/replicas.ts'
 import { signed } from './engine/signed.ts'
 import { state } from './engine/state.ts'
@@ -67,6 +68,7 @@ const parts: Readonly<Record<string, Part>> = {
   expiry: { run: expiry, since: '0.3.0' },
   state: { run: state, since: '0.3.0' },
   signed: { run: signed, since: '0.3.0' },
+  clones: { run: clones, since: '0.3.0' },
   replicas: { run: replicas, since: '0.3.0' },
   embedding: { run: embedding, since: '0.3.0' },
   raft: { run: raft, since: '0.2.0' },

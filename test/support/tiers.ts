@@ -105,6 +105,7 @@ export const long = [
   'test/sim/replay/*.test.ts',
   'test/sim/scrubbing.test.ts',
   'test/node/draws/*.test.ts',
+  'test/node/replicas/environments.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',
   'test/node/replicas/voters.test.ts',

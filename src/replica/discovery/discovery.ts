@@ -1,5 +1,5 @@
 /** Connects the parts of discovery to a replica, and answers the calls of other replicas. */
-import { NitroError, emptyBytes, equalBytes, hex, messageOf } from '../../../base/index.ts'
+import { NitroError, capabilities, emptyBytes, equalBytes, hex, messageOf } from '../../../base/index.ts'
 import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Call, CallValue } from '../../wire/index.ts'
@@ -16,6 +16,7 @@ import { admit } from './admission.ts'
 import type { DiscoveryContext } from './context.ts'
 import { isCopy } from './decisions.ts'
 import { Entry } from './entry.ts'
+import { Environment, hasDiscover, strangerError } from './environment.ts'
 import { decodeGreeting, encodeGreeting } from './greeting.ts'
 import type { Greeting } from './greeting.ts'
 import { PeerSearch } from './peer-search.ts'
@@ -39,6 +40,7 @@ const firstSurveyMs = 1_000
 
 export class Discovery {
   readonly options: DiscoveryOptions
+  readonly environment: Environment
   /** Whom this replica waits for; empty if discovery knows of nobody. */
   waitingFor = ''
   private readonly replica: DiscoveringReplica
@@ -61,6 +63,13 @@ export class Discovery {
     this.fatal = fatal
     this.startedAtMs = Math.max(0, Math.floor(ports.clock.wallMs()))
     this.calls = new SecretCalls(ports, startId, options.secrets, this.stopping.signal)
+    this.environment = new Environment({
+      ports,
+      discovery: options,
+      calls: this.calls,
+      self: () => this.greeting(),
+      resolved: () => this.context.surveyor.resolved,
+    })
     this.context = {
       ports,
       options,
@@ -69,12 +78,12 @@ export class Discovery {
         ports,
         discovery: options,
         address: dataDirectory.options.address,
-        calls: this.calls,
+        exchange: (address, greeting) => this.environment.greet(address, greeting),
         stopping: this.stopping.signal,
         self: () => this.greeting(),
         heard: (greeting) => this.heard(greeting),
       }),
-      waitsFor: (why) => this.waitsFor(why),
+      waitsFor: (why) => this.waitsFor(why && [why, this.environment.advice].filter(Boolean).join('. ')),
       onDisk: (work) => {
         this.mustRun()
         return (this.diskWork = work())
@@ -124,7 +133,22 @@ export class Discovery {
 
   /** Takes the address from the validated hello of a member that has dialed this one. */
   dialedBy(hello: Hello): void {
-    this.search?.located(hello)
+    // Without `discover`, a member behind a proxy may advertise an address at which it cannot be dialed.
+    const listed = this.replica.handshakes.directory?.configuration.members.find(({ name }) => name === hello.name)
+    const isDialable = hasDiscover(hello) || hello.capabilities?.includes(capabilities.announcesAddress) === true
+    this.search?.located(isDialable ? hello : { ...hello, address: listed?.address ?? '' })
+  }
+
+  /** Whether the sender of a hello is not known to be of this environment. `expected` is its address in the member table. */
+  isStranger(other: OtherEnd, expected: string | undefined): boolean {
+    if (this.environment.accepts(other, expected)) return false
+    // A member without `discover` sends no greetings. Only a dial shows whether it is the one at its address.
+    if (!hasDiscover(other.hello)) {
+      this.replica.ports.scheduler.endOfTurn(() => {
+        if (!this.stopping.signal.aborted) this.search?.located({ ...other.hello, address: '' })
+      })
+    }
+    return true
   }
 
   /** Returns the hello for a caller that claims to have the join secret, or the reason to refuse it. */
@@ -140,19 +164,22 @@ export class Discovery {
 
   /** Takes over a session that {@link answer} has accepted. */
   serve(session: Session, remote: string): void {
-    this.calls.serve(session, (call) => this.handle(call, remote))
+    this.calls.serve(session, (call) => this.handle(call, session.remote, remote))
   }
 
-  private async handle({ method, params }: Call, remote: string): Promise<CallValue> {
+  private async handle({ method, params }: Call, caller: Hello, remote: string): Promise<CallValue> {
     const { group, handshakes, startId } = this.replica
     this.mustRun()
+    const isRecognized = method === 'greet' ? this.environment.recognize(params) : this.environment.has(caller.startId)
+    const isInquiry = method === 'greet' && params['isInquiry'] === true
+    if (!isRecognized && !isInquiry) throw strangerError()
     if (method === 'greet') {
       const theirs = decodeGreeting(params)
-      if (!equalBytes(theirs.startId, startId)) {
+      if (!isInquiry && !equalBytes(theirs.startId, startId)) {
         this.context.surveyor.greetedBy(theirs)
         this.heard(theirs)
       }
-      return { ...encodeGreeting(this.greeting()), caller: remote }
+      return this.environment.describe({ ...encodeGreeting(this.greeting()), caller: remote })
     }
     if (method !== 'join') throw new NitroError('UnknownMethod', `there is no call ${method}`)
     if (group === undefined) throw new NitroError('NotLeader', 'it is no member')

@@ -8,10 +8,13 @@ import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
 import { nodeSecrets } from '../../storage/index.ts'
 import { onAbort } from '../../waiting/index.ts'
 import { decodeCall, encodeReply, frameKinds } from '../../wire/index.ts'
-import type { Call, CallParams, CallValue } from '../../wire/index.ts'
+import type { Call, CallValue } from '../../wire/index.ts'
 import { callOnce, memberCallName } from '../members/calls.ts'
+import type { ParamsFor } from '../members/calls.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
+/** The refusal of a member without `discover`. In release 0.3.0, only this text tells it from that of another secret. */
+export const withoutDiscover = 'it was started without discover'
 const callTimeoutMs = 3_000
 /** Keeps these proofs apart from founding proofs, in case both secrets are the same. */
 const purpose = utf8('nitrostate join')
@@ -29,7 +32,7 @@ export class SecretCalls {
     this.stopping = stopping
   }
 
-  call(address: string, method: string, params: CallParams): Promise<CallValue> {
+  call(address: string, method: string, params: ParamsFor): Promise<CallValue> {
     const { ports, startId } = this
     const prove = (own: OtherEnd): Hello => this.prove(own)
     const verify = (other: OtherEnd): NitroError | undefined => this.verify(other)
@@ -68,7 +71,7 @@ export class SecretCalls {
 
   private verify(other: OtherEnd): NitroError | undefined {
     const { joinProofs = emptyBytes } = other.hello
-    if (joinProofs.length === 0) return new NitroError('PermissionDenied', 'it was started without discover')
+    if (joinProofs.length === 0) return new NitroError('PermissionDenied', withoutDiscover)
     const expected = this.proofsOf(other)
     for (let at = 0; at < joinProofs.length; at += joinProofBytes) {
       const given = joinProofs.subarray(at, at + joinProofBytes)

@@ -2,12 +2,12 @@
 import { Fields, equalBytes, hex, messageOf } from '../../../base/index.ts'
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import { atMost } from '../../waiting/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
 import { membersMax } from '../ports/discovery-options.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { decodeGreeting, encodeGreeting } from './greeting.ts'
 import type { Greeting } from './greeting.ts'
-import type { SecretCalls } from './secret-calls.ts'
 
 /** The result of greeting every discovered address once. */
 export interface Survey {
@@ -23,7 +23,8 @@ export interface SurveyorOptions {
   readonly discovery: DiscoveryOptions
   /** The advertised address, or else the bound one, which may be a wildcard. */
   readonly address: string
-  readonly calls: SecretCalls
+  /** Sends a greeting, and returns the answer. */
+  readonly exchange: (address: string, greeting: CallParams) => Promise<CallValue>
   readonly stopping: AbortSignal
   readonly self: () => Greeting
   /** Gets each greeting of another replica as it arrives. */
@@ -43,7 +44,7 @@ export class Surveyor {
   private readonly options: SurveyorOptions
   private readonly isWildcard: boolean
   /** The list, or the last answer of DNS. */
-  private resolved: readonly string[]
+  resolved: readonly string[]
   /** When each address last greeted this replica. */
   private readonly callers = new Map<string, number>()
 
@@ -104,10 +105,10 @@ export class Surveyor {
 
   /** Exchanges greetings with one address. */
   private async greet(address: string): Promise<Greeting> {
-    const { calls, heard, self } = this.options
+    const { exchange, heard, self } = this.options
     if (address !== this.address) {
       const own = self()
-      const answer = await calls.call(address, 'greet', encodeGreeting(own))
+      const answer = await exchange(address, encodeGreeting(own))
       const greeting = decodeGreeting(answer)
       if (!equalBytes(greeting.startId, own.startId)) {
         this.seenAt(new Fields(answer, 'a greeting').text('caller'), address)
@@ -125,7 +126,7 @@ export class Surveyor {
   /** Until `discover` leads here, this replica advertises the host from which a peer sees it calling. */
   private seenAt(caller: string, callee: string): void {
     if (this.address !== '') return
-    const host = /^\[?(?:::ffff:)?([\w.:-]+?)\]?:\d+$/.exec(caller)?.[1]
+    const host = hostOfCaller(caller)
     // A proxy beside the peer, as in a service mesh, calls it from loopback.
     if (host === undefined || (isLoopback(host) && !isLoopback(parseAddress(callee).host))) return
     this.address = formatAddress(host, parseAddress(this.options.address).port)
@@ -152,6 +153,11 @@ export class Surveyor {
     this.resolved = usable.map((host) => formatAddress(host, dns.port))
     return usable.length > 0 ? [] : [`the name ${dns.host}, which does not resolve (${failure})`]
   }
+}
+
+/** The host in the remote address of a connection. */
+export function hostOfCaller(caller: string): string | undefined {
+  return /^\[?(?:::ffff:)?([\w.:-]+?)\]?:\d+$/.exec(caller)?.[1]
 }
 
 /** Whether a survey is incomplete, and only because some of these addresses gave no greeting. */

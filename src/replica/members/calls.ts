@@ -25,8 +25,11 @@ export interface CallTarget {
   readonly verify?: ((other: OtherEnd) => NitroError | undefined) | undefined
 }
 
+/** The parameters of a call, which may depend on who has answered. */
+export type ParamsFor = CallParams | ((callee: Hello) => CallParams)
+
 /** Calls `method` of the node at an address and resolves with the answer. Throws the error that the node answers, or `Unavailable`. */
-export async function callOnce(target: CallTarget, method: string, params: CallParams): Promise<CallValue> {
+export async function callOnce(target: CallTarget, method: string, params: ParamsFor): Promise<CallValue> {
   const { ports, startId, address, timeoutMs, signal, prove, verify } = target
   const { scheduler } = ports
   const link = await ports.transport.dial(address, { timeoutMs, ...(signal && { signal }) })
@@ -39,6 +42,7 @@ export async function callOnce(target: CallTarget, method: string, params: CallP
     verify: (hello) => verify?.({ hello, security: link.security, hasDialed: false }),
   })
   try {
+    const call = encodeCall({ id: 1, method, params: typeof params === 'function' ? params(session.remote) : params })
     return await new Promise<CallValue>((resolve, reject) => {
       const timer = scheduler.after(timeoutMs, () =>
         reject(new NitroError('Timeout', `${address} did not answer ${method} within ${timeoutMs} ms`)),
@@ -63,7 +67,7 @@ export async function callOnce(target: CallTarget, method: string, params: CallP
           reject(new NitroError(code, message, { details, retryable, executed: 'maybe' }))
         },
       })
-      session.send(frameKinds.call, encodeCall({ id: 1, method, params }))
+      session.send(frameKinds.call, call)
     })
   } finally {
     session.close()

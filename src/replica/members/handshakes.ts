@@ -63,6 +63,8 @@ export interface HandshakeOptions {
   readonly announcesAddress?: () => boolean
   /** The hello of a peer, while both links to the peer are up. */
   readonly linkedAs?: (name: string) => Hello | undefined
+  /** Whether `discover` has not shown the sender of a hello to be of this replica's environment. */
+  readonly isStranger?: (other: OtherEnd, expectedAddress: string | undefined) => boolean
   readonly bans: PeerBans
   readonly logger: Logger
 }
@@ -190,10 +192,13 @@ export class Handshakes {
 
   /**
    * Refuses a second process of a member that is linked, if it runs at another address: its data directory is a copy. If
-   * the first process has died instead, the heartbeats of its links reveal that within seconds.
+   * the first process has died instead, the heartbeats of its links reveal that within seconds. Between two replicas with
+   * `discover`, their environments decide instead.
    */
   private checkForCopy(directory: AddressBook, theirs: Hello): NitroError | undefined {
-    const linked = this.options.settings.discovery === undefined ? this.options.linkedAs?.(theirs.name) : undefined
+    const { linkedAs, settings } = this.options
+    const areDiscovered = settings.discovery !== undefined && theirs.capabilities?.includes(capabilities.discovery)
+    const linked = areDiscovered === true ? undefined : linkedAs?.(theirs.name)
     if (linked?.capabilities?.includes(capabilities.linkHeartbeats) !== true) return undefined
     if (linked.address === theirs.address || !equalBytes(linked.incarnation, theirs.incarnation)) return undefined
     const member = memberByName(directory.configuration, theirs.name)
@@ -206,6 +211,8 @@ export class Handshakes {
     const { hello: theirs, security } = other
     const copy = this.checkForCopy(directory, theirs)
     if (copy !== undefined) return copy
+    if (this.options.isStranger?.(other, memberByName(directory.configuration, theirs.name)?.address) === true)
+      return strangerRefusal(theirs)
     const known = memberByName(directory.configuration, theirs.name)?.keys
     const isProven = security !== undefined && known !== undefined && this.hasSigned(known, other)
     const mustProve = security !== undefined && (known !== undefined || this.options.proofs.mustEncrypt())
@@ -310,6 +317,17 @@ export class Handshakes {
       return isNitroError(error) ? error : new NitroError('MalformedFrame', messageOf(error))
     }
   }
+}
+
+/** A replica with `discover` gets the reason from its own inquiry. Any other logs only a permanent refusal. */
+function strangerRefusal({ address, capabilities: theirs, name }: Hello): NitroError {
+  if (theirs?.includes(capabilities.discovery) === true)
+    return new NitroError('Unavailable', `${name} is not known to share discover and joinSecret`)
+  const advice = `If it has moved, run "nitrostate member update". If it is a copy, give it a cluster of its own with "nitrostate member recover"`
+  return new NitroError(
+    'DuplicateName',
+    `${name} advertises ${address}, and has not answered at its known address. ${advice}`,
+  )
 }
 
 /** Returns the bytes by which a member tells `callee` its address. They name the callee, so that it can't pass them on. */

@@ -13,7 +13,7 @@
  * repeats that when the member table changes.
  */
 import { Dialer, connectSession, isPermanentRefusal } from '../../../net/index.ts'
-import type { Hello, LinkSecurity, OtherEnd, Session, SessionHandlers } from '../../../net/index.ts'
+import type { Hello, LinkSecurity, OtherEnd, Session, SessionHandlers, Transport } from '../../../net/index.ts'
 import { NitroError, equalBytes, isNitroError, memberFrames, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
@@ -32,6 +32,10 @@ export interface PeerAddress {
 export interface LinkEvents {
   /** This node's own hello for a link that it has dialed. */
   hello(channel: PeerChannel, security: LinkSecurity | undefined, peer: string): Hello
+  /** Runs between a dial and its hello, and rejects if the process at that address must get none. */
+  readonly approve?: ((peer: PeerAddress) => Promise<void>) | undefined
+  /** A peer has answered a probe at its address. */
+  readonly probed?: (theirs: Hello) => void
   /** Decides whether this node may talk to a peer; an error refuses the peer. */
   checkPeer(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
@@ -153,8 +157,8 @@ export class Links {
    * disconnects.
    */
   private probe(peer: Peer): void {
-    const { transport, scheduler, logger } = this.ports
-    transport
+    const { scheduler, logger } = this.ports
+    this.transportTo(peer)
       .dial(peer.address, { timeoutMs: probeEveryMs })
       .then((link) => {
         const hello = { ...this.events.hello('control', link.security, peer.name), channel: 'client' as const }
@@ -165,6 +169,7 @@ export class Links {
       .then(
         (session) => {
           if (session.remote.name === peer.name) this.keyProofs?.heard(session.remote)
+          this.events.probed?.(session.remote)
           session.start({ message: () => undefined, close: () => undefined })
           session.close()
         },
@@ -223,13 +228,31 @@ export class Links {
     return peer
   }
 
+  /** The approval follows the dial: if the address passes to another process meanwhile, the link has ended. */
+  private transportTo({ name }: Peer): Transport {
+    const { transport } = this.ports
+    const { approve } = this.events
+    if (approve === undefined) return transport
+    return {
+      listen: (...given) => transport.listen(...given),
+      async dial(address, options) {
+        const link = await transport.dial(address, options)
+        await approve({ name, address }).catch((error: unknown) => {
+          link.close()
+          throw error
+        })
+        return link
+      },
+    }
+  }
+
   private dial(peer: Peer, channel: PeerChannel): void {
-    const { transport, scheduler, random, logger } = this.ports
+    const { scheduler, random, logger } = this.ports
     // Our own reason to refuse the peer. The dialer reports it, too, but it must not be taken for the peer's refusal of us.
     let ours: NitroError | undefined
     let loggedCode = ''
     const dialer = new Dialer({
-      transport,
+      transport: this.transportTo(peer),
       scheduler,
       random,
       address: peer.address,

@@ -3,6 +3,8 @@ import type { Mutant } from './mutant.ts'
 
 const decisions = 'src/replica/discovery/decisions.ts'
 const entry = 'src/replica/discovery/entry.ts'
+const environment = 'src/replica/discovery/environment.ts'
+const overlap = 'src/replica/discovery/overlap.ts'
 const search = 'src/replica/discovery/peer-search.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const planner = 'src/replica/voters/planner.ts'
@@ -33,6 +35,34 @@ export const replicas: readonly Mutant[] = [
       },
     ],
     breaks: ['one cluster grants'],
+  },
+  {
+    name: 'secret-alone-makes-an-environment',
+    why: 'a second environment often keeps the secret of the first',
+    climate: 'replicas: cloned environment',
+    patches: [{ file: overlap, find: 'one.setting === other.setting ||', replace: 'true ||' }],
+    breaks: ['copies stay apart'],
+  },
+  {
+    name: 'one-record-joins-environments',
+    why: 'an outdated record of DNS may lead to another environment',
+    climate: 'replicas: cloned environment',
+    patches: [{ file: overlap, find: 'addressesMin = 2', replace: 'addressesMin = 1' }],
+    breaks: ['copies stay apart'],
+  },
+  {
+    name: 'links-ignore-the-environment',
+    why: 'a copy has valid keys, and needs no greeting to dial its member table',
+    climate: 'replicas: cloned environment',
+    patches: [
+      { file: environment, find: 'if (await this.inquire(address)) return', replace: 'if (address) return' },
+      {
+        file: environment,
+        find: 'if (hasDiscover(hello)) return this.has(hello.startId)',
+        replace: 'if (hasDiscover(hello)) return true',
+      },
+    ],
+    breaks: ['copies stay apart'],
   },
   {
     name: 'unlisted-replica-votes',

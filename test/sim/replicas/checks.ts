@@ -7,6 +7,7 @@ export const replicaProperties = [
   'rollouts keep quorum and key',
   'data is not discarded early',
   'tokens rise across clusters',
+  'copies stay apart',
   'members converge',
 ] as const
 

@@ -167,33 +167,16 @@ export class Pod {
 
   private portsOf(life: Life, random: SeededRandom): NodeOptions['ports'] {
     const { name, world } = this
-    const { time, settings } = world
-    const { clock, scheduler } = life
-    const upTo = (maxMs: number): Promise<void> =>
-      new Promise((resolve) => void scheduler.after(random.between(0, maxMs), resolve))
     const lookUp = world.dns.resolver(random.split('resolver'))
-    const transport = boundTo(this.address, world.network.transport(this.host))
     return {
       ...withDeclaredFiles(this.volume.mount(life), dataDir, world.reportOf('run')),
-      ...preloadedCode,
-      clock,
-      scheduler,
-      random: random.split('node'),
-      crypto: nodeCrypto,
-      secrets: simulatedSecrets,
-      keys: simulatedKeys,
-      certificates: simulatedCertificates(random.split('certificates')),
-      sharing: () => Promise.resolve(simulatedSharing(() => upTo(settings.dealingStepMsMax))),
-      folding: simulatedFolding(scheduler, undefined, world.reportOf('folds are right')),
-      transport: socketTransport(transport, life, { name, trace: time.trace, nowMs: () => time.nowMs }),
+      ...processPorts(world, name, this.host, life, random),
       resolve: async (host) => {
-        await upTo(20)
+        await upTo(20, life, random)
         this.resolved = lookUp()
         if (this.resolved.length === 0) throw new Error(`getaddrinfo ENOTFOUND ${host}`)
         return this.resolved
       },
-      logger: world.logger(name),
-      metrics: silentMetrics,
       observer: this.observer(),
     }
   }
@@ -230,6 +213,38 @@ export class Pod {
       },
     }
   }
+}
+
+/** The ports of a simulated process, without its disk and DNS. */
+export function processPorts(
+  world: World,
+  name: string,
+  host: string,
+  life: Life,
+  random: SeededRandom,
+): NodeOptions['ports'] {
+  const { time, settings } = world
+  const { clock, scheduler } = life
+  const transport = boundTo(`${host}:${port}`, world.network.transport(host))
+  return {
+    ...preloadedCode,
+    clock,
+    scheduler,
+    random: random.split('node'),
+    crypto: nodeCrypto,
+    secrets: simulatedSecrets,
+    keys: simulatedKeys,
+    certificates: simulatedCertificates(random.split('certificates')),
+    sharing: () => Promise.resolve(simulatedSharing(() => upTo(settings.dealingStepMsMax, life, random))),
+    folding: simulatedFolding(scheduler, undefined, world.reportOf('folds are right')),
+    transport: socketTransport(transport, life, { name, trace: time.trace, nowMs: () => time.nowMs }),
+    logger: world.logger(name),
+    metrics: silentMetrics,
+  }
+}
+
+function upTo(maxMs: number, { scheduler }: Life, random: SeededRandom): Promise<void> {
+  return new Promise((resolve) => void scheduler.after(random.between(0, maxMs), resolve))
 }
 
 /** Lets a node listen on 0.0.0.0, which the network in memory does not know. */

@@ -1,7 +1,8 @@
-/** One run: a founding and one or two episodes, after each of which the replicas must be one whole cluster again. */
+/** One run: a founding and up to three episodes, after each of which the replicas must be one whole cluster again. */
 import { messageOf, stackOf } from '../../../base/index.ts'
 import { watchRejections } from '../../../src/testing/runtime/event-loop.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
+import { clonedEnvironment } from './clones.ts'
 import { unequal, unremoved } from './convergence.ts'
 import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts'
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
@@ -23,7 +24,7 @@ import { RunEnded, World } from './world.ts'
 
 interface Episode {
   readonly play: (platform: Orchestrator) => Promise<void> | void
-  /** How often it is drawn, relative to the others. */
+  /** How often it is drawn, relative to the others. The cloned environment is drawn by itself. */
   readonly weight: number
   readonly isFounding?: true
   readonly isOrderly?: true
@@ -60,6 +61,7 @@ const table = {
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
+  'cloned environment': { play: clonedEnvironment, weight: 0 },
 } satisfies Readonly<Record<string, Episode>>
 
 export type EpisodeName = keyof typeof table
@@ -106,7 +108,8 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
   const weighted = episodeNames.flatMap((name) => Array.from({ length: episodes[name].weight }, () => name))
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
-  return [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
+  const plan = [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
+  return random.chance(0.25) ? [...plan, 'cloned environment'] : plan
 }
 
 async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promise<void> {

@@ -3,7 +3,7 @@ import { simulateReplicas } from './run.ts'
 
 const timeout = 120_000
 
-test.each(['scaling', 'lost disk', 'new addresses', 'lost quorum'] as const)(
+test.each(['scaling', 'lost disk', 'new addresses', 'lost quorum', 'cloned environment'] as const)(
   'replicas are one whole cluster after the episode "%s"',
   { timeout },
   async (episode) => {
