@@ -27,6 +27,8 @@ const greeting = (name: string, more = {}) => ({
   startedAtMs: 0,
   clusterId: 'c',
   table,
+  isLeader: false,
+  hasOldFiles: false,
   founders: [],
   seed: '',
   settings: 'machine:1',
