@@ -123,17 +123,20 @@ describe('the replicas of one environment', () => {
     await world.start('e', listOf('abe'))
     await world.ready('e')
     await roll(world, listOf('abe'), ['e', 'd', 'c', 'a'])
+    expect(await read(world, 'd')).toBe('live')
   })
 
   it('change from a list to a name, to another name, and back', async () => {
     const world = await cloned(listOf('abc'))
     for (const options of [{ discover: 'dns:one:1' }, { discover: 'dns:two:1' }, {}]) await roll(world, options)
+    expect(await read(world, 'c')).toBe('live')
   })
 
   it('change their secret in two deploys', async () => {
     const world = await cloned()
     await roll(world, { joinSecret: [joinSecret, otherSecret] })
     await roll(world, { joinSecret: otherSecret })
+    expect(await read(world, 'c')).toBe('live')
   })
 
   it.each([[[]], [['b']]])('restart and move while DNS answers %j', async (answer) => {
@@ -143,6 +146,7 @@ describe('the replicas of one environment', () => {
     await world.start('d', {}, 'c')
     await world.ready('d')
     await roll(world, {}, ['a', 'b'])
+    expect(await read(world, 'd')).toBe('live')
   })
 
   it('take a refused member back unchanged once its setting is right', async () => {
