@@ -15,7 +15,7 @@ const members = ['a', 'b'].map((name, at) => ({
   target: 'voter',
 }))
 const confState = { voters: [1, 2], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
-const configuration = { clusterId: idOf('c'), nextId: 3, members, confState, removed: [] }
+const configuration = { clusterId: new Uint8Array(32), nextId: 3, members, confState, removed: [] }
 const table = new AddressBook('a', idOf('a'), { index: 1, configuration }).encode()
 
 const greeting = (name: string, more = {}) => ({
