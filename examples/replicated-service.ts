@@ -1,6 +1,7 @@
 /** A Fastify service whose identical replicas share a job, a lock and a cache, without an outside server. */
 import Fastify from 'fastify'
 import { isNitroError, openNode, put } from 'nitrostate'
+import { monitoringHandler, prometheusMetrics } from 'nitrostate/monitoring'
 
 const { DISCOVER, JOIN_SECRET, BOOTSTRAP_EXPECT, PEER_LISTEN, ZONE } = process.env
 const { DATA_DIR = 'data', HOST = '127.0.0.1', PORT = '3000' } = process.env
@@ -16,6 +17,7 @@ const node = await openNode({
   zone: ZONE,
   dataDir: DATA_DIR,
   logger: app.log,
+  metrics: prometheusMetrics(),
 })
 const { store, sync } = node
 
@@ -66,6 +68,7 @@ app.put<{ Params: { item: string; price: string } }>('/prices/:item/:price', ({ 
 )
 
 app.get('/', async () => ({ name, runsJob: job.isRunner, reportBy: (await store.get('report'))?.text() }))
-app.get('/readyz', (_request, reply) => reply.code(node.status().ready ? 200 : 503).send())
+// This answers /readyz, /livez and /metrics.
+app.addHook('onRequest', monitoringHandler(node))
 
 await app.listen({ host: HOST, port: Number(PORT) })

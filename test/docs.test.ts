@@ -51,6 +51,7 @@ test('each TypeScript program in README.md and docs/coding and each example comp
           'nitrostate/service/conformance': [join(root, 'src/platform/service/conformance/index.ts')],
           'nitrostate/testing': [join(root, 'src/testing/index.ts')],
           'nitrostate/stores': [join(root, 'src/stores/index.ts')],
+          'nitrostate/monitoring': [join(root, 'src/monitoring/index.ts')],
           'nitrostate/draws': [join(root, 'src/draws/index.ts')],
           'nitrostate/receipts': [join(root, 'src/proofs/verify-receipt.ts')],
           'nitrostate/mesh': [join(root, 'src/platform/mesh/index.ts')],

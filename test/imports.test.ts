@@ -53,6 +53,7 @@ const allowed: Readonly<Record<string, string>> = {
     'node:child_process node:path ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
+  'src/monitoring': 'base types:src/api types:src/node prom-client types:node:http',
   'net/grpc': 'base net/http2 types:node:stream',
   'src/platform/gateway/etcd':
     'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',
@@ -73,7 +74,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner src/platform/gateway/yjs preact',
   'src/server':
     'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
-    'pino prom-client picocolors ws node:',
+    'src/monitoring pino picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/proofs src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
@@ -81,7 +82,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
-    'commander picocolors string-width node:',
+    'src/monitoring commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples:
     'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit pino',
@@ -151,7 +152,7 @@ const furtherEntries = new Set([
   'src/platform/runner/sources/index.ts',
   'src/server/daemon.ts',
   'src/server/logger.ts',
-  'src/server/metrics.ts',
+  'src/monitoring/internal.ts',
   'src/platform/service/gateway.ts',
   'src/platform/service/tools.ts',
   'src/storage/device.ts',

@@ -131,6 +131,10 @@ export const metricTable = {
   nitrostate_network_peer_received_bytes_total: ['counter', 'Bytes received from peers.'],
   nitrostate_network_peers: ['gauge', 'Other members that this node knows of.'],
   nitrostate_network_peers_connected: ['gauge', 'Peers with both links up.'],
+  nitrostate_network_peers_departed: [
+    'gauge',
+    'Learners among discovered replicas that are not connected, and will be removed unless they return.',
+  ],
   nitrostate_network_silent_links_total: [
     'counter',
     'Links to peers that were replaced or closed because they were silent.',

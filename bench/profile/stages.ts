@@ -42,7 +42,7 @@ export const stages: readonly Stage[] = [
   },
   { name: 'apply', goalUs: 0.7, files: /^execution\/(?!format\/entry\b)|^src\/replica\/commands\/applier\b/ },
   { name: 'driver and other replica', goalUs: 0.1, files: /^src\/replica\/|^src\/storage\/(?!adapters)/ },
-  { name: 'server: metrics, logs, health', goalUs: 0, files: /^src\/server\/|\/(?:prom-client|pino)\// },
+  { name: 'server: metrics, logs, health', goalUs: 0, files: /^src\/(?:server|monitoring)\/|\/(?:prom-client|pino)\// },
 ]
 
 /** The categories of time that belongs to no stage. */

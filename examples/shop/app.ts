@@ -6,6 +6,7 @@ import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import { isNitroError } from 'nitrostate'
 import type { Node, Store } from 'nitrostate'
+import { monitoringHandler } from 'nitrostate/monitoring'
 import { rateLimitStore, sessionStore } from 'nitrostate/stores'
 import type { Logger } from 'pino'
 import { authenticate, signUp } from './accounts.ts'
@@ -32,7 +33,7 @@ export async function createApp(node: ShopNode, log: Logger): Promise<Express> {
   const catalogue = await productsOf(store).mirror()
 
   const app = express().set('trust proxy', settings.proxies)
-  app.get('/readyz', (_request, response) => response.sendStatus(node.status().ready ? 200 : 503))
+  app.use(monitoringHandler(node))
   app.get('/page.css', (_request, response) => response.sendFile('page.css', { root: import.meta.dirname }))
   app.use(
     rateLimit({

@@ -2,16 +2,18 @@
 import { createServer } from 'node:http'
 import { isNitroError, openNode } from 'nitrostate'
 import type { OnceJob } from 'nitrostate'
+import { prometheusMetrics } from 'nitrostate/monitoring'
 import { pino } from 'pino'
 import { createApp } from './app.ts'
 import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
 
-const { discover, joinSecret, peerListen, dataDir } = settings
+const { discover, joinSecret, peerListen: listen, dataDir } = settings
 const log = pino(process.stderr)
 const logger = log.child({}, { level: 'warn' })
-const node = await openNode({ discover, joinSecret, listen: peerListen, dataDir, programs: [checkout], logger })
+const metrics = prometheusMetrics()
+const node = await openNode({ discover, joinSecret, listen, dataDir, programs: [checkout], logger, metrics })
 const server = createServer()
 let report: OnceJob | undefined
 

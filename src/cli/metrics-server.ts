@@ -19,8 +19,8 @@ interface MetricsServer extends Metrics {
 
 /** Serves the metrics of one area, and those of the process, at `/metrics`. Throws `AddressInUse`. */
 export async function serveMetrics(address: string, area: 'runner' | 'mesh' | 'yjs'): Promise<MetricsServer> {
-  const { prometheusMetrics } = await import('../server/metrics.ts')
-  const metrics = prometheusMetrics(`nitrostate_${area}_`)
+  const { areaMetrics } = await import('../monitoring/internal.ts')
+  const metrics = areaMetrics(`nitrostate_${area}_`)
   const server = nodeHttp().createServer((request, response) => {
     if (request.url?.split('?', 1)[0] !== '/metrics') {
       response.writeHead(404).end()

@@ -3,6 +3,7 @@
  * and the user-facing interfaces (store, leases, admin and so on).
  */
 import { NitroError, OptionRules, checkTimeout, utf8 } from '../../base/index.ts'
+import type { Metrics } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
@@ -28,7 +29,7 @@ import type {
   Trust,
 } from '../api/index.ts'
 import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.ts'
-import { Replica } from '../replica/index.ts'
+import { Replica, setStoppedGauges } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import { Sessions, createSettingsAdmin, holderMs, tracedEngine } from '../store/index.ts'
@@ -109,6 +110,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T>
   /** The bound `host:port`; empty without `listen`. */
   readonly address: string
+  /** The option `metrics` that the node was opened with. */
+  readonly metrics?: Metrics | undefined
   status(): NodeStatus
   /** Returns the term, leader and revisions. It is cheaper than `status`, and can be called for every request. */
   position(): NodePosition
@@ -217,6 +220,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   readonly engine: Engine
   readonly address: string
   readonly stopped: Promise<NitroError | undefined>
+  readonly metrics: Metrics | undefined
   readonly replica: Replica
   private readonly ports: ReplicaPorts
   private readonly nodeListener: NodeListener
@@ -250,6 +254,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const { authTokenTtlMs: tokenTtlMs, certificateTtlMs, timeoutMs } = replica.options
     this.replica = replica
     this.ports = ports
+    this.metrics = options.metrics
     this.nodeListener = nodeListener
     this.address = nodeListener.address
     const { clock, scheduler, random } = ports
@@ -467,6 +472,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   private async shut(reason: NitroError | undefined): Promise<void> {
+    setStoppedGauges(this.ports.metrics)
     void this.backups?.close()
     this.audit.stop()
     this.rooms.close()

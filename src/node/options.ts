@@ -110,6 +110,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
   readonly print?: ((text: string, program: string) => void) | undefined
   readonly logger?: Logger | undefined
+  /** Receives the node's measurements. For Prometheus, give `prometheusMetrics()` of `nitrostate/monitoring`. */
   readonly metrics?: Metrics | undefined
   /** Answers plain HTTP requests on the same port. */
   readonly http?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined

@@ -11,6 +11,7 @@ import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
 import { crowd } from './dashboard/crowd.ts'
 import { documents } from './dashboard/documents.ts'
+import { embedded } from './dashboard/embedded.ts'
 import { held } from './dashboard/held.ts'
 import { incident } from './dashboard/incident.ts'
 import { keys } from './dashboard/keys.ts'
@@ -39,6 +40,7 @@ await runWithFixture({
   incident,
   services,
   logins,
+  embedded,
   sizes,
   access,
   limited,

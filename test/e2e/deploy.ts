@@ -27,6 +27,8 @@ if (unknown !== undefined) {
 }
 
 await main('deploy', async ({ report, directory }) => {
+  // The alerts need no image, which takes long to lay out.
+  if (only.every((part) => part === 'alerts')) return alerts(report, { directory })
   const image = await Image.layOut(directory)
   const chosen = Object.entries(parts).flatMap(([name, run]) => (only.includes(name) ? [run] : []))
   // This part takes as long as all others together, so it runs in the background.

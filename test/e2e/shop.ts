@@ -4,6 +4,7 @@
  *   browser   the README's command, and one user in Debian's `chromium`; `NITROSTATE_PICTURES` names a folder for screenshots
  *   load      200,000 requests of 2,000 users, through three rolling deploys and two killed leaders
  *   report    the report runs once for each due time, through 20 rolling deploys
+ *   monitoring  Debian's `prometheus` with the shipped alerts, through a rolling deploy, a scale-down and an outage
  *
  * With `--short`, the load is 5,000 requests of 100 users with one deploy and one killed leader, and the report gets two deploys.
  */
@@ -12,9 +13,10 @@ import { join } from 'node:path'
 import { chosenParts, main } from './harness/index.ts'
 import { browser } from './shop/browser.ts'
 import { load } from './shop/load.ts'
+import { monitoring } from './shop/monitoring.ts'
 import { scheduledReport } from './shop/report.ts'
 
-const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport })
+const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport, monitoring })
 
 await main('shop', async ({ report, directory }) => {
   process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')

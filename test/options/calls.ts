@@ -3,6 +3,7 @@ import { Doc } from '../../crdt/index.ts'
 import { Machine } from '../../execution/index.ts'
 import * as net from '../../net/node.ts'
 import * as nitro from '../../src/index.ts'
+import { prometheusMetrics } from '../../src/monitoring/index.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import { testDiscovery } from '../../src/platform/service/conformance/index.ts'
 import * as service from '../../src/platform/service/index.ts'
@@ -42,6 +43,7 @@ async function storeCalls({ store, streams, leases, session, draws, programs, en
   const group = ['a/s', 'g']
   const collection = store.collection('c/')
   return {
+    ...methods('', { prometheusMetrics }, { prometheusMetrics: [] }),
     ...methods('', stores, {
       sessionStore: [store],
       keyvStore: [store],

@@ -1,7 +1,7 @@
 /** The metrics under etcd's names. */
 import { expect, test } from 'vitest'
 import { etcdAliases, withEtcdMetrics } from '../../src/server/etcd-metrics.ts'
-import { prometheusMetrics } from '../../src/server/metrics.ts'
+import { prometheusMetrics } from '../../src/monitoring/index.ts'
 import { openWorld } from '../gateway/etcd/world.ts'
 import { readSource } from '../sources.ts'
 

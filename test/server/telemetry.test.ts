@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
-import { createLogger, prometheusMetrics } from '../../src/server/daemon.ts'
+import { prometheusMetrics } from '../../src/monitoring/index.ts'
+import { createLogger } from '../../src/server/daemon.ts'
 import { prettyLine } from '../../src/server/index.ts'
 
 function recorded(format: 'json' | 'pretty', level = 'info') {

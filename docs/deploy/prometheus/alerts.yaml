@@ -20,9 +20,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has seen more than 3 changes of the leader in 15 minutes.'
       - alert: NitroStateMemberAway
+        # Replicas that have departed without a vote are not missed. Members of 0.3.0 and earlier do not report them.
         expr: |
-          nitrostate_network_peers_connected{job="nitrostate-node"}
-          < nitrostate_network_peers{job="nitrostate-node"}
+          nitrostate_network_peers_connected{job="nitrostate-node"} < (
+            nitrostate_network_peers{job="nitrostate-node"} - nitrostate_network_peers_departed{job="nitrostate-node"}
+            or nitrostate_network_peers{job="nitrostate-node"}
+          )
         for: 1m
         labels: { severity: critical }
         annotations:

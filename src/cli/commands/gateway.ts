@@ -5,6 +5,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, integer, listenAddress, oneOf, wordList } from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
+import type { DashboardFlags } from '../gateway/dashboard.ts'
 import type { GatewayFlags } from '../gateway/http.ts'
 import type { YjsFlags } from '../gateway/yjs.ts'
 import { processOptions } from '../process-options.ts'
@@ -24,6 +25,7 @@ export function gatewayCommand(context: CliContext): Command {
     .description('run a gateway to a cluster')
     .addCommand(httpCommand(context))
     .addCommand(yjsCommand(context))
+    .addCommand(dashboardCommand(context))
 }
 
 /** Runs the gateway for services until a signal ends it. */
@@ -126,6 +128,24 @@ function yjsCommand(context: CliContext): Command {
     const { runYjsGateway } = await import('../gateway/yjs.ts')
     await runYjsGateway(context, command.optsWithGlobals<YjsFlags>())
   })
+}
+
+const dashboardExamples = `
+Examples:
+  # beside an application that embeds a node, or beside a server
+  nitrostate gateway dashboard --data-dir data`
+
+function dashboardCommand(context: CliContext): Command {
+  return declareCommand('dashboard', 'standalone')
+    .description('serve the dashboard beside a running member, and print a link that logs in as root')
+    .requiredOption('--data-dir <dir>', 'data directory of a member on this machine, or the dataDir of replicas')
+    .option('--port <port>', 'port on 127.0.0.1 (default: 8082, or a free one if that is in use)', integer(0, 65_535))
+    .option('--read-only', 'nothing can be changed through the dashboard')
+    .addHelpText('after', dashboardExamples)
+    .action(async (flags: DashboardFlags) => {
+      const { runDashboard } = await import('../gateway/dashboard.ts')
+      await runDashboard(context, flags)
+    })
 }
 
 function hostNames(value: string, before: readonly string[] = []): readonly string[] {

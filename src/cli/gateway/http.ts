@@ -32,7 +32,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   )
 }
 
-function dashboardOf(
+export function dashboardOf(
   { dashboardListen, ifInUse, dashboardReadOnly }: GatewayFlags,
   { identity }: ClusterConnection,
 ): GatewayOptions['dashboard'] {

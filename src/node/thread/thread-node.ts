@@ -6,6 +6,7 @@ import { isNitroError, systemClock, systemRandom, systemScheduler } from '../../
 import type { Logger, NitroError } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
+import { setStoppedGauges } from '../../replica/index.ts'
 import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
@@ -24,7 +25,11 @@ import type { Opened } from './protocol.ts'
 
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
-  return new Interfaces(thread, await thread.open(), options.logger).node()
+  const node = new Interfaces(thread, await thread.open(), options.logger).node()
+  const { metrics } = options
+  // A thread that dies sends no last report.
+  if (metrics) void thread.ended.then(() => setStoppedGauges(metrics))
+  return Object.assign(node, { metrics })
 }
 
 /** Builds the interfaces of the owner and of principals, and closes what they share when the node stops. */

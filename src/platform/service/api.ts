@@ -80,6 +80,7 @@ export interface AppOptions {
   readonly allowOrigin?: readonly string[] | undefined
   readonly limits?: Partial<ServiceLimits> | undefined
   readonly logger?: Logger | undefined
+  /** Default: those of `cluster`, if that is a node with `metrics: prometheusMetrics()`. */
   readonly metrics?: Metrics | undefined
   /** Replacements for clock, network and the like. The simulator and tests provide their own. */
   readonly ports?: Partial<ServicePorts> | undefined

@@ -161,9 +161,14 @@ export function readOptions(
     ),
     limits: checkLimits(options.limits ?? {}),
     logger: options.logger ?? logger,
-    metrics: options.metrics,
+    metrics: options.metrics ?? metricsOf(options.cluster),
     ports: options.ports ?? {},
   }
+}
+
+/** Only the metrics of `nitrostate/monitoring` are shared: an application's own may not expect the names of apps. */
+function metricsOf(cluster: unknown): AppOptions['metrics'] {
+  return (cluster as { metrics?: { forApp?(): AppOptions['metrics'] } } | undefined)?.metrics?.forApp?.()
 }
 
 /** Returns a variable without the surrounding whitespace that env files leave, or undefined if it is blank. */

@@ -75,3 +75,9 @@ export function setRoleGauges(metrics: Metrics, { leaderId, role, term }: Orderi
   metrics.set('nitrostate_server_is_leader', role === 'leader' ? 1 : 0)
   metrics.set('nitrostate_server_term', term)
 }
+
+/** An application may outlive its node, whose last measurements would look healthy for ever. */
+export function setStoppedGauges(metrics: Metrics): void {
+  metrics.set('nitrostate_server_has_leader', 0)
+  metrics.set('nitrostate_server_is_leader', 0)
+}

@@ -2,7 +2,7 @@
  * A discovered replica's part in keeping the voters: it reports its status, runs the leader's steps while it leads, and
  * follows the leader's word on when it is first ready and when it may stop. See `docs/internals/voters.md`.
  */
-import { memberFrames } from '../../../base/index.ts'
+import { memberFrames, silentMetrics } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { memberRole } from '../members/configuration.ts'
 import type { AutopilotStatus } from '../members/member-status.ts'
@@ -60,6 +60,8 @@ export class Autopilot implements AutopilotStatus, MemberPart {
     this.lead()
     this.exchange.send(this.ownStatus())
     if (this.waitingFor !== '') this.reviewReadiness()
+    const { metrics } = this.options.ports
+    if (metrics !== silentMetrics) metrics.set('nitrostate_network_peers_departed', this.departedCount())
   }
 
   linkChanged(id: number, isUp: boolean): void {
@@ -105,6 +107,14 @@ export class Autopilot implements AutopilotStatus, MemberPart {
   }
 
   // ---- absent members
+
+  /** Counts the learners that are not linked, while a leader is there to remove them. */
+  private departedCount(): number {
+    const { configuration, leaderId, selfId } = this.member
+    if (leaderId === 0 || !this.isActive) return 0
+    return configuration.members
+      .filter(({ id }) => id !== selfId && !this.options.peers.linked(id) && memberRole(configuration, id) === 'learner').length
+  }
 
   mayActivateWithout(id: number): boolean {
     const { peers } = this.options

@@ -43,6 +43,10 @@ export const healthy: HourOfMetrics = {
   [n1('server_leader_changes_total')]: '1x19 3x40',
   [n1('network_peers')]: '4x60',
   [n1('network_peers_connected')]: dips(4, 3),
+  // Replicas are scaled down from five to three. The node n1 is of a release that does not report departures.
+  [n2('network_peers')]: '4x34 2x25',
+  [n2('network_peers_connected')]: stepChange(4, 2),
+  [n2('network_peers_departed')]: '0x29 2x4 0x25',
   [n1('server_proposals_committed_index')]: '209000+600000x60',
   [n1('server_proposals_applied_index')]: '200000+600000x60',
   [n1('disk_durable_applied_index')]: '110000+600000x60',
@@ -110,6 +114,7 @@ export const healthy: HourOfMetrics = {
 
 /** The second cause of each alert that has two. */
 export const otherCauses: readonly (readonly [alert: string, cause: string, series: HourOfMetrics])[] = [
+  ['MemberAway', 'a voter that is lost during a scale-down', { [n2('network_peers_connected')]: '4x29 1x4 2x25' }],
   ['FewHolders', 'a key that is lost', { [of('node', 'n4')('draws_holders')]: stepChange(2, 1) }],
   ['Memory', 'memory outside the heap', { [n1('memory_used_bytes')]: stepChange(1_300_000_000, 1_500_000_000) }],
   ['NearQuota', 'the quota of keys', { [n1('store_quota_keys')]: stepChange(0, 1000) }],

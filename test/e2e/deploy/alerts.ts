@@ -24,7 +24,7 @@ const { groups } = parse(readFileSync(file, 'utf8')) as {
 }
 export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 
-export async function alerts(report: Report, { directory }: Image): Promise<void> {
+export async function alerts(report: Report, { directory }: Pick<Image, 'directory'>): Promise<void> {
   report.section('Prometheus: the alerts in promtool')
   /** Fails unless exactly these alerts have fired at any time of the hour. */
   const test = async (name: string, hour: HourOfMetrics, fired: readonly string[]): Promise<void> => {
@@ -55,7 +55,7 @@ export async function alerts(report: Report, { directory }: Image): Promise<void
   for (const { alert } of rules) {
     await report.check(`${alert} fires, and no other`, () => {
       const trouble = faultsByAlert[alert.replace('NitroState', '')]
-      expect(trouble !== undefined, 'hours.ts has no trouble for it')
+      expect(trouble !== undefined, 'alert-series.ts has no trouble for it')
       return test(alert, { ...healthy, ...trouble }, [alert])
     })
   }

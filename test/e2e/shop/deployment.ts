@@ -16,9 +16,9 @@ export interface Instance {
 export class Deployment {
   private readonly instances: Instance[] = []
   private readonly processes: TestProcess[] = []
-  private readonly replicas: readonly Settings[]
+  private readonly replicas: Settings[]
 
-  private constructor(replicas: readonly Settings[]) {
+  private constructor(replicas: Settings[]) {
     this.replicas = replicas
   }
 
@@ -67,13 +67,34 @@ export class Deployment {
 
   /** Restarts each replica as soon as the one before it is ready. Requests that are under way are not waited for. */
   async roll(): Promise<void> {
-    for (const [at, instance] of this.instances.entries()) {
-      instance.isServing = false
-      instance.process.signal('SIGTERM')
-      const { code } = await instance.process.end()
-      expect(code === 0, () => `replica ${at} has ended with ${code}:\n${instance.process.tail()}`)
+    for (const at of this.instances.keys()) {
+      await this.stopReplica(at)
       await this.startReplica(at)
     }
+  }
+
+  /** Adds a replica that is not listed, and so joins as a learner. */
+  async scaleUp(): Promise<void> {
+    const [port, peer] = await freePorts(2)
+    const [first] = this.replicas
+    const at = this.replicas.length
+    const DATA_DIR = join(first['DATA_DIR'], `../r${at}`)
+    this.replicas.push({ ...first, PORT: String(port), PEER_LISTEN: `127.0.0.1:${peer}`, DATA_DIR })
+    await this.startReplica(at)
+  }
+
+  async scaleDown(): Promise<void> {
+    await this.stopReplica(this.replicas.length - 1)
+    this.replicas.pop()
+    this.instances.pop()
+  }
+
+  private async stopReplica(at: number): Promise<void> {
+    const instance = this.instances[at]
+    instance.isServing = false
+    instance.process.signal('SIGTERM')
+    const { code } = await instance.process.end()
+    expect(code === 0, () => `replica ${at} has ended with ${code}:\n${instance.process.tail()}`)
   }
 
   /** Returns the number of the replica that led. */

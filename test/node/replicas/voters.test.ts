@@ -1,5 +1,6 @@
 /** How the votes follow replicas that come and go. */
 import { describe, expect, test } from 'vitest'
+import { silentMetrics } from '../../../base/index.ts'
 import { runInHarness } from '../../cli/harness.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
@@ -306,6 +307,21 @@ describe('who votes', () => {
     await expect(admin.addMember('x', 'x:1')).rejects.toThrow('start a replica')
     await expect(admin.replaceMember(world.at('b').status().name)).rejects.toThrow('start a replica')
     expect((await admin.members()).map(({ role }) => role)).toEqual(['voter', 'voter', 'voter'])
+  })
+
+  test('the metrics count a learner that has stopped as departed, but not a voter', async () => {
+    const world = await fleet('d')
+    const gauges = new Map<string, number>()
+    await world.start('e', { metrics: { ...silentMetrics, set: (name, value) => gauges.set(name, value) } })
+    const peers = async () => {
+      await world.pass(3_000)
+      return ['', '_connected', '_departed'].map((end) => gauges.get(`nitrostate_network_peers${end}`))
+    }
+    expect(await peers()).toEqual([4, 4, 0])
+    await world.close('d')
+    expect(await peers()).toEqual([4, 3, 1])
+    await world.kill('c')
+    expect(await peers()).toEqual([4, 2, 1])
   })
 
   test('health --cluster passes over a departed learner, but not over an absent voter', async () => {

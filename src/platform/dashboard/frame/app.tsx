@@ -5,7 +5,7 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
 import { pause } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
-import { forgetLogin, isLoginError, savedLogin } from '../session/login.ts'
+import { forgetLogin, isLoginError, savedLogin, takeLinkedLogin } from '../session/login.ts'
 import type { Login } from '../session/login.ts'
 import type { CurrentUser } from '../session/rights.ts'
 import { openConnection, loggedOut, monitorConnection } from '../session/connection.ts'
@@ -53,12 +53,13 @@ export function App(): VNode {
   )
 }
 
-/** Connects with the login that the browser has saved, if any. */
+/** Connects with the login of the link, or else with the one that the browser has saved, if any. */
 async function start(show: Show): Promise<void> {
   const never = new AbortController().signal
+  const linked = takeLinkedLogin()
   for (;;) {
-    const kept = savedLogin()
-    let login: Login = kept.kind === 'device' ? { kind: 'device' } : kept
+    const kept = linked ?? savedLogin()
+    let login: Login = kept.kind === 'device' ? { ...kept, token: undefined } : kept
     let settings: DashboardSettings | undefined
     try {
       const answer = await fetch('settings.json')

@@ -44,6 +44,19 @@ export function savedLogin(): Login {
   return { kind: 'device', token: tried(() => sessionStorage.getItem(names.deviceToken)) ?? undefined }
 }
 
+const inviteMark = '#invite='
+
+export const hasLinkedLogin = (): boolean => location.hash.startsWith(inviteMark)
+
+/** Takes the invite of a link from `nitrostate gateway dashboard` out of the address bar. */
+export function takeLinkedLogin(): Login | undefined {
+  if (!hasLinkedLogin()) return undefined
+  const invite = location.hash.slice(inviteMark.length)
+  history.replaceState(null, '', '#/')
+  tried(() => sessionStorage.removeItem(names.token))
+  return { kind: 'device', invite }
+}
+
 export function saveLogin({ kind }: Login, token: string | undefined): void {
   if (kind === 'device') tried(() => localStorage.setItem(names.device, device))
   if (token !== undefined)

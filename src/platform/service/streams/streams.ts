@@ -251,7 +251,7 @@ export class Streams {
     this.consumers.add(consumer)
     beginning.add(consumer.tried)
     void consumer.tried.then(() => beginning.delete(consumer.tried))
-    void consumer.ended.then(() => this.consumers.delete(consumer))
+    void consumer.ended.then(() => this.consumers.delete(consumer) && this.measureLag())
     return consumer
   }
 

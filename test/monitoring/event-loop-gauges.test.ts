@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { prometheusMetrics } from '../../src/server/metrics.ts'
+import { prometheusMetrics } from '../../src/monitoring/index.ts'
 
 test('the gauges of the event loop show the ticks since the last scrape', async () => {
   const metrics = prometheusMetrics()

@@ -1,0 +1,97 @@
+/** Implements `nitrostate gateway dashboard`: as the cluster's owner, it invites a gateway on loopback and the user's browser. */
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import { ownerOf } from '../../node/index.ts'
+import { startGateway } from '../../platform/gateway/http/index.ts'
+import { homePath, shellLine } from '../../server/index.ts'
+import { note } from '../context.ts'
+import type { CliContext } from '../context.ts'
+import { withHint } from '../failure.ts'
+import type { ConnectFlags } from '../runner/connect.ts'
+import { dashboardOf } from './http.ts'
+import type { GatewayFlags } from './http.ts'
+import { runProcess } from './process.ts'
+
+export interface DashboardFlags {
+  readonly dataDir: string
+  readonly port?: number
+  readonly readOnly?: true
+}
+
+interface Access {
+  readonly gateway: ConnectFlags
+  /** Undefined if the cluster needs no login, or knows only passwords. */
+  readonly browserInvite: string | undefined
+}
+
+const inviteMinutes = 10
+const connectTimeoutMs = 3_000
+
+/** Resolves after the shutdown. Throws if it cannot start. */
+export async function runDashboard(context: CliContext, { dataDir, port, readOnly }: DashboardFlags): Promise<void> {
+  const { client, directory } = await connectAsOwner(context, homePath(dataDir))
+  const { gateway, browserInvite } = await accessBy(client)
+    .catch((error: unknown) => {
+      if (!isNitroError(error) || !error.retryable) throw error
+      const status = shellLine(['nitrostate', 'status', '--cluster', '--data-dir', directory])
+      throw withHint(error, `a login needs a majority of the members; "${status}" does not`)
+    })
+    .finally(() => client.close())
+  const flags: GatewayFlags = {
+    ...gateway,
+    ...(readOnly && { dashboardReadOnly: true }),
+    listen: '127.0.0.1:0',
+    dashboardListen: `127.0.0.1:${port ?? 8082}`,
+    ifInUse: port === undefined ? 'other' : 'fail',
+    grace: 0,
+    logLevel: 'warn',
+    logFormat: 'auto',
+  }
+  // The variables of the application's shell may name another identity or cluster.
+  await runProcess({ ...context, environment: {} }, flags, async (options, connection) => {
+    const running = await startGateway({ ...options, dashboard: dashboardOf(flags, connection) })
+    const login = browserInvite === undefined ? '' : `#invite=${browserInvite}`
+    await note(context, `This is the dashboard of the cluster in ${directory}. Ctrl-C stops it.`)
+    if (login !== '') await note(context, `The link logs one browser in as root, within ${inviteMinutes} minutes.`)
+    await context.stdout.write(`http://${running.dashboardAddress}/${login}\n`)
+    return running
+  })
+}
+
+/** Replicas without `listen` keep their data in `dataDir/PORT`. Any of them that runs will do. */
+async function connectAsOwner(context: CliContext, dataDir: string): Promise<{ client: Client; directory: string }> {
+  const ports = (await readdir(dataDir).catch(() => [])).filter((name) => /^\d+$/.test(name)).sort()
+  let failure: unknown
+  for (const directory of [dataDir, ...ports.map((port) => join(dataDir, port))]) {
+    try {
+      const owner = await ownerOf(directory)
+      if (owner.address === undefined || owner.address === 'local:0') {
+        throw new NitroError(
+          'InvalidArgument',
+          `the node of ${directory} has no address: open it with the option listen`,
+        )
+      }
+      return { directory, client: await context.connect({ endpoints: [owner.address], owner, connectTimeoutMs }) }
+    } catch (error) {
+      failure = isNitroError(error, 'Unavailable')
+        ? withHint(error, `no node of ${dataDir} answers: start its application or server`)
+        : error
+    }
+  }
+  throw failure
+}
+
+async function accessBy({ admin, auth, trust }: Client): Promise<Access> {
+  const status = await trust.status()
+  const endpoints = (await admin.members()).map(({ address }) => address)
+  // The first invite would give the cluster an authority, which a look at it must not do.
+  if (status.trust === '') return { gateway: { endpoints }, browserInvite: undefined }
+  const ttlMs = inviteMinutes * 60_000
+  const isEncrypted = status.isRequired || status.plainConnections === 0
+  return {
+    gateway: isEncrypted ? { invite: (await trust.invite({ service: 'nitro/gateway', ttlMs })).invite } : { endpoints },
+    browserInvite: (await auth.status()).enabled ? (await trust.invite({ user: 'root', ttlMs })).invite : undefined,
+  }
+}

@@ -1,0 +1,87 @@
+/** Tests `nitrostate gateway dashboard` beside embedded nodes. */
+import { randomUUID } from 'node:crypto'
+import { join } from 'node:path'
+import { openNode } from '../../../src/index.ts'
+import { TestProcess, expect, freePorts, mainPath, nitrostate } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import type { Fixture } from './fixture.ts'
+
+const asRoot = /root\s+Log out/
+const command = (dataDir: string): string[] => ['gateway', 'dashboard', '--port', '0', '--data-dir', dataDir]
+
+async function startDashboard(dataDir: string, ...flags: string[]) {
+  const environment = { ...process.env, NITROSTATE_IDENTITY: join(dataDir, 'missing/identity.json') }
+  const child = new TestProcess(process.execPath, [mainPath, ...command(dataDir), ...flags], { environment })
+  await child.wrote(/http:\S+\n/)
+  const { origin: url, hash } = new URL(child.out)
+  const stop = async (): Promise<void> => expect((await child.stop()).code === 0, () => child.tail())
+  return { url, hash, [Symbol.asyncDispose]: stop }
+}
+
+async function expectFailure(dataDir: string, advice: string): Promise<void> {
+  const { code, err } = await nitrostate(command(dataDir))
+  expect(code !== 0 && err.includes(advice), err)
+}
+
+export async function embedded(report: Report, fixture: Fixture): Promise<void> {
+  report.section('embedded nodes')
+  await replicas(report, fixture)
+  await report.check('a node in plain text needs no login, and gets no authority', async () => {
+    const dataDir = join(fixture.directory, 'plain')
+    await using node = await openNode({ dataDir, listen: '127.0.0.1:0' })
+    await node.store.put('teapot', '3')
+    await using site = await startDashboard(dataDir)
+    await (await fixture.open(site, '#/data')).shows('teapot')
+    expect(site.hash === '' && (await node.trust.status()).trust === '', 'an invite was made')
+  })
+  await report.check('a node without a port and a wrong directory are explained', async () => {
+    const dataDir = join(fixture.directory, 'portless')
+    await expectFailure(dataDir, 'is not the data directory of a member')
+    await using node = await openNode({ dataDir })
+    await node.ready()
+    await expectFailure(dataDir, 'the option listen')
+  })
+}
+
+/** As in the README, the replicas share one `dataDir`, and each keeps its files in `dataDir/PORT`. */
+async function replicas(report: Report, fixture: Fixture): Promise<void> {
+  const dataDir = join(fixture.directory, 'replicas')
+  const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).sort()
+  const options = { discover, joinSecret: randomUUID(), dataDir }
+  await using first = await openNode(options)
+  await using second = await openNode(options)
+  await using third = await openNode(options)
+  await Promise.all([first, second, third].map((node) => node.ready({ timeoutMs: 120_000 })))
+  await first.store.put('teapot', '3')
+
+  await report.check('the link logs one browser in, leaves the address bar, and outlasts a reload', async () => {
+    await using site = await startDashboard(dataDir)
+    const tab = await fixture.open(site, site.hash)
+    await tab.shows(asRoot)
+    for (const node of [first, second, third]) await tab.shows(node.status().name)
+    expect(!tab.page.url().includes('nsi1'), 'the invite is in the address bar')
+    await tab.audit('embedded')
+    await tab.page.reload()
+    await tab.go('#/data')
+    for (const text of ['teapot', 'New key']) await tab.shows(text)
+    tab.expectQuiet()
+    await (await fixture.open(site, site.hash)).shows('Your login has ended')
+  })
+  await report.check('it starts while the first replica is down, and its link works in an open tab', async () => {
+    await first.close()
+    await using site = await startDashboard(dataDir, '--read-only')
+    const tab = await fixture.open(site)
+    await tab.shows('Log in')
+    await tab.go(site.hash)
+    await tab.shows(asRoot)
+    await tab.go('#/data')
+    await tab.shows('teapot')
+    expect(!(await tab.text()).includes('New key'), 'it is not read-only')
+  })
+  await report.check('without a majority, and without a running replica, it says what to do', async () => {
+    await second.close({ transfer: false })
+    await expectFailure(join(dataDir, third.address.split(':')[1]), 'a login needs a majority')
+    await third.close({ transfer: false })
+    await expectFailure(dataDir, 'start its application')
+  })
+}
