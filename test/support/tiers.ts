@@ -111,7 +111,7 @@ export const long = [
   'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',
   'test/node/recovery/endless-work.test.ts',
-  'test/monitoring/thread.test.ts',
+  'test/node/thread/monitoring.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',
   'test/cli/dev.test.ts',
   'test/cli/bft-draws.test.ts',

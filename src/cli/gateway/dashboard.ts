@@ -38,7 +38,7 @@ export async function runDashboard(context: CliContext, { dataDir, port, readOnl
       const status = shellLine(['nitrostate', 'status', '--cluster', '--data-dir', directory])
       throw withHint(error, `a login needs a majority of the members; "${status}" does not`)
     })
-    .finally(() => client.close())
+    .finally(() => void client.close())
   const flags: GatewayFlags = {
     ...gateway,
     ...(readOnly && { dashboardReadOnly: true }),

@@ -112,8 +112,9 @@ export class Autopilot implements AutopilotStatus, MemberPart {
   private departedCount(): number {
     const { configuration, leaderId, selfId } = this.member
     if (leaderId === 0 || !this.isActive) return 0
-    return configuration.members
-      .filter(({ id }) => id !== selfId && !this.options.peers.linked(id) && memberRole(configuration, id) === 'learner').length
+    return configuration.members.filter(
+      ({ id }) => id !== selfId && !this.options.peers.linked(id) && memberRole(configuration, id) === 'learner',
+    ).length
   }
 
   mayActivateWithout(id: number): boolean {

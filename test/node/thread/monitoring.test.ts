@@ -1,11 +1,11 @@
 import { BroadcastChannel } from 'node:worker_threads'
 import Fastify from 'fastify'
 import { expect, onTestFinished, test } from 'vitest'
-import { monitoringHandler, prometheusMetrics } from '../../src/monitoring/index.ts'
-import { openNode } from '../../src/node/index.ts'
+import { monitoringHandler, prometheusMetrics } from '../../../src/monitoring/index.ts'
+import { openNode } from '../../../src/node/index.ts'
 
 test('the handler reports a node in a worker thread, and the death of that thread', { timeout: 120_000 }, async () => {
-  const programs = new URL('../node/thread/programs.ts', import.meta.url)
+  const programs = new URL('./programs.ts', import.meta.url)
   await using node = await openNode({ thread: true, programs, metrics: prometheusMetrics() })
   await using app = Fastify().addHook('onRequest', monitoringHandler(node))
   const ask = async (path: string) => (await app.inject(path)).body
