@@ -5,6 +5,7 @@
  *   load      200,000 requests of 2,000 users, through three rolling deploys and two killed leaders
  *   report    the report runs once for each due time, through 20 rolling deploys
  *   signups   100 users sign up at once, with scrypt at its real cost, and no lock and no leader is lost
+ *   monitoring  Debian's `prometheus` with the shipped alerts, through a rolling deploy, a scale-down and an outage
  *
  * With `--short`, the load is 5,000 requests of 100 users with one deploy and one killed leader, and the report gets two deploys.
  */
@@ -13,10 +14,11 @@ import { join } from 'node:path'
 import { chosenParts, main } from './harness/index.ts'
 import { browser } from './shop/browser.ts'
 import { load } from './shop/load.ts'
+import { monitoring } from './shop/monitoring.ts'
 import { scheduledReport } from './shop/report.ts'
 import { signups } from './shop/signups.ts'
 
-const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport, signups })
+const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport, signups, monitoring })
 
 await main('shop', async ({ report, directory }) => {
   process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')
