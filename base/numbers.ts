@@ -24,6 +24,7 @@ export const flagNumbers = {
   deviceRevocation: 17,
   access: 18,
   expiry: 19,
+  queues: 20,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -41,6 +42,7 @@ export const programNumbers = {
   modules: 11,
   cluster: 12,
   signed: 13,
+  queues: 14,
 } as const
 
 /**
@@ -61,6 +63,7 @@ export const programFlags: Readonly<Record<keyof typeof programNumbers, number>>
   modules: flagNumbers.wasm,
   cluster: flagNumbers.settings,
   signed: flagNumbers.signedCommands,
+  queues: flagNumbers.queues,
 }))()
 
 /** Kinds of messages between members; clients and meshes send `gossip`, too. */
@@ -130,6 +133,7 @@ export const keyTags = {
   documentUpdate: 'u',
   draw: 't',
   module: 'm',
+  queue: 'q',
 } as const
 
 /** The tags of fields that follow a hello since protocol 2. */

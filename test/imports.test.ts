@@ -108,6 +108,7 @@ const furtherEntries = new Set([
   'execution/format/draw-codec.ts',
   'execution/format/etcd-lease-codec.ts',
   'execution/format/module-codec.ts',
+  'execution/format/queue-codec.ts',
   'execution/format/stream-query-codec.ts',
   'execution/format/sync-codec.ts',
   'execution/format/txn-codec.ts',
@@ -164,7 +165,7 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format fuel keys leases sessions signed sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
+    'format fuel keys leases sessions signed sync documents streams space queues draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
     'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning raft simplex watch documents draws modules space voters group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',

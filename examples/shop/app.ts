@@ -10,6 +10,7 @@ import { rateLimitStore, sessionStore } from 'nitrostate/stores'
 import type { Logger } from 'pino'
 import { authenticate, signUp } from './accounts.ts'
 import type { User } from './accounts.ts'
+import type { Mails } from './mails.ts'
 import { cataloguePage, loginPage, messagePage, ordersPage, reportsPage } from './pages.ts'
 import { reportsOf } from './report.ts'
 import { settings } from './settings.ts'
@@ -25,7 +26,7 @@ declare module 'express-session' {
 
 type ShopNode = Node<readonly [typeof checkout]>
 
-export async function createApp(node: ShopNode, log: Logger): Promise<Express> {
+export async function createApp(node: ShopNode, mails: Mails, log: Logger): Promise<Express> {
   const { store } = node
   await addFirstProducts(store)
   // This cache follows every change, so nothing has to invalidate it.
@@ -50,7 +51,7 @@ export async function createApp(node: ShopNode, log: Logger): Promise<Express> {
       cookie: { maxAge: settings.sessionMs, sameSite: 'lax', secure: 'auto' },
     }),
     express.urlencoded(),
-    accountRoutes(store),
+    accountRoutes(store, mails),
     shopRoutes(node, catalogue),
   )
   app.use((error: Error & { status?: number }, _request: Request, response: Response, _next: NextFunction) => {
@@ -62,14 +63,14 @@ export async function createApp(node: ShopNode, log: Logger): Promise<Express> {
   return app
 }
 
-function accountRoutes(store: Store): Router {
+function accountRoutes(store: Store, mails: Mails): Router {
   const routes = express.Router()
   const [email, password] = [/^[^\s@]{1,64}@[^\s@]{1,255}$/, /^.{8,200}$/]
 
   routes.get('/login', (_request, response) => response.send(loginPage()))
   routes.post('/signup', async (request, response) => {
     const name = field(request, 'name', /^.{1,80}$/)
-    const user = await signUp(store, field(request, 'email', email), name, field(request, 'password', password))
+    const user = await signUp(store, mails, field(request, 'email', email), name, field(request, 'password', password))
     if (user === undefined) response.status(409).send(loginPage('This e-mail address already has an account.'))
     else await logIn(request, response, user)
   })

@@ -4,6 +4,7 @@ import { isNitroError, openNode } from 'nitrostate'
 import type { OnceJob } from 'nitrostate'
 import { pino } from 'pino'
 import { createApp } from './app.ts'
+import { openMailer } from './mails.ts'
 import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
@@ -13,6 +14,7 @@ const log = pino(process.stderr)
 const logger = log.child({}, { level: 'warn' })
 const node = await openNode({ discover, joinSecret, listen: peerListen, dataDir, programs: [checkout], logger })
 const server = createServer()
+const mailer = openMailer(node, log)
 let report: OnceJob | undefined
 
 // A node that has failed heals at its next start, so the process ends with it.
@@ -24,6 +26,7 @@ void node.stopped.then((reason) => {
 /** Requests and a report that is under way finish first. Then the node hands over its vote. */
 async function stop(): Promise<void> {
   await Promise.all([new Promise((resolve) => server.close(resolve)), report?.stop()])
+  await mailer.close()
   await node.close()
 }
 let stopping: Promise<void> | undefined
@@ -38,7 +41,7 @@ server.on('request', (_request, response) => {
 try {
   await node.ready()
   report = scheduleReport(node, log)
-  server.on('request', await createApp(node, log))
+  server.on('request', await createApp(node, mailer.start(), log))
   if (stopping === undefined) server.listen(settings.port, settings.host)
 } catch (error) {
   if (!isNitroError(error, 'Closed')) throw error

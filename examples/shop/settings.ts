@@ -16,5 +16,6 @@ export const settings = {
   cookieSecret: setting('COOKIE_SECRET'),
   sessionMs: Number(setting('SESSION_MS', '1800000')),
   passwordCost: Number(setting('PASSWORD_COST', '131072')),
+  mailUrl: process.env['MAIL_URL'],
   reportCron: setting('REPORT_CRON', '0 3 * * *'),
 }

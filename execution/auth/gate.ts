@@ -16,7 +16,7 @@ import { describeKeys } from './describe-keys.ts'
 import { deniedMessage } from '../format/error-messages.ts'
 import { programPermissionKey, reservedPermissionKey } from '../format/permission-key.ts'
 import { documentNames } from '../format/document-key.ts'
-import { isProductKey, spannedProductKeys } from '../format/reserved.ts'
+import { guardOfQueueKeys, isProductKey, spannedProductKeys } from '../format/reserved.ts'
 import { isMark } from '../format/sync-key.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
 import type { UserAccess } from '../format/permission.ts'
@@ -40,9 +40,9 @@ export class Gate {
     this.leases = leases
   }
 
-  /** Changes whenever permissions change, authentication is enabled or disabled, or `accessFlag` comes into force. */
+  /** Changes whenever permissions change, authentication is enabled or disabled, or a flag that the checks depend on comes into force. */
   get version(): number {
-    return 4 * this.auth.revision + (this.state.hasAccessFlag() ? 2 : 0) + (this.auth.enabled ? 1 : 0)
+    return 8 * this.auth.revision + (this.state.hasQueuesFlag() ? 4 : 0) + (this.state.hasAccessFlag() ? 2 : 0) + (this.auth.enabled ? 1 : 0)
   }
 
   /** The optional parts of a transaction that are enabled. */
@@ -176,6 +176,8 @@ export class Gate {
 
   private covers(access: UserAccess, mode: AccessMode, start: string, end: string | undefined): boolean {
     if (access.root) return true
+    const guard = mode === 'read' ? guardOfQueueKeys(start, end) : undefined
+    if (guard !== undefined && this.state.hasQueuesFlag() && !access.product.read.covers(...guard)) return false
     if (isProductKey(start) && this.state.takesProductKeys()) return access.product[mode].covers(start, end)
     // Nobody can write such a range, which `changedBounds` says in its own words.
     const spanned = mode === 'read' ? spannedProductKeys(start, end) : undefined

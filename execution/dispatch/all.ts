@@ -12,6 +12,7 @@ import { drawsTable } from './draws.ts'
 import { kvTable } from './kv.ts'
 import { leaseTable } from './lease.ts'
 import { modulesTable } from './modules.ts'
+import { queuesTable } from './queues.ts'
 import type { CommandRow, QueryRow, Row, Table } from './row.ts'
 import { sessionTable } from './session.ts'
 import { signedTable } from './signed.ts'
@@ -34,6 +35,7 @@ export const tables: Readonly<Record<Builtin, Table>> = {
   modules: modulesTable,
   cluster: clusterTable,
   signed: signedTable,
+  queues: queuesTable,
 } satisfies { readonly [Name in Builtin]: Table<MethodCodes[Name]> }
 
 /** The row of a built-in method, with the name of its program. */

@@ -13,6 +13,7 @@ import { kvAdd } from '../programs/counter.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from '../programs/kv.ts'
 import { kvRemove, kvTxn, kvWrite } from '../programs/txn.ts'
 import { mayWriteKey, rootOnly } from './permissions.ts'
+import { mayWriteQueue } from './queues.ts'
 import { noFlag } from './row.ts'
 import type { CommandRow, PermissionCheck, Table } from './row.ts'
 import { streamsTable } from './streams.ts'
@@ -94,6 +95,8 @@ function checkOperation(gate: Gate, caller: NormalizedCaller, op: Operation): vo
       return checkTxn(gate, caller, op.txn)
     case 'stream':
       return streamsTable.commands[op.method].permission(gate, caller, new ByteReader(op.args))
+    case 'queue':
+      return mayWriteQueue(gate, caller, new ByteReader(op.args))
     default:
       return unreachable(op)
   }

@@ -122,6 +122,7 @@ const queryPrices: { readonly [Name in Builtin]?: Readonly<Record<string, QueryP
   modules: { awaits: oneRecord, list: costs(({ modules }) => prices.readRecord * modules.count) },
   cluster: { settings: oneRecord, usage: oneRecord, fuel: oneRecord },
   signed: { rule: oneRecord },
+  queues: { status: pricedByHandler, get: pricedByHandler, page: pricedByHandler, list: pricedByHandler },
 }
 
 /** Undefined for a query that can't be a verified read. `method` must be that of a row. */

@@ -66,6 +66,7 @@ const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof Metho
   modules: {},
   cluster: { report: 'member', setFuel: 'member' },
   signed: {},
+  queues: { exchange: 'role', change: 'role' },
 }
 
 const sendersByCode = byCode((program) => {

@@ -35,9 +35,9 @@ const mayMove: PermissionCheck = (gate, caller, args) => checkConsumer(gate, cal
 
 const mayBury: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeBuryArgs(args, gate.hasJobs))
 
-const mayRead: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', streamPermissionKey(args.latin1()))
+export const mayRead: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', streamPermissionKey(args.latin1()))
 
-const mayList: PermissionCheck = (gate, caller, args) => {
+export const mayList: PermissionCheck = (gate, caller, args) => {
   const start = streamsPermissionPrefix(args.latin1())
   gate.range(caller, 'read', start, prefixEnd(start))
 }

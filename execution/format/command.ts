@@ -20,7 +20,7 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules, cluster, signed } =
+const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules, cluster, signed, queues } =
   programNumbers
 
 /** The built-in programs of this release by code. */
@@ -38,6 +38,7 @@ export const builtins = {
   modules,
   cluster,
   signed,
+  queues,
 } as const
 
 /** The name of a built-in program. */
@@ -127,6 +128,9 @@ export const clusterMethods = { configure: 1, initialize: 2, report: 3, setFuel:
 /** Methods of the signed program by code. */
 export const signedMethods = { frame: 1, query: 2 } as const
 
+/** Methods of the queues program by code. Jobs are added by transactions. */
+export const queueMethods = { exchange: 1, change: 2 } as const
+
 /** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {
   readonly kv: typeof kvMethods
@@ -142,6 +146,7 @@ export interface MethodCodes {
   readonly modules: typeof moduleMethods
   readonly cluster: typeof clusterMethods
   readonly signed: typeof signedMethods
+  readonly queues: typeof queueMethods
 }
 
 const methodCodes: MethodCodes = {
@@ -158,6 +163,7 @@ const methodCodes: MethodCodes = {
   modules: moduleMethods,
   cluster: clusterMethods,
   signed: signedMethods,
+  queues: queueMethods,
 }
 
 /** Builds an array indexed by program code, with the result of `make` for each program and 0 for unused codes. */

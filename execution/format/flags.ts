@@ -67,6 +67,9 @@ export const accessFlag = flagNumbers.access
 /** Puts with a time to live, counters, and a reserve for the leases of locks. */
 export const expiryFlag = flagNumbers.expiry
 
+/** Job queues. */
+export const queuesFlag = flagNumbers.queues
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -136,6 +139,7 @@ export const knownFlags: readonly Flag[] = [
     summary:
       'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
   },
+  { number: queuesFlag, summary: 'The log takes the jobs of queues, also in transactions.' },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */

@@ -11,6 +11,15 @@ export const firstUserKey = '\x01'
 const productTag = `\0${keyTags.product}`
 const afterProduct = /* @__PURE__ */ prefixEnd(productTag) as string
 
+/** The prefix of the keys in which the machine keeps queues. */
+export const queueTag: string = `\0${keyTags.queue}`
+
+/** For a range that shows keys of queues, the product keys that its reader must be allowed to read: all of them. */
+export function guardOfQueueKeys(start: string, stop: string | undefined): readonly [string, string] | undefined {
+  if (stop === undefined || stop > firstUserKey || stop <= queueTag) return undefined
+  return start < queueTag || start.startsWith(queueTag) ? [productTag, afterProduct] : undefined
+}
+
 /** Whether a key belongs to the store itself. */
 export function isReserved(key: string): boolean {
   return key.charCodeAt(0) === 0

@@ -14,11 +14,12 @@
  *                unchanged: u8 target, u8 0, blob document, uint created, uint revision
  *   operation    u8 kind, success: 1 put | 2 delete | 3 blob of kv.range arguments | 4 transaction
  *                | 5 u8 method (1 append, 2 move), blob of its arguments
+ *                | 6 u8 method (0 add, 1 commit), blob of its arguments
  *
  *   put answer          u8 n (0 or 1), n x record
  *   delete answer       uint deleted, uint n, n x record
  *   transaction answer  u8 succeeded, uint n, n x (u8 kind, answer); the answer of a range is the blob of a kv.range payload,
- *                       that of a stream the blob of the method's payload
+ *                       that of a stream or queue the blob of the method's payload
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import {
@@ -34,7 +35,7 @@ import { readResource, writeResource } from './sync-codec.ts'
 import type { Condition, DeleteOperation, Operation, PutOperation, Relation, StreamOperation, Txn } from './txn.ts'
 
 /** Kinds of operations as they are written; kinds of answers, too. */
-export const operationKinds = { put: 1, delete: 2, range: 3, txn: 4, stream: 5 } as const
+export const operationKinds = { put: 1, delete: 2, range: 3, txn: 4, stream: 5, queue: 6 } as const
 
 const targets = ['value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'] as const
 const relations: readonly Relation[] = ['=', '!=', '<', '>']
@@ -63,6 +64,7 @@ export type OperationAnswer =
   | ({ readonly kind: 'delete' } & DeleteAnswer)
   | ({ readonly kind: 'range' } & RangeResult)
   | { readonly kind: 'stream'; readonly payload: Uint8Array }
+  | { readonly kind: 'queue'; readonly payload: Uint8Array }
   | ({ readonly kind: 'txn' } & TxnAnswer)
 
 /** The answer of a transaction. */
@@ -83,9 +85,10 @@ export interface TxnParts {
   readonly streams: boolean
   /** Puts with a time to live. */
   readonly ttl: boolean
+  readonly queues: boolean
 }
 
-const allParts: TxnParts = { documents: true, streams: true, ttl: true }
+const allParts: TxnParts = { documents: true, streams: true, ttl: true, queues: true }
 
 /** An answer, and the revision of the state after it. */
 export type Revised<T> = T & { readonly revision: number }
@@ -228,7 +231,7 @@ function writeOperation(writer: ByteWriter, op: Operation): void {
   else if (op.kind === 'range') writer.blob(encodeRangeArgs(op.request))
   else if (op.kind === 'txn') writeTxn(writer, op.txn)
   else {
-    writer.u8(1 + streamOperations.indexOf(op.method))
+    writer.u8(op.kind === 'queue' ? Number(op.method === 'commit') : 1 + streamOperations.indexOf(op.method))
     writer.blob(op.args)
   }
 }
@@ -277,6 +280,9 @@ function readOperation(reader: ByteReader, depth: number, parts: TxnParts): Oper
       return { kind: 'txn', txn: readTxn(reader, depth + 1, parts) }
     case operationKinds.stream:
       if (parts.streams) return readStreamOperation(reader)
+      break
+    case operationKinds.queue:
+      if (parts.queues) return { kind: 'queue', method: readBits(reader, 1) === 0 ? 'add' : 'commit', args: reader.blob() }
   }
   throw malformed('an operation of an unknown kind')
 }
@@ -319,6 +325,8 @@ function readOperationAnswer(reader: ByteReader): OperationAnswer {
       return { kind: 'txn', ...readTxnAnswer(reader) }
     case operationKinds.stream:
       return { kind: 'stream', payload: reader.blob() }
+    case operationKinds.queue:
+      return { kind: 'queue', payload: reader.blob() }
     default:
       throw malformed('an answer of an unknown kind')
   }

@@ -96,8 +96,15 @@ export interface StreamOperation {
   readonly tracedArgs?: Uint8Array | undefined
 }
 
+/** Adds jobs to a queue, or marks a running job as committed. Needs flag 20. */
+export interface QueueOperation {
+  readonly kind: 'queue'
+  readonly method: 'add' | 'commit'
+  readonly args: Uint8Array
+}
+
 /** One operation of a transaction. */
-export type Operation = PutOperation | DeleteOperation | RangeOperation | StreamOperation | TxnOperation
+export type Operation = PutOperation | DeleteOperation | RangeOperation | StreamOperation | QueueOperation | TxnOperation
 
 /** A transaction: `success` runs if all conditions hold, `failure` otherwise. */
 export interface Txn {

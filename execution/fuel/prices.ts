@@ -53,6 +53,7 @@ const surcharges: Readonly<Record<Builtin, readonly [command: number, byte: numb
   modules: [50_000, 20],
   cluster: [50_000, 20],
   signed: [0, 0],
+  queues: [10_000, 50],
 }
 const surchargesByCode = byCode((program) => surcharges[program])
 

@@ -22,7 +22,7 @@ import { Records, recordKinds } from './records.ts'
 import type { RecordId, RecordKind } from './records.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
 
-const noParts: TxnParts = { documents: false, streams: false, ttl: false }
+const noParts: TxnParts = { documents: false, streams: false, ttl: false, queues: false }
 
 /** The fields of a record other than its key and value. */
 export interface RecordFields {
@@ -79,6 +79,8 @@ export class State {
   hasAccessFlag = (): boolean => false
   /** Whether `expiryFlag` is on. */
   hasExpiryFlag = (): boolean => false
+  /** Whether `queuesFlag` is on. */
+  hasQueuesFlag = (): boolean => false
   /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
   boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */

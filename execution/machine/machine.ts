@@ -198,6 +198,7 @@ export class Machine {
     this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
     this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
+    this.state.hasQueuesFlag = () => this.activation.flagOn(flagNumbers.queues)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
     this.trust.keepsDevices = this.state.boundsUnsigned

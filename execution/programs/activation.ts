@@ -3,7 +3,7 @@
  * node supports (its offer). Only this module changes the active set.
  */
 import { NitroError } from '../../base/index.ts'
-import { documentsFlag, expiryFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
+import { documentsFlag, expiryFlag, queuesFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
 import { activeVersion, afterActivation, emptyProgramSet, lacking, newIn } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
@@ -36,7 +36,7 @@ export class Activation {
 
   /** The optional parts of a transaction that are enabled. */
   get txnParts(): TxnParts {
-    return { documents: this.flagOn(documentsFlag), streams: this.flagOn(streamsFlag), ttl: this.flagOn(expiryFlag) }
+    return { documents: this.flagOn(documentsFlag), streams: this.flagOn(streamsFlag), ttl: this.flagOn(expiryFlag), queues: this.flagOn(queuesFlag) }
   }
 
   /** Whether this node offers a program of which no version is active. */

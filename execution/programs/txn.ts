@@ -17,7 +17,8 @@ import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
 import { checkDelete, checkPut, checkTxn, pathOf, relationHolds } from '../format/txn.ts'
-import type { Condition, DeleteOperation, Path, PutOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
+import type { Condition, DeleteOperation, Path, PutOperation, QueueOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
+import { QueueOperations } from '../queues/operations.ts'
 import type { Growth } from '../space/growth.ts'
 import { rangePayload, writeEntry } from './kv.ts'
 import { StreamCommands } from './streams.ts'
@@ -130,8 +131,10 @@ class TxnRun {
   private previousBytes = 0
   private readonly growth: Growth | undefined
   private attached: Map<number, number> | undefined
-  /** The operations on streams that have been checked and not run, the next one first. */
-  private streams: { readonly commands: StreamCommands; readonly checked: PreparedOperation[] } | undefined
+  /** The operations on streams and queues that have been checked and not run, the next one first. */
+  private prepared: PreparedOperation[] | undefined
+  private streams: StreamCommands | undefined
+  private queues: QueueOperations | undefined
   /** The token of the grant in the first condition, by which a stream's consumer guards its transaction. */
   private token: number | undefined
   /** How many more bytes reads may answer. */
@@ -154,8 +157,10 @@ class TxnRun {
   whole(path: Path, token: number | undefined): Uint8Array {
     this.token = token
     this.checkPath(path)
+    this.keys += this.queues?.changed.size ?? 0
     this.begin()
     this.run(path)
+    this.queues?.finish()
     return this.finish()
   }
 
@@ -181,13 +186,18 @@ class TxnRun {
     }
   }
 
-  private check(op: PutOperation | DeleteOperation | RangeOperation | StreamOperation): void {
+  private check(op: PutOperation | DeleteOperation | RangeOperation | StreamOperation | QueueOperation): void {
     const { limits, meter, state } = this.context
     meter.charge(prices.operation)
     if (op.kind === 'range' && meter.isOn) reserveRange(meter, state, limits, op.request)
     if (op.kind === 'stream') {
-      this.streams ??= { commands: new StreamCommands(this.context, this.growth), checked: [] }
-      this.streams.checked.push(this.streams.commands.operation(op, this.token))
+      this.streams ??= new StreamCommands(this.context, this.growth)
+      this.prepared ??= []
+      this.prepared.push(this.streams.operation(op, this.token))
+    } else if (op.kind === 'queue') {
+      this.queues ??= new QueueOperations(this.context, this.growth, () => [this.revision, this.position++])
+      this.prepared ??= []
+      this.prepared.push(this.queues.check(op))
     } else if (op.kind === 'range') checkRangeRequest(state, limits, op.request)
     else if (op.kind === 'delete') this.checkDelete(op)
     else this.checkPut(op)
@@ -259,7 +269,7 @@ class TxnRun {
       if (step.kind === 'put') this.put(step)
       else if (step.kind === 'delete') this.remove(step)
       else if (step.kind === 'range') this.range(step)
-      else this.stream()
+      else this.runPrepared()
     }
   }
 
@@ -290,8 +300,8 @@ class TxnRun {
     this.writer.blob(payload)
   }
 
-  private stream(): void {
-    const run = this.streams?.checked.shift()
+  private runPrepared(): void {
+    const run = this.prepared?.shift()
     assert(run !== undefined, 'operations run in the order in which they were checked')
     this.writer.blob(run())
   }

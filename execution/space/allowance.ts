@@ -49,6 +49,12 @@ export class Allowance {
     return true
   }
 
+  /** Moves a baseline along with a change that is not to count against the allowance. */
+  shift(measure: Measure, by: number): void {
+    const baseline = this.baselines?.[measure]
+    if (baseline !== undefined) this.baselines = { ...this.baselines, [measure]: Math.max(0, baseline + by) }
+  }
+
   /** Makes the allowance whole again for a measure that has room. */
   renew(measure: Measure): void {
     if (this.baselines?.[measure] === undefined) return

@@ -92,6 +92,22 @@ export class Space {
     return this.isLimited ? new Growth(this.parts.state, this.parts.leases.stored, this.admit) : undefined
   }
 
+  /** Whether no byte of data could be added. */
+  get isFull(): boolean {
+    const { quotaBytes } = this.settings.values
+    return this.shortages.blocking !== undefined || (quotaBytes !== 0 && this.bytes >= quotaBytes)
+  }
+
+  /** Makes a change that is never refused, and leaves coordination as much of its allowance as it had. */
+  exempt<T>(change: () => T): T {
+    const { allowance, bytes, keys, historyBytes } = this
+    const result = change()
+    allowance.shift('bytes', this.bytes - bytes)
+    allowance.shift('keys', this.keys - keys)
+    allowance.shift('bytesWithHistory', this.bytes + this.historyBytes - bytes - historyBytes)
+    return result
+  }
+
   /** Renews the allowance where there is room again. Called for each entry. */
   renewAllowance(): void {
     const { allowance } = this

@@ -109,6 +109,7 @@ function splitHint(message: string, error: NitroError): readonly [message: strin
  */
 const gatedPrograms: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
   ['streams', ['streams', 5]],
+  ['queues', ['queues', 20]],
   ['draws', ['draws', 6]],
   ['modules', ['deployed programs', 8, ' with WebAssembly and']],
 ])

@@ -41,18 +41,26 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
 })
 
 /**
- * Explains a transaction's error. Until the streams flag is active, members reject stream operations as malformed, as
+ * Explains a transaction's error. Until their flags are active, members reject operations on streams and queues as malformed, as
  * older releases do.
  */
 export function explainTxnError(error: unknown, txn: Txn): unknown {
-  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' || !hasStreams(txn)) return error
+  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' ) return error
+  if (hasOperation(txn, 'queue')) return queuesNotActive()
+  if (!hasOperation(txn, 'stream')) return error
   return new NitroError('UnknownProgram', 'streams need flag 5, and delayed events flag 13', {
     details: { program: 'streams' },
   })
 }
 
-function hasStreams({ success, failure }: Txn): boolean {
-  return [...success, ...failure].some((op) => op.kind === 'stream' || (op.kind === 'txn' && hasStreams(op.txn)))
+export function queuesNotActive(): NitroError {
+  return new NitroError('UnknownProgram', 'queues need flag 20, which is on once all members run 0.4.0 or later', {
+    details: { program: 'queues' },
+  })
+}
+
+function hasOperation({ success, failure }: Txn, kind: 'stream' | 'queue'): boolean {
+  return [...success, ...failure].some((op) => op.kind === kind || (op.kind === 'txn' && hasOperation(op.txn, kind)))
 }
 
 export function appendArgs(

@@ -154,6 +154,7 @@ function seenAnswer(answer: OperationAnswer): ModelAnswer {
     case 'txn':
       return { kind: 'txn', succeeded: answer.succeeded, answers: answer.answers.map(seenAnswer) }
     case 'stream':
+    case 'queue':
       throw new Error('the model has no streams')
   }
 }

@@ -14,6 +14,7 @@ import type { Description } from './definition/describe.ts'
 import type { Discovery, Instance, Instances, ServiceSummary } from './discovery/discovery.ts'
 import type { Host } from './host.ts'
 import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
+import type { Queue, QueueOptions } from './queues/api.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
 import type { RecordStore } from './records/store.ts'
 import type { Settings } from './settings/api.ts'
@@ -285,6 +286,10 @@ export interface App extends AsyncDisposable {
    * Returns a stream in the app's namespace. It is created by the first append or consumer. Throws `InvalidArgument`.
    */
   stream<In = unknown, Out = In>(name: string, options?: StreamOptions<In, Out>): Stream<In, Out>
+  /** Returns a job queue in the app's namespace. It is created by its first job. Throws `InvalidArgument`. */
+  queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): Queue<In, Out>
+  /** Lists the names of the queues in the app's namespace, in order. */
+  queues(): Promise<readonly string[]>
   /** Returns the app's node or client, for direct access to `store`, `sync`, `leases` and `auth`. */
   state(): Promise<Node | Client>
   /** Lists the services that this app can discover. */

@@ -44,6 +44,8 @@ import type { Host } from './host.ts'
 import { readOptions } from './options.ts'
 import type { AppSettings } from './options.ts'
 import { localSource } from './local-discovery.ts'
+import type { Queue, QueueOptions } from './queues/api.ts'
+import { Queues } from './queues/queues.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
 import { engineRecords } from './records/engine.ts'
 import { Tables } from './records/records.ts'
@@ -81,6 +83,7 @@ class ServiceApp implements App {
   private readonly configs: Configs
   private readonly recordTables: Tables
   private readonly streams: Streams
+  private readonly jobQueues: Queues
   /** The resolved results of `getContext()` and `state()`, for synchronous callers. */
   private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
   /** Used only to validate handlers as soon as they are registered. */
@@ -149,7 +152,7 @@ class ServiceApp implements App {
       defaultSources: () => [this.settings(), env()],
     })
     this.known = { namespace: settings.namespace, state: undefined }
-    this.streams = new Streams({
+    const common = {
       ...this.ports,
       logger,
       metrics,
@@ -159,8 +162,9 @@ class ServiceApp implements App {
       interceptors: plugins.flatMap(({ handle }) => handle ?? []),
       namespace,
       state: () => this.state(),
-      adapter: this.loaderOf(settings.streams),
-    })
+    }
+    this.streams = new Streams({ ...common, adapter: this.loaderOf(settings.streams) })
+    this.jobQueues = new Queues(common)
   }
 
   private loaderOf<Adapter>(choice: Choice<Adapter> | undefined): (() => Promise<Adapter>) | undefined {
@@ -268,6 +272,14 @@ class ServiceApp implements App {
     return this.streams.stream(name, options) as Stream<In, Out>
   }
 
+  queue<In, Out>(name: string, options: QueueOptions<In, Out> = {}): Queue<In, Out> {
+    return this.jobQueues.queue(name, options) as Queue<In, Out>
+  }
+
+  queues(): Promise<readonly string[]> {
+    return this.jobQueues.names()
+  }
+
   async state(): Promise<Node | Client> {
     const { state } = await this.getContext()
     if (state !== undefined) return state.value
@@ -357,6 +369,7 @@ class ServiceApp implements App {
       await this.streams.connect(this.closing.signal)
       await this.startup.runStartHooks(this, plugins, this.server?.dispatcher.services ?? [])
       await this.streams.ready()
+      await this.jobQueues.ready()
       await this.server?.open(this.closing.signal)
       this.startup.registered()
       for (const { ready } of plugins) await ready?.(this)
@@ -398,7 +411,7 @@ class ServiceApp implements App {
   private async end(): Promise<void> {
     // Unblock a startup that is waiting for the registry or for consumers.
     this.closing.abort(closed())
-    const consumed = this.streams.drain()
+    const consumed = Promise.all([this.streams.drain(), this.jobQueues.drain()])
     // Let startup settle, so that everything it opens can be closed.
     await this.starting?.catch(() => undefined)
     const last = [...this.options.plugins].reverse()
@@ -413,7 +426,7 @@ class ServiceApp implements App {
     for (const { drain } of last) if (drain !== undefined) await each(() => drain(this))
     await each(() => this.server?.drain())
     await consumed
-    await this.streams.close()
+    await Promise.all([this.streams.close(), this.jobQueues.close()])
     await each(() => this.recordTables.close())
     this.isStopped = true
     this.configs.close()

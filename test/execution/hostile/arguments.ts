@@ -3,6 +3,7 @@ import { concatBytes, emptyBytes, encodeValue, fromLatin1, latin1 } from '../../
 import { Doc } from '../../../crdt/index.ts'
 import * as inParts from '../../../execution/format/document-parts-codec.ts'
 import { readClusterId, readMemberIds } from '../../../execution/format/member-table.ts'
+import * as queueCodec from '../../../execution/format/queue-codec.ts'
 import { encodeBuryArgs, encodeStreamRemove, encodeStreamSet } from '../../../execution/format/stream-set-codec.ts'
 import { encodeAppendArgs, encodeMoveArgs } from '../../../execution/format/stream-codec.ts'
 import { encodeUpdateArgs } from '../../../execution/format/update-codec.ts'
@@ -34,6 +35,7 @@ export function argumentsFor(gen, machine, maker) {
     modules: modules(common),
     cluster: cluster(common),
     signed: signed(common),
+    queues: queues(common),
   }
 }
 
@@ -76,6 +78,7 @@ function kv({ gen, machine, revision, lease, value }, ofStreams) {
       () => ({ kind: 'range', request: request() }),
       () => ({ kind: 'txn', txn: txn() }),
       ...['append', 'move'].map((method) => () => ({ kind: 'stream', method, args: ofStreams[method]() })),
+      () => queueOperation(gen),
     )()
   const txn = () => ({
     conditions: gen.list(2, condition),
@@ -100,6 +103,32 @@ function kv({ gen, machine, revision, lease, value }, ofStreams) {
       history: () => codec.encodeHistoryArgs({ key: key() }),
     },
   }
+}
+
+/** Has the fields of all arguments of queues, of which the layout takes its own. */
+function queueArgs(gen, layout) {
+  const id = () => gen.text('a', 'b', 'c', 'd', 'e')
+  const token = () => gen.number(1, 2, 3, 4)
+  const delayMs = () => gen.number(0, 0, 50)
+  const job = () => ({ id: id(), key: gen.text('', 'k'), delayMs: delayMs(), atMs: gen.number(0), content: { data: gen.bytes('one'), trace: '' } })
+  const outcome = () => ({ token: token(), kind: gen.pick('done', 'retry', 'failed', 'released', 'lost'), delayMs: delayMs(), reason: gen.text('down') })
+  return queueCodec.encode(layout, {
+    queue: gen.text('shop/mails'), prefix: gen.text('shop/'), after: gen.text(''), id: gen.pick('', id()), jobs: gen.list(3, job),
+    worker: gen.text('v', 'w'), token: token(), firstToken: token(), ttlMs: gen.number(10, 10_000), running: gen.list(2, token), outcomes: gen.list(3, outcome),
+    wanted: gen.number(1, 3), takesSuspect: gen.flag(), action: gen.pick('cancel', 'retry', 'discard', 'remove'), limit: gen.number(1, 3),
+    state: gen.pick('waiting', 'running', 'delayed', 'failed'), nowMs: gen.number(0),
+  })
+}
+
+function queueOperation(gen) {
+  const method = gen.pick('add', 'add', 'commit')
+  return { kind: 'queue', method, args: queueArgs(gen, method === 'add' ? queueCodec.addArgs : queueCodec.commitArgs) }
+}
+
+function queues({ gen }) {
+  const of = (layout) => () => queueArgs(gen, layout)
+  const { exchangeArgs, changeArgs, statusArgs, getArgs, pageArgs, listArgs } = queueCodec
+  return { commands: { exchange: of(exchangeArgs), change: of(changeArgs) }, queries: { status: of(statusArgs), get: of(getArgs), page: of(pageArgs), list: of(listArgs) } }
 }
 
 function session({ gen, machine }) {

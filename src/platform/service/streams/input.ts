@@ -98,7 +98,7 @@ export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
   }
 }
 
-function readRetryPolicy({ attempts, retryForMs, backoff = {} }: ConsumeOptions): RetryPolicy {
+export function readRetryPolicy({ attempts, retryForMs, backoff = {} }: Omit<ConsumeOptions, 'from'>): RetryPolicy {
   checkObject(backoff, 'backoff', '{ initialMs: 1000, maxMs: 60_000 }')
   backoffRules.check(backoff, 'backoff')
   const { initialMs = 100, factor = 2 } = backoff
@@ -147,7 +147,7 @@ export function checkSignal(signal: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw wrongOption('signal', signal, 'an AbortSignal')
 }
 
-function whole(value: unknown, name: string, least: number, most = Number.MAX_SAFE_INTEGER): number {
+export function whole(value: unknown, name: string, least: number, most = Number.MAX_SAFE_INTEGER): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most) return value
   const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`
   throw wrongOption(name, value, `a whole number ${range}`)

@@ -189,7 +189,8 @@ function responseOf(answer: OperationAnswer, header: Encodable<'ResponseHeader'>
     case 'txn':
       return { response_txn: txnResponseOf(answer, header) }
     case 'stream':
-      throw new NitroError('MalformedFrame', 'etcd has no streams')
+    case 'queue':
+      throw new NitroError('MalformedFrame', 'etcd has no streams or queues')
   }
 }
 

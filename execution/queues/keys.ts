@@ -1,0 +1,171 @@
+/**
+ * Reads one queue from its reserved keys, which are all the state that it has.
+ *
+ *   \0q h NAME                          the last sequence
+ *   \0q j NAME \0 j ID                  the record of a job
+ *                 c ID                  its content, which is written once
+ *                 STATE [due] sequence  its id, in the order of its state
+ *                 l dueLog sequence     its id, while it is delayed for a duration
+ *                 k length KEY sequence its id, in the order of its key
+ *                 w WORKER              the record of a worker that has jobs
+ *                 e deadline WORKER     its name
+ */
+import { NitroError, assert, latin1, prefixEnd } from '../../base/index.ts'
+import { decode, listOf, record, uint } from '../format/layout.ts'
+import type { Layout } from '../format/layout.ts'
+import { jobContent, jobRecord } from '../format/queue-codec.ts'
+import type { JobRecord, StoredState, WholeJob } from '../format/queue-codec.ts'
+import { queueTag } from '../format/reserved.ts'
+import type { Meter } from '../fuel/meter.ts'
+import { prices } from '../fuel/prices.ts'
+import type { State } from '../keys/state.ts'
+
+export const headPrefix: string = `${queueTag}h`
+
+export const tags = {
+  suspect: '0',
+  ready: '1',
+  blocked: '2',
+  delayed: '3',
+  running: '4',
+  failed: '5',
+  job: 'j',
+  content: 'c',
+  logDelay: 'l',
+  key: 'k',
+  worker: 'w',
+  deadline: 'e',
+} as const
+
+export interface WorkerRecord {
+  /** In log time. */
+  readonly deadline: number
+  readonly firstToken: number
+  readonly claims: readonly { readonly token: number; readonly sequence: number }[]
+}
+export const workerRecord: Layout<WorkerRecord> = record({
+  deadline: uint,
+  firstToken: uint,
+  claims: listOf(record({ token: uint, sequence: uint })),
+})
+
+const digits = 11
+
+/** A number as text that sorts like it. */
+export function sortable(number: number): string {
+  return number.toString(32).padStart(digits, '0')
+}
+
+export function stateKey({ state, dueMs, sequence }: JobRecord): string {
+  return tags[state] + (state === 'delayed' ? sortable(dueMs) : '') + sortable(sequence)
+}
+
+export function orderPrefix(key: string): string {
+  return `${tags.key}${key.length}:${key}`
+}
+
+/** Its methods take and return keys without the queue's prefix. */
+export class QueueKeys {
+  readonly name: string
+  readonly prefix: string
+  protected readonly state: State
+  private readonly meter: Meter
+
+  /** Throws `InvalidArgument`. */
+  constructor({ state, meter }: { readonly state: State; readonly meter: Meter }, name: string) {
+    if (!/^[^/\0]+\/[^\0]+$/.test(name)) {
+      throw new NitroError('InvalidArgument', 'the name of a queue has a namespace, as in shop/mails')
+    }
+    this.name = name
+    this.prefix = `${queueTag}j${name}\0`
+    this.state = state
+    this.meter = meter
+  }
+
+  has(key: string): boolean {
+    return this.state.index.get(this.prefix + key) !== undefined
+  }
+
+  hasAny(prefix: string): boolean {
+    return this.first(1, prefix).length > 0
+  }
+
+  /** The first keys that begin with `start`, or that are in `[start, end)`. */
+  first(limit: number, start: string, end?: string): string[] {
+    const { index, keys } = this.state
+    const found: string[] = []
+    if (limit <= 0) return found
+    index.ascend(...this.bounds(start, end), (key) => found.push(latin1(keys.view(key), this.prefix.length)) < limit)
+    this.meter.charge(prices.operation * (1 + found.length))
+    return found
+  }
+
+  count(start: string, end?: string): number {
+    const count = this.state.index.count(...this.bounds(start, end))
+    this.meter.charge(prices.operation + (count >> 6))
+    return count
+  }
+
+  /** The earliest time in an index that is ordered by time, or Infinity. */
+  earliest(tag: string): number {
+    const [key] = this.first(1, tag)
+    return key === undefined ? Infinity : parseInt(key.slice(1, 1 + digits), 32)
+  }
+
+  /** The first keys of such an index whose time has come. */
+  due(limit: number, tag: string, nowMs: number): string[] {
+    return this.first(limit, tag, tag + sortable(nowMs + 1))
+  }
+
+  job(id: string): JobRecord | undefined {
+    const value = this.find(tags.job + id)
+    return value && decode(jobRecord, value)
+  }
+
+  /** The job that an existing key of an index names. */
+  jobAt(key: string): JobRecord {
+    return decode(jobRecord, this.value(tags.job + latin1(this.value(key))))
+  }
+
+  jobsIn(state: StoredState, limit: number): JobRecord[] {
+    return this.first(limit, tags[state]).map((key) => this.jobAt(key))
+  }
+
+  /** Undefined if the job was removed while it ran. */
+  running(sequence: number): JobRecord | undefined {
+    const id = this.find(tags.running + sortable(sequence))
+    return id && this.job(latin1(id))
+  }
+
+  whole(job: JobRecord): WholeJob {
+    return { job, content: decode(jobContent, this.value(tags.content + job.id)) }
+  }
+
+  worker(name: string): WorkerRecord | undefined {
+    const value = this.find(tags.worker + name)
+    return value && decode(workerRecord, value)
+  }
+
+  value(key: string): Uint8Array {
+    const value = this.find(key)
+    assert(value !== undefined, 'the keys of a job are written and deleted together')
+    return value
+  }
+
+  private find(key: string): Uint8Array | undefined {
+    const entry = this.state.index.get(this.prefix + key)
+    if (entry === undefined) return undefined
+    const value = this.state.readValue(entry)
+    this.meter.charge(prices.readRecord + value.length)
+    return value
+  }
+
+  private bounds(start: string, end: string | undefined): [string, string | undefined] {
+    return [this.prefix + start, end === undefined ? prefixEnd(this.prefix + start) : this.prefix + end]
+  }
+}
+
+/** About how much of an answer a job takes. */
+export function bytesOf({ job, content }: WholeJob): number {
+  return content.data.length + content.trace.length + job.id.length + job.key.length + job.reason.length
+}

@@ -1,0 +1,207 @@
+/** Moves the jobs of one queue from state to state, for the length of one command. */
+import { assert, fromLatin1 } from '../../base/index.ts'
+import { decode, encode, uint } from '../format/layout.ts'
+import { streamPermissionKey } from '../format/permission-key.ts'
+import { jobContent, jobRecord, notice, queueLimits } from '../format/queue-codec.ts'
+import type { JobRecord, JobToAdd, Notice } from '../format/queue-codec.ts'
+import type { Meter } from '../fuel/meter.ts'
+import type { State } from '../keys/state.ts'
+import type { Leases } from '../leases/leases.ts'
+import type { Space } from '../space/space.ts'
+import { QueueKeys, headPrefix, orderPrefix, sortable, stateKey, tags } from './keys.ts'
+
+export interface QueueContext {
+  readonly state: State
+  readonly meter: Meter
+  readonly space: Space
+  readonly leases: Leases
+  readonly sync: { readonly wallTime: number }
+}
+
+/** Gives the change of a key its place in the history. */
+export type Numbering = (key: string) => readonly [revision: number, position: number]
+
+/** The history is bounded in revisions, so large ones would let it keep millions of finished jobs. */
+const changesPerRevision = 16
+
+/** A revision changes a key at most once, so this begins another when a command comes back to a key. */
+export function ownRevisions(state: State): Numbering {
+  const changed = new Set<string>()
+  return (key) => {
+    if (changed.has(key) || changed.size === changesPerRevision) changed.clear()
+    if (changed.size === 0) state.revision++
+    return [state.revision, changed.add(key).size - 1]
+  }
+}
+
+/** After so many crashes in a row, a job runs alone. One crash is usually no fault of any job. */
+const suspectCrashes = 2
+const untried = { attempts: 0, failures: 0, crashes: 0, isCommitted: false, reason: '' } as const
+
+export class Queue extends QueueKeys {
+  readonly wallTime: number
+  readonly logTime: number
+  /** By how much these times may lag. */
+  readonly graceMs: number
+  private readonly numbering: Numbering
+  private readonly hadReady: boolean
+  private readonly hadSuspects: boolean
+  private readonly sequenceBefore: number
+  private sequence: number
+  private isChanged = false
+
+  constructor(context: QueueContext, name: string, numbering: Numbering) {
+    super(context, name)
+    this.wallTime = context.sync.wallTime
+    this.logTime = context.leases.logTime
+    this.graceMs = context.leases.graceMs
+    this.numbering = numbering
+    const head = this.state.index.get(headPrefix + name)
+    this.sequence = head === undefined ? 0 : decode(uint, this.state.readValue(head))
+    this.sequenceBefore = this.sequence
+    this.hadReady = this.hasAny(tags.ready)
+    this.hadSuspects = this.hasAny(tags.suspect)
+  }
+
+  /** The id must be free. A delayed job takes its place among those of its key only when it is due. */
+  add({ id, key, delayMs, atMs, content }: JobToAdd): void {
+    this.put(tags.content + id, encode(jobContent, content))
+    const job: JobRecord = { id, key, state: 'delayed', sequence: 0, sinceMs: this.wallTime, dueMs: 0, dueLogMs: 0, ...untried }
+    if (delayMs === 0 && atMs <= this.wallTime) return this.write(this.enqueued(job))
+    const due = delayMs === 0 ? { dueMs: atMs, dueLogMs: 0 } : this.dueAfter(delayMs)
+    this.write({ ...job, ...due, sinceMs: due.dueMs, sequence: ++this.sequence })
+  }
+
+  /** Ends the delays that are over, up to a bound. */
+  releaseDue(): void {
+    const release = (key: string): void => {
+      const job = this.jobAt(key)
+      const hasPlace = job.key !== '' && this.has(orderKey(job))
+      this.move(job, hasPlace ? runnable(job) : this.enqueued(job))
+    }
+    this.due(queueLimits.jobs / 4, tags.delayed, this.wallTime).forEach(release)
+    this.due(queueLimits.jobs / 4, tags.logDelay, this.logTime).forEach(release)
+  }
+
+  start(job: JobRecord): void {
+    this.move(job, { ...job, state: 'running' })
+  }
+
+  markCommitted(job: JobRecord): void {
+    this.put(tags.job + job.id, encode(jobRecord, { ...job, isCommitted: true }))
+  }
+
+  /** Lets a running job run again. It stays the first of its key. */
+  putBack(job: JobRecord, delayMs: number): void {
+    this.move(job, delayMs === 0 ? runnable(job) : { ...job, state: 'delayed', ...this.dueAfter(delayMs) })
+  }
+
+  fail(job: JobRecord): void {
+    this.move(job, { ...job, state: 'failed', sequence: ++this.sequence, sinceMs: this.wallTime })
+    this.freeKey(job)
+  }
+
+  retry(job: JobRecord): void {
+    this.move(job, this.enqueued({ ...job, ...untried, sinceMs: this.wallTime }))
+  }
+
+  remove(job: JobRecord): void {
+    for (const key of keysOf(job)) this.delete(key)
+    this.freeKey(job)
+  }
+
+  /** Ends the command, and tells idle workers what has changed for them. */
+  finish(): Notice {
+    const { state } = this
+    const now = this.notice()
+    if (!this.isChanged) return now
+    const head = headPrefix + this.name
+    if (this.sequence > this.sequenceBefore) state.put(fromLatin1(head), encode(uint, this.sequence), ...this.numbering(head))
+    // While there is a backlog, workers ask whenever they have room.
+    if (now.waitMs > 0 || !this.hadReady || now.hasSuspects !== this.hadSuspects) {
+      const key = streamPermissionKey(this.name)
+      state.emit(fromLatin1(key), encode(notice, now), ...this.numbering(key))
+    }
+    return now
+  }
+
+  /** Ends the command by deleting what is left of a queue without jobs. */
+  forget(): void {
+    for (const key of this.first(Infinity, '')) this.delete(key)
+    const head = this.state.index.get(headPrefix + this.name)
+    if (head !== undefined) this.state.remove(head, ...this.numbering(headPrefix + this.name))
+  }
+
+  put(key: string, value: Uint8Array): void {
+    const whole = this.prefix + key
+    this.state.put(fromLatin1(whole), value, ...this.numbering(whole))
+    this.isChanged = true
+  }
+
+  delete(key: string): void {
+    const whole = this.prefix + key
+    const entry = this.state.index.get(whole)
+    assert(entry !== undefined, 'a queue deletes only keys that it has')
+    this.state.remove(entry, ...this.numbering(whole))
+    this.isChanged = true
+  }
+
+  private notice(): Notice {
+    const hasSuspects = this.hasAny(tags.suspect)
+    if (this.hasAny(tags.ready)) return { waitMs: 0, hasSuspects }
+    const logMs = Math.min(this.earliest(tags.logDelay), this.earliest(tags.deadline)) - this.logTime
+    const waitMs = Math.min(logMs, this.earliest(tags.delayed) - this.wallTime, queueLimits.timeMs)
+    return { waitMs: Math.max(0, waitMs), hasSuspects }
+  }
+
+  /** Wall time passes while the cluster is stopped, and log time passes when a clock is set back. */
+  private dueAfter(delayMs: number): Pick<JobRecord, 'dueMs' | 'dueLogMs'> {
+    const after = (nowMs: number): number => Math.min(nowMs + delayMs + this.graceMs, queueLimits.timeMs)
+    return { dueMs: after(this.wallTime), dueLogMs: after(this.logTime) }
+  }
+
+  /** Gives a job the last place in the queue, and among those of its key. */
+  private enqueued(before: JobRecord): JobRecord {
+    const job = runnable({ ...before, sequence: ++this.sequence })
+    if (job.key === '') return job
+    const isBlocked = this.hasAny(orderPrefix(job.key))
+    this.put(orderKey(job), fromLatin1(job.id))
+    return isBlocked ? { ...job, state: 'blocked' } : job
+  }
+
+  private freeKey(job: JobRecord): void {
+    if (job.key === '' || !this.has(orderKey(job))) return
+    this.delete(orderKey(job))
+    const [key] = this.first(1, orderPrefix(job.key))
+    const next = key === undefined ? undefined : this.jobAt(key)
+    if (next?.state === 'blocked') this.move(next, runnable(next))
+  }
+
+  private move(before: JobRecord, after: JobRecord): void {
+    for (const key of indexKeys(before)) this.delete(key)
+    this.write(after)
+  }
+
+  private write(job: JobRecord): void {
+    this.put(tags.job + job.id, encode(jobRecord, job))
+    for (const key of indexKeys(job)) this.put(key, fromLatin1(job.id))
+  }
+}
+
+/** The keys of a job, except its place among the jobs with the same `key`. */
+export function keysOf(job: JobRecord): readonly string[] {
+  return [tags.job + job.id, tags.content + job.id, ...indexKeys(job)]
+}
+
+function indexKeys(job: JobRecord): readonly string[] {
+  if (job.state !== 'delayed' || job.dueLogMs === 0) return [stateKey(job)]
+  return [stateKey(job), tags.logDelay + sortable(job.dueLogMs) + sortable(job.sequence)]
+}
+
+function orderKey({ key, sequence }: JobRecord): string {
+  return orderPrefix(key) + sortable(sequence)
+}
+
+function runnable(job: JobRecord): JobRecord {
+  return { ...job, state: job.crashes >= suspectCrashes ? 'suspect' : 'ready' }
+}

@@ -1,0 +1,86 @@
+/**
+ * Hands jobs to workers and takes them back. In one *exchange* a worker reports outcomes, renews its deadline, and takes
+ * jobs. It names all that it still runs, so the jobs of an answer that it never got are put back by its next exchange.
+ */
+import { NitroError, fromLatin1, latin1 } from '../../base/index.ts'
+import { encode, queueLimits } from '../format/queue-codec.ts'
+import type { ExchangeArgs, ExchangeResult, JobRecord, Outcome, WholeJob } from '../format/queue-codec.ts'
+import { bytesOf, sortable, tags, workerRecord } from './keys.ts'
+import type { WorkerRecord } from './keys.ts'
+import type { Queue } from './queue.ts'
+
+const crashesMax = 5
+const crashReason = 'its worker died or lost the cluster while it ran'
+const withoutDetails = { delayMs: 0, reason: '' } as const
+
+/** Throws `Superseded` for an exchange that a later one has overtaken. */
+export function exchange(queue: Queue, args: ExchangeArgs): Pick<ExchangeResult, 'lost' | 'taken'> {
+  const { worker, firstToken } = args
+  const before = queue.worker(worker)
+  if (before !== undefined && firstToken <= before.firstToken) throw new NitroError('Superseded', '')
+  if (before !== undefined) queue.delete(deadlineKey(worker, before.deadline))
+  const unmatched = new Set(args.running)
+  const outcomes = new Map(args.outcomes.map((outcome) => [outcome.token, outcome]))
+  const claims: WorkerRecord['claims'][number][] = []
+  for (const claim of before?.claims ?? []) {
+    const { token, sequence } = claim
+    if (unmatched.has(token) && queue.has(tags.running + sortable(sequence))) {
+      unmatched.delete(token)
+      claims.push(claim)
+    } else settle(queue, queue.running(sequence), outcomes.get(token) ?? { kind: 'released', ...withoutDetails })
+  }
+  expireWorkers(queue)
+  queue.releaseDue()
+  const taken = take(queue, Math.min(args.wanted, queueLimits.jobs - claims.length), args.takesSuspect)
+  claims.push(...taken.map(({ job }, at) => ({ token: firstToken + at, sequence: job.sequence })))
+  if (claims.length > 0) {
+    const deadline = Math.min(queue.logTime + args.ttlMs + queue.graceMs, queueLimits.timeMs)
+    queue.put(tags.worker + worker, encode(workerRecord, { deadline, firstToken, claims }))
+    queue.put(deadlineKey(worker, deadline), fromLatin1(worker))
+  } else if (before !== undefined) queue.delete(tags.worker + worker)
+  return { lost: [...unmatched], taken }
+}
+
+/** Takes back the jobs of workers whose deadline has passed, up to a bound. */
+export function expireWorkers(queue: Queue): void {
+  for (let jobs = 0; jobs < queueLimits.jobs;) {
+    const [key] = queue.due(1, tags.deadline, queue.logTime)
+    if (key === undefined) return
+    const worker = latin1(queue.value(key))
+    for (const { sequence } of queue.worker(worker)?.claims ?? []) {
+      settle(queue, queue.running(sequence), { kind: 'lost', ...withoutDetails })
+      jobs++
+    }
+    queue.delete(key)
+    queue.delete(tags.worker + worker)
+  }
+}
+
+function settle(queue: Queue, job: JobRecord | undefined, { kind, delayMs, reason }: Omit<Outcome, 'token'>): void {
+  if (job === undefined) return
+  if (kind === 'done' || job.isCommitted) return queue.remove(job)
+  if (kind === 'released') return queue.putBack(job, delayMs)
+  const counts =
+    kind === 'lost' ? { crashes: job.crashes + 1, reason: crashReason } : { crashes: 0, failures: job.failures + 1, reason }
+  const after = { ...job, ...counts, attempts: job.attempts + 1 }
+  if (kind === 'failed' || after.crashes >= crashesMax) queue.fail(after)
+  else queue.putBack(after, delayMs)
+}
+
+function take(queue: Queue, wanted: number, takesSuspect: boolean): readonly WholeJob[] {
+  const suspects = takesSuspect ? queue.first(Math.min(wanted, 1), tags.suspect) : []
+  const taken: WholeJob[] = []
+  let bytes = 0
+  for (const key of suspects.length > 0 ? suspects : queue.first(wanted, tags.ready)) {
+    const whole = queue.whole(queue.jobAt(key))
+    queue.start(whole.job)
+    taken.push(whole)
+    bytes += bytesOf(whole)
+    if (bytes >= queueLimits.answerBytes) break
+  }
+  return taken
+}
+
+function deadlineKey(worker: string, deadline: number): string {
+  return tags.deadline + sortable(deadline) + worker
+}

@@ -1,0 +1,38 @@
+/** What an app gives to its queues. */
+import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
+import type { Engine, Store } from '../../../api/index.ts'
+import type { Around } from '../api.ts'
+import type { Schema } from '../definition/contract.ts'
+
+export interface QueuePorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly random: Random
+  readonly logger: Logger
+  readonly metrics: Metrics | undefined
+  readonly interceptors: readonly Around[]
+  readonly timeoutMs: number
+  readonly drainMs: number
+  /** These throw if the cluster is out of reach, and `Closed` after the end of the app. */
+  readonly namespace: () => Promise<string>
+  readonly state: () => Promise<{ readonly engine: Engine; readonly store: Store }>
+  readonly known: { readonly namespace: string | undefined }
+}
+
+export interface QueueSpec {
+  /** Without the namespace. */
+  readonly name: string
+  readonly schema: Schema | undefined
+}
+
+export interface ReachedQueue {
+  readonly engine: Engine
+  readonly store: Store
+  /** With the namespace. */
+  readonly queue: string
+}
+
+export async function reach(ports: QueuePorts, name: string): Promise<ReachedQueue> {
+  const { engine, store } = await ports.state()
+  return { engine, store, queue: `${await ports.namespace()}/${name}` }
+}

@@ -1,0 +1,41 @@
+/** Validates the options of queues and workers. Every function throws `InvalidArgument`. */
+import { OptionRules, checkObject, timerMsMax } from '../../../../base/index.ts'
+import { queueLimits } from '../../../../execution/format/queue-codec.ts'
+import { checkTimeout, readRetryPolicy, readStreamOptions, whole } from '../streams/input.ts'
+import type { RetryPolicy } from '../streams/retries.ts'
+import { wrongOption } from '../wrong-option.ts'
+import type { QueueOptions, WorkOptions } from './api.ts'
+import type { QueueSpec } from './context.ts'
+
+const queueRules = new OptionRules<QueueOptions>({ schema: 'any' }, { strict: true })
+const workRules = new OptionRules<WorkOptions>({ concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any' }, { strict: true })
+
+export function readQueueSpec(name: unknown, options: QueueOptions): QueueSpec {
+  if (typeof name !== 'string' || !/^[a-z0-9][\w.-]{0,254}$/i.test(name)) {
+    throw wrongOption('the name of the queue', name, 'up to 255 letters, digits, dots, dashes and underscores')
+  }
+  checkObject(options, 'the second argument of queue()', '{ schema }')
+  queueRules.check(options, 'queue()')
+  return { name, schema: readStreamOptions(options).schema }
+}
+
+export interface WorkSettings {
+  readonly concurrency: number
+  readonly handlerTimeoutMs: number | undefined
+  readonly retries: RetryPolicy
+  readonly ttlMs: number
+}
+
+export function readWorkOptions(options: WorkOptions): WorkSettings {
+  checkObject(options, 'the second argument of work()', '{ concurrency: 8 }')
+  workRules.check(options, 'work()')
+  const { concurrency = 1, timeoutMs, attempts = 20, backoff = {}, ttlMs = 10_000 } = options
+  const checked = readRetryPolicy({ attempts, backoff })
+  const { initialMs = 1_000, maxMs = Math.max(3_600_000, initialMs) } = backoff
+  return {
+    concurrency: whole(concurrency, 'concurrency', 1, queueLimits.jobs),
+    handlerTimeoutMs: timeoutMs === undefined ? undefined : checkTimeout(timeoutMs),
+    retries: { ...checked, initialMs, maxMs },
+    ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
+  }
+}

@@ -1,0 +1,185 @@
+/** Adds jobs to an app's queues. Jobs are encoded like the events of streams, and batched by the same appender. */
+import { NitroError, OptionRules, checkList, checkObject, hex, isNitroError, latin1, messageOf } from '../../../../base/index.ts'
+import { addArgs, addResult, decode, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
+import type { NewStreamEvent, Op, RequestOptions } from '../../../api/index.ts'
+import { atMost } from '../../../waiting/index.ts'
+import { NameCache } from '../name-cache.ts'
+import { Appender, defaultAppenderLimits } from '../streams/appender.ts'
+import { checkValues, encodeEvents } from '../streams/events.ts'
+import type { EncodedEvents } from '../streams/events.ts'
+import { checkSignal, checkTimeout } from '../streams/input.ts'
+import type { AddJobOptions, AddedJob, JobOptions, NewJob } from './api.ts'
+import { reach } from './context.ts'
+import type { QueuePorts, QueueSpec } from './context.ts'
+import { jobsPerStep, toStored } from './inspector.ts'
+
+const policy = {
+  strict: true,
+  unsupported: [
+    { names: ['jobId'], advice: 'did you mean id?' },
+    { names: ['attempts', 'backoff'], advice: 'give it to work()' },
+    { names: ['priority'], advice: 'use a queue for each priority' },
+  ],
+}
+const jobFields = { id: 'any', key: 'any', delayMs: 'any', at: 'any' } as const
+const requestFields = { signal: 'any', timeoutMs: 'any' } as const
+const addRules = new OptionRules<AddJobOptions>({ ...jobFields, ...requestFields }, policy)
+const addedRules = new OptionRules<JobOptions>(jobFields, policy)
+const itemRules = new OptionRules<NewJob>({ ...jobFields, data: 'any' }, policy)
+const manyRules = new OptionRules<RequestOptions>(requestFields, policy)
+
+/** Every job counts with at least this size, so that the size of a command also bounds the number of its jobs. */
+const jobBytesMin = 1024
+const limits = { ...defaultAppenderLimits, commandBytes: jobsPerStep * jobBytesMin }
+
+interface EncodedJob extends EncodedEvents {
+  readonly id: string
+}
+
+export class Producer {
+  private readonly ports: QueuePorts
+  private readonly appenders = new NameCache<Appender>(
+    (name) =>
+      new Appender({
+        ...this.ports,
+        limits,
+        metrics: undefined,
+        send: async (events, options) => (await this.send(name, events, options)).map(Number),
+      }),
+    ({ isIdle }) => isIdle,
+  )
+
+  constructor(ports: QueuePorts) {
+    this.ports = ports
+  }
+
+  async add({ name, schema }: QueueSpec, data: unknown, options: AddJobOptions, trace?: string): Promise<AddedJob> {
+    checkObject(options, 'the second argument of add()', "{ id: 'invoice-3' }")
+    addRules.check(options, 'add()')
+    const request = this.requestOf(options)
+    const { id, events, bytes } = this.encode(data, options, trace)
+    const after = schema && checkValues(schema, [data])
+    const { sequence } = await this.appenders.get(name).append({ ...request, events, bytes, key: options.key, after })
+    return { id, added: sequence === 1 }
+  }
+
+  async addMany({ name, schema }: QueueSpec, list: readonly NewJob[], options: RequestOptions, trace?: string): Promise<readonly AddedJob[]> {
+    const results: AddedJob[] = []
+    let sent = 0
+    try {
+      checkList(list, 'the jobs', '[{ data: 1 }]')
+      checkObject(options, 'the second argument of addMany()', '{ timeoutMs: 5000 }')
+      manyRules.check(options, 'addMany()')
+      const request = this.requestOf(options)
+      const jobs = Array.from(list, (job) => {
+        checkObject(job, 'a job of addMany()', '{ data: 1 }')
+        itemRules.check(job, 'a job of addMany()')
+        if (!('data' in job)) throw new NitroError('InvalidArgument', 'a job of addMany() has the form { data }')
+        return this.encode(job.data, job, trace)
+      })
+      if (schema !== undefined) await checkValues(schema, list.map(({ data }) => data))
+      for (const part of partsOf(jobs)) {
+        request.signal?.throwIfAborted()
+        sent = part.length
+        const areNew = await this.send(name, part.flatMap(({ events }) => events), request)
+        sent = 0
+        results.push(...part.map(({ id }, at) => ({ id, added: areNew[at] === true })))
+      }
+      return results
+    } catch (error) {
+      throw partlyAdded(error, results.length, sent, options?.signal?.aborted === true)
+    }
+  }
+
+  added({ name, schema }: QueueSpec, data: unknown, options: JobOptions, trace?: string): Op<AddedJob> {
+    checkObject(options, 'the second argument of added()', "{ id: 'invoice-3' }")
+    addedRules.check(options, 'added()')
+    const checked = schema && checkValues(schema, [data])
+    if (checked !== undefined) {
+      checked.catch(() => undefined)
+      throw new NitroError('InvalidArgument', `added() needs a synchronous schema; that of ${name} is asynchronous`)
+    }
+    const { namespace } = this.ports.known
+    if (namespace === undefined) {
+      throw new NitroError('InvalidArgument', 'added() needs the namespace of the app: first await app.state()')
+    }
+    const { id, events } = this.encode(data, options, trace)
+    const { operation, result } = addOp(`${namespace}/${name}`, events)
+    return { operation, result: (answer) => ({ id, added: result(answer)[0] === true }) }
+  }
+
+  /** Waits for pending calls of {@link add}, and then fails the remaining ones. */
+  async close(waitMs: number): Promise<void> {
+    const drained = [...this.appenders.values()].map((one) => one.drained())
+    if (drained.length > 0) await atMost(this.ports.scheduler, waitMs, Promise.all(drained))
+    for (const appender of this.appenders.values()) appender.close()
+  }
+
+  private requestOf({ signal, timeoutMs = this.ports.timeoutMs }: RequestOptions): { signal: AbortSignal | undefined; timeoutMs: number } {
+    checkSignal(signal)
+    return { signal, timeoutMs: checkTimeout(timeoutMs) }
+  }
+
+  private encode(data: unknown, options: JobOptions, trace: string | undefined): EncodedJob {
+    const { id = hex(this.ports.random.bytes(12)) } = options
+    const { events, bytes } = encodeEvents([data], { ...options, id }, trace)
+    const longest = Math.max(events[0]?.id?.length ?? 0, events[0]?.key?.length ?? 0)
+    if (longest > queueLimits.nameBytes) {
+      const details = { bytes: longest, limit: queueLimits.nameBytes }
+      throw new NitroError('KeyTooLarge', `the id or key has ${longest} bytes; at most ${details.limit} are allowed`, { details })
+    }
+    return { id, events, bytes: Math.max(bytes, jobBytesMin) }
+  }
+
+  private async send(name: string, events: readonly NewStreamEvent[], options: RequestOptions): Promise<readonly boolean[]> {
+    const { store, queue } = await reach(this.ports, name)
+    const { results } = await store.txn().then(addOp(queue, events)).commit(options)
+    return results[0] ?? []
+  }
+}
+
+function addOp(queue: string, events: readonly NewStreamEvent[]): Op<readonly boolean[]> {
+  const jobs = events.map(({ id, key, value, delayMs = 0, dueAtMs = 0, traceContext = '' }) => ({
+    id: latin1(id as Uint8Array),
+    key: key === undefined ? '' : latin1(key as Uint8Array),
+    delayMs: Math.min(delayMs, queueLimits.timeMs),
+    atMs: dueAtMs,
+    content: { data: value as Uint8Array, trace: toStored(traceContext) },
+  }))
+  return {
+    operation: { kind: 'queue', method: 'add', args: encode(addArgs, { queue, jobs }) },
+    result(answer) {
+      if (answer.kind !== 'queue') throw new NitroError('MalformedFrame', 'adding jobs got the answer of another operation')
+      return decode(addResult, answer.payload)
+    },
+  }
+}
+
+function partsOf(jobs: readonly EncodedJob[]): readonly (readonly EncodedJob[])[] {
+  const parts: EncodedJob[][] = []
+  let room = 0
+  for (const job of jobs) {
+    if (job.bytes > room) {
+      parts.push([])
+      room = limits.commandBytes
+    }
+    parts.at(-1)?.push(job)
+    room -= job.bytes
+  }
+  return parts
+}
+
+function partlyAdded(cause: unknown, added: number, sent: number, isAborted: boolean): NitroError {
+  // The reason of a signal may be any error, and says nothing about the command.
+  const known = isNitroError(cause) && !isAborted ? cause : undefined
+  const uncertain = known?.executed === 'no' ? 0 : sent
+  const isUntouched = added + uncertain === 0
+  const more = uncertain > 0 ? `, and perhaps the next ${uncertain}` : ''
+  const outcome = isUntouched ? 'no job was added' : `the first ${added} jobs were added${more}`
+  return new NitroError(known?.code ?? (isAborted ? 'Closed' : 'Internal'), `${messageOf(cause)}; ${outcome}`, {
+    cause,
+    executed: isUntouched ? 'no' : 'maybe',
+    retryable: isUntouched && known?.retryable === true,
+    details: { ...known?.details, added, uncertain },
+  })
+}

@@ -1,0 +1,82 @@
+/** Implements `app.queue()`. It keeps track of an app's workers and pending jobs, and drains both at shutdown. */
+import { NitroError } from '../../../../base/index.ts'
+import { finalCommitMs } from '../streams/partition.ts'
+import { inCreateSpan, inSendSpan } from '../streams/producer-spans.ts'
+import type { Queue, QueueOptions, WorkOptions } from './api.ts'
+import type { Work } from './attempt.ts'
+import { reach } from './context.ts'
+import type { QueuePorts, QueueSpec } from './context.ts'
+import { readQueueSpec, readWorkOptions } from './input.ts'
+import { QueueInspector, listQueues } from './inspector.ts'
+import { Producer } from './producer.ts'
+import { Worker } from './worker.ts'
+
+export class Queues {
+  private readonly ports: QueuePorts
+  private readonly producer: Producer
+  private readonly workers = new Set<Worker>()
+  /** The drain deadline. Undefined until shutdown begins. */
+  private drainedMs: number | undefined
+
+  constructor(ports: QueuePorts) {
+    this.ports = ports
+    this.producer = new Producer(ports)
+  }
+
+  /** Throws `InvalidArgument`. */
+  queue(name: string, options: QueueOptions): Queue {
+    const { ports, producer } = this
+    const spec = readQueueSpec(name, options)
+    const inspector = async (): Promise<QueueInspector> => {
+      const { engine, queue } = await reach(ports, name)
+      return new QueueInspector(engine, queue, ports.clock)
+    }
+    return {
+      add: (data, given = {}) => inSendSpan(name, undefined, (trace) => producer.add(spec, data, given, trace)),
+      addMany: (jobs, given = {}) => inSendSpan(name, jobs, (trace) => producer.addMany(spec, jobs, given, trace)),
+      added: (data, given = {}) => inCreateSpan(name, (trace) => producer.added(spec, data, given, trace)),
+      work: (handler, given = {}) => this.work(spec, handler, given),
+      get: async (id, given) => (await inspector()).get(id, given),
+      status: async (given) => (await inspector()).status(given),
+      jobs: async (state, given) => (await inspector()).jobs(state, given),
+      cancel: async (id, given) => (await inspector()).changeOne('cancel', id, given),
+      retry: async (id, given) => (await inspector()).changeOne('retry', id, given),
+      discard: async (id, given) => (await inspector()).changeOne('discard', id, given),
+      retryAll: async (given) => (await inspector()).changeAll('retry', given),
+      discardAll: async (given) => (await inspector()).changeAll('discard', given),
+      remove: async (given) => (await inspector()).changeAll('remove', given),
+    }
+  }
+
+  async names(): Promise<readonly string[]> {
+    const { engine, queue: prefix } = await reach(this.ports, '')
+    return (await listQueues(engine, prefix)).map((name) => name.slice(prefix.length))
+  }
+
+  /** Resolves when all workers have asked for jobs. Rejects if one is denied. */
+  async ready(): Promise<void> {
+    await Promise.all([...this.workers].map((worker) => worker.ready()))
+  }
+
+  async drain(): Promise<void> {
+    this.drainedMs = this.ports.clock.monotonicMs() + this.ports.drainMs
+    for (const worker of this.workers) void worker.close()
+    await Promise.all([...this.workers].map(({ ended }) => ended))
+  }
+
+  close(): Promise<void> {
+    return this.producer.close(Math.max(finalCommitMs, (this.drainedMs ?? 0) - this.ports.clock.monotonicMs()))
+  }
+
+  private work(spec: QueueSpec, handler: Work['handler'], options: WorkOptions): Worker {
+    if (typeof handler !== 'function') {
+      throw new NitroError('InvalidArgument', `the handler of the queue ${spec.name} must be a function`)
+    }
+    const settings = readWorkOptions(options)
+    if (this.drainedMs !== undefined) throw new NitroError('Closed', 'the app was closed')
+    const worker = new Worker({ ...this.ports, ...spec, ...settings, handler }, this.workers)
+    this.workers.add(worker)
+    void worker.ended.then(() => this.workers.delete(worker))
+    return worker
+  }
+}

@@ -1,0 +1,11 @@
+/** Test fixture: an app with a queue on a virtual cluster. */
+import { StreamFixture } from '../streams/fixture.ts'
+
+export const empty = { waiting: 0, running: 0, delayed: 0, failed: 0, oldestAgeMs: 0 }
+export const never = () => new Promise(() => undefined)
+
+export async function begin(size = 1, options = {}) {
+  const fixture = await StreamFixture.begin(size, 1, options)
+  const instance = await fixture.startApp()
+  return { ...instance, fixture, queue: instance.app.queue('q'), answer: <T>(promise: Promise<T>) => fixture.answer(promise) }
+}
