@@ -10,13 +10,23 @@ type Account = { readonly user: User; readonly salt: string; readonly cost: numb
 const accountsOf = (store: Store) => store.collection<Account>('accounts/')
 
 /** Returns undefined if the address is taken. Of simultaneous sign-ups, on whichever replicas, exactly one succeeds. */
-export async function signUp(store: Store, mails: Mails, email: string, name: string, password: string): Promise<User | undefined> {
+export async function signUp(
+  store: Store,
+  mails: Mails,
+  email: string,
+  name: string,
+  password: string,
+): Promise<User | undefined> {
   const user = { id: randomUUID(), name }
   const [salt, cost] = [randomUUID(), settings.passwordCost]
   const hash = (await hashOf(password, salt, cost)).toString('hex')
   const [accounts, id] = [accountsOf(store), email.toLowerCase()]
   // One transaction, so that no account is without its mail, and no mail without its account.
-  const { succeeded } = await store.txn().if(accounts.key(id).missing()).then(accounts.op.put(id, { user, salt, cost, hash }), mails.added({ to: email, subject: `Welcome, ${name}` })).commit()
+  const { succeeded } = await store
+    .txn()
+    .if(accounts.key(id).missing())
+    .then(accounts.op.put(id, { user, salt, cost, hash }), mails.added({ to: email, subject: `Welcome, ${name}` }))
+    .commit()
   return succeeded ? user : undefined
 }
 

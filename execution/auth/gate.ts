@@ -42,7 +42,12 @@ export class Gate {
 
   /** Changes whenever permissions change, authentication is enabled or disabled, or a flag that the checks depend on comes into force. */
   get version(): number {
-    return 8 * this.auth.revision + (this.state.hasQueuesFlag() ? 4 : 0) + (this.state.hasAccessFlag() ? 2 : 0) + (this.auth.enabled ? 1 : 0)
+    return (
+      8 * this.auth.revision +
+      (this.state.hasQueuesFlag() ? 4 : 0) +
+      (this.state.hasAccessFlag() ? 2 : 0) +
+      (this.auth.enabled ? 1 : 0)
+    )
   }
 
   /** The optional parts of a transaction that are enabled. */

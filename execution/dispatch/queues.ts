@@ -10,7 +10,8 @@ import { changeJobs, exchangeJobs } from '../programs/queues.ts'
 import type { PermissionCheck, Table } from './row.ts'
 import { mayList, mayRead } from './streams.ts'
 
-export const mayWriteQueue: PermissionCheck = (gate, caller, args) => gate.key(caller, 'write', streamPermissionKey(args.latin1()))
+export const mayWriteQueue: PermissionCheck = (gate, caller, args) =>
+  gate.key(caller, 'write', streamPermissionKey(args.latin1()))
 
 const mayWork: PermissionCheck = (gate, caller, args) => {
   const key = streamPermissionKey(args.latin1())

@@ -35,7 +35,8 @@ const mayMove: PermissionCheck = (gate, caller, args) => checkConsumer(gate, cal
 
 const mayBury: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeBuryArgs(args, gate.hasJobs))
 
-export const mayRead: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', streamPermissionKey(args.latin1()))
+export const mayRead: PermissionCheck = (gate, caller, args) =>
+  gate.key(caller, 'read', streamPermissionKey(args.latin1()))
 
 export const mayList: PermissionCheck = (gate, caller, args) => {
   const start = streamsPermissionPrefix(args.latin1())

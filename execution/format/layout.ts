@@ -9,9 +9,15 @@ export interface Layout<T> {
 }
 
 export const uint: Layout<number> = { write: (writer, value) => writer.uint(value), read: (reader) => reader.uint() }
-export const blob: Layout<Uint8Array> = { write: (writer, value) => writer.blob(value), read: (reader) => reader.blob() }
+export const blob: Layout<Uint8Array> = {
+  write: (writer, value) => writer.blob(value),
+  read: (reader) => reader.blob(),
+}
 /** Bytes as a latin1 string. */
-export const chars: Layout<string> = { write: (writer, value) => writer.latin1(value), read: (reader) => reader.latin1() }
+export const chars: Layout<string> = {
+  write: (writer, value) => writer.latin1(value),
+  read: (reader) => reader.latin1(),
+}
 
 /** Bounds a number, or the length of anything else, when it is read. */
 export function upTo<T extends number | { readonly length: number }>(most: number, layout: Layout<T>): Layout<T> {

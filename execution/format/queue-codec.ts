@@ -153,7 +153,12 @@ export interface ExchangeResult {
   /** The jobs as they were before they were taken. */
   readonly taken: readonly WholeJob[]
 }
-export const exchangeResult: Layout<ExchangeResult> = record({ revision: uint, notice, lost: listOf(uint), taken: wholeJobs })
+export const exchangeResult: Layout<ExchangeResult> = record({
+  revision: uint,
+  notice,
+  lost: listOf(uint),
+  taken: wholeJobs,
+})
 
 /** Acts on the job with this id, or else on the first `limit` jobs that the action applies to. */
 export interface ChangeArgs {
@@ -174,7 +179,10 @@ export const changeResult: Layout<number> = uint
 export const getArgs: Layout<{ readonly queue: string; readonly id: string }> = record({ queue: name, id: name })
 
 /** Reads bring their own wall time, because that of the log stands still in an idle cluster. */
-export const statusArgs: Layout<{ readonly queue: string; readonly nowMs: number }> = record({ queue: name, nowMs: time })
+export const statusArgs: Layout<{ readonly queue: string; readonly nowMs: number }> = record({
+  queue: name,
+  nowMs: time,
+})
 
 export type ShownState = 'waiting' | 'running' | 'delayed' | 'failed'
 
@@ -203,8 +211,14 @@ export const pageArgs: Layout<PageArgs> = record<PageArgs>({
   after: name,
   limit: count,
 })
-export const pageResult: Layout<{ readonly jobs: readonly WholeJob[]; readonly next: string }> = record({ jobs: wholeJobs, next: chars })
+export const pageResult: Layout<{ readonly jobs: readonly WholeJob[]; readonly next: string }> = record({
+  jobs: wholeJobs,
+  next: chars,
+})
 
-export const listArgs: Layout<{ readonly prefix: string; readonly after: string }> = record({ prefix: name, after: name })
+export const listArgs: Layout<{ readonly prefix: string; readonly after: string }> = record({
+  prefix: name,
+  after: name,
+})
 /** At most `queueLimits.jobs` names. */
 export const listResult: Layout<readonly string[]> = listOf(chars)

@@ -282,7 +282,8 @@ function readOperation(reader: ByteReader, depth: number, parts: TxnParts): Oper
       if (parts.streams) return readStreamOperation(reader)
       break
     case operationKinds.queue:
-      if (parts.queues) return { kind: 'queue', method: readBits(reader, 1) === 0 ? 'add' : 'commit', args: reader.blob() }
+      if (parts.queues)
+        return { kind: 'queue', method: readBits(reader, 1) === 0 ? 'add' : 'commit', args: reader.blob() }
   }
   throw malformed('an operation of an unknown kind')
 }

@@ -104,7 +104,13 @@ export interface QueueOperation {
 }
 
 /** One operation of a transaction. */
-export type Operation = PutOperation | DeleteOperation | RangeOperation | StreamOperation | QueueOperation | TxnOperation
+export type Operation =
+  | PutOperation
+  | DeleteOperation
+  | RangeOperation
+  | StreamOperation
+  | QueueOperation
+  | TxnOperation
 
 /** A transaction: `success` runs if all conditions hold, `failure` otherwise. */
 export interface Txn {

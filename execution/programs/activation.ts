@@ -36,7 +36,12 @@ export class Activation {
 
   /** The optional parts of a transaction that are enabled. */
   get txnParts(): TxnParts {
-    return { documents: this.flagOn(documentsFlag), streams: this.flagOn(streamsFlag), ttl: this.flagOn(expiryFlag), queues: this.flagOn(queuesFlag) }
+    return {
+      documents: this.flagOn(documentsFlag),
+      streams: this.flagOn(streamsFlag),
+      ttl: this.flagOn(expiryFlag),
+      queues: this.flagOn(queuesFlag),
+    }
   }
 
   /** Whether this node offers a program of which no version is active. */

@@ -1,6 +1,18 @@
 /** The queries of the queues program. None visits more jobs than it answers. */
 import { latin1, prefixEnd } from '../../base/index.ts'
-import { decode, encode, getArgs, listArgs, listResult, pageArgs, pageResult, queueLimits, statusArgs, statusResult, wholeJobs } from '../format/queue-codec.ts'
+import {
+  decode,
+  encode,
+  getArgs,
+  listArgs,
+  listResult,
+  pageArgs,
+  pageResult,
+  queueLimits,
+  statusArgs,
+  statusResult,
+  wholeJobs,
+} from '../format/queue-codec.ts'
 import type { ShownState, WholeJob } from '../format/queue-codec.ts'
 import { okResult } from '../format/result.ts'
 import { prices } from '../fuel/prices.ts'

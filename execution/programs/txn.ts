@@ -17,7 +17,15 @@ import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
 import { checkDelete, checkPut, checkTxn, pathOf, relationHolds } from '../format/txn.ts'
-import type { Condition, DeleteOperation, Path, PutOperation, QueueOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
+import type {
+  Condition,
+  DeleteOperation,
+  Path,
+  PutOperation,
+  QueueOperation,
+  RangeOperation,
+  StreamOperation,
+} from '../format/txn.ts'
 import { QueueOperations } from '../queues/operations.ts'
 import type { Growth } from '../space/growth.ts'
 import { rangePayload, writeEntry } from './kv.ts'

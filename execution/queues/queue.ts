@@ -66,7 +66,16 @@ export class Queue extends QueueKeys {
   /** The id must be free. A delayed job takes its place among those of its key only when it is due. */
   add({ id, key, delayMs, atMs, content }: JobToAdd): void {
     this.put(tags.content + id, encode(jobContent, content))
-    const job: JobRecord = { id, key, state: 'delayed', sequence: 0, sinceMs: this.wallTime, dueMs: 0, dueLogMs: 0, ...untried }
+    const job: JobRecord = {
+      id,
+      key,
+      state: 'delayed',
+      sequence: 0,
+      sinceMs: this.wallTime,
+      dueMs: 0,
+      dueLogMs: 0,
+      ...untried,
+    }
     if (delayMs === 0 && atMs <= this.wallTime) return this.write(this.enqueued(job))
     const due = delayMs === 0 ? { dueMs: atMs, dueLogMs: 0 } : this.dueAfter(delayMs)
     this.write({ ...job, ...due, sinceMs: due.dueMs, sequence: ++this.sequence })
@@ -116,7 +125,8 @@ export class Queue extends QueueKeys {
     const now = this.notice()
     if (!this.isChanged) return now
     const head = headPrefix + this.name
-    if (this.sequence > this.sequenceBefore) state.put(fromLatin1(head), encode(uint, this.sequence), ...this.numbering(head))
+    if (this.sequence > this.sequenceBefore)
+      state.put(fromLatin1(head), encode(uint, this.sequence), ...this.numbering(head))
     // While there is a backlog, workers ask whenever they have room.
     if (now.waitMs > 0 || !this.hadReady || now.hasSuspects !== this.hadSuspects) {
       const key = streamPermissionKey(this.name)

@@ -61,7 +61,9 @@ function settle(queue: Queue, job: JobRecord | undefined, { kind, delayMs, reaso
   if (kind === 'done' || job.isCommitted) return queue.remove(job)
   if (kind === 'released') return queue.putBack(job, delayMs)
   const counts =
-    kind === 'lost' ? { crashes: job.crashes + 1, reason: crashReason } : { crashes: 0, failures: job.failures + 1, reason }
+    kind === 'lost'
+      ? { crashes: job.crashes + 1, reason: crashReason }
+      : { crashes: 0, failures: job.failures + 1, reason }
   const after = { ...job, ...counts, attempts: job.attempts + 1 }
   if (kind === 'failed' || after.crashes >= crashesMax) queue.fail(after)
   else queue.putBack(after, delayMs)

@@ -45,7 +45,7 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
  * older releases do.
  */
 export function explainTxnError(error: unknown, txn: Txn): unknown {
-  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' ) return error
+  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no') return error
   if (hasOperation(txn, 'queue')) return queuesNotActive()
   if (!hasOperation(txn, 'stream')) return error
   return new NitroError('UnknownProgram', 'streams need flag 5, and delayed events flag 13', {

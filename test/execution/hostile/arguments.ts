@@ -110,13 +110,37 @@ function queueArgs(gen, layout) {
   const id = () => gen.text('a', 'b', 'c', 'd', 'e')
   const token = () => gen.number(1, 2, 3, 4)
   const delayMs = () => gen.number(0, 0, 50)
-  const job = () => ({ id: id(), key: gen.text('', 'k'), delayMs: delayMs(), atMs: gen.number(0), content: { data: gen.bytes('one'), trace: '' } })
-  const outcome = () => ({ token: token(), kind: gen.pick('done', 'retry', 'failed', 'released', 'lost'), delayMs: delayMs(), reason: gen.text('down') })
+  const job = () => ({
+    id: id(),
+    key: gen.text('', 'k'),
+    delayMs: delayMs(),
+    atMs: gen.number(0),
+    content: { data: gen.bytes('one'), trace: '' },
+  })
+  const outcome = () => ({
+    token: token(),
+    kind: gen.pick('done', 'retry', 'failed', 'released', 'lost'),
+    delayMs: delayMs(),
+    reason: gen.text('down'),
+  })
   return queueCodec.encode(layout, {
-    queue: gen.text('shop/mails'), prefix: gen.text('shop/'), after: gen.text(''), id: gen.pick('', id()), jobs: gen.list(3, job),
-    worker: gen.text('v', 'w'), token: token(), firstToken: token(), ttlMs: gen.number(10, 10_000), running: gen.list(2, token), outcomes: gen.list(3, outcome),
-    wanted: gen.number(1, 3), takesSuspect: gen.flag(), action: gen.pick('cancel', 'retry', 'discard', 'remove'), limit: gen.number(1, 3),
-    state: gen.pick('waiting', 'running', 'delayed', 'failed'), nowMs: gen.number(0),
+    queue: gen.text('shop/mails'),
+    prefix: gen.text('shop/'),
+    after: gen.text(''),
+    id: gen.pick('', id()),
+    jobs: gen.list(3, job),
+    worker: gen.text('v', 'w'),
+    token: token(),
+    firstToken: token(),
+    ttlMs: gen.number(10, 10_000),
+    running: gen.list(2, token),
+    outcomes: gen.list(3, outcome),
+    wanted: gen.number(1, 3),
+    takesSuspect: gen.flag(),
+    action: gen.pick('cancel', 'retry', 'discard', 'remove'),
+    limit: gen.number(1, 3),
+    state: gen.pick('waiting', 'running', 'delayed', 'failed'),
+    nowMs: gen.number(0),
   })
 }
 
@@ -128,7 +152,10 @@ function queueOperation(gen) {
 function queues({ gen }) {
   const of = (layout) => () => queueArgs(gen, layout)
   const { exchangeArgs, changeArgs, statusArgs, getArgs, pageArgs, listArgs } = queueCodec
-  return { commands: { exchange: of(exchangeArgs), change: of(changeArgs) }, queries: { status: of(statusArgs), get: of(getArgs), page: of(pageArgs), list: of(listArgs) } }
+  return {
+    commands: { exchange: of(exchangeArgs), change: of(changeArgs) },
+    queries: { status: of(statusArgs), get: of(getArgs), page: of(pageArgs), list: of(listArgs) },
+  }
 }
 
 function session({ gen, machine }) {

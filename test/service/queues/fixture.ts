@@ -7,5 +7,10 @@ export const never = () => new Promise(() => undefined)
 export async function begin(size = 1, options = {}) {
   const fixture = await StreamFixture.begin(size, 1, options)
   const instance = await fixture.startApp()
-  return { ...instance, fixture, queue: instance.app.queue('q'), answer: <T>(promise: Promise<T>) => fixture.answer(promise) }
+  return {
+    ...instance,
+    fixture,
+    queue: instance.app.queue('q'),
+    answer: <T>(promise: Promise<T>) => fixture.answer(promise),
+  }
 }

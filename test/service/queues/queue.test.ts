@@ -17,7 +17,10 @@ async function exposedApp(fixture) {
   return instance
 }
 
-test.each([['raft', 3], ['bft', 4]])('on %s, each transaction takes effect once although requests and answers are lost', async (consensus, size) => {
+test.each([
+  ['raft', 3],
+  ['bft', 4],
+])('on %s, each transaction takes effect once although requests and answers are lost', async (consensus, size) => {
   const { fixture, queue, answer, client } = await begin(size, { consensus })
   await answer(queue.addMany(many(12)))
   const lossy = await exposedApp(fixture)
@@ -30,7 +33,11 @@ test.each([['raft', 3], ['bft', 4]])('on %s, each transaction takes effect once 
     if (turn === 0 || turn === 2) throw new NitroError('Timeout', 'lost', { executed: 'maybe' })
     return result
   }
-  const handle = ({ data }, { txn }) => txn().then(put(`done/${data}`, '')).commit().catch(() => undefined)
+  const handle = ({ data }, { txn }) =>
+    txn()
+      .then(put(`done/${data}`, ''))
+      .commit()
+      .catch(() => undefined)
   lossy.app.queue('q').work(handle, { concurrency: 4, backoff: { initialMs: 10 } })
   await fixture.world.run(9_000)
   expect(fixture.log).toContain('the handler of a job failed: lost')
@@ -43,12 +50,16 @@ test('the transaction of a worker that was too slow is refused', async () => {
   const slow = await exposedApp(fixture)
   const command = slow.client.engine.command.bind(slow.client.engine)
   let isSlow = false
-  slow.client.engine.command = (...request) => (isSlow ? slow.pause(3_000) : Promise.resolve()).then(() => command(...request))
+  slow.client.engine.command = (...request) =>
+    (isSlow ? slow.pause(3_000) : Promise.resolve()).then(() => command(...request))
   await answer(queue.add(1))
   let seen
   const handle = async (_, { txn, signal }) => {
     isSlow = true
-    await txn().then(put('by', 'slow')).commit().catch(({ code }) => (seen = [code, signal.aborted]))
+    await txn()
+      .then(put('by', 'slow'))
+      .commit()
+      .catch(({ code }) => (seen = [code, signal.aborted]))
   }
   await answer(slow.app.queue('q').work(handle, { ttlMs: 1_000 }).ready())
   queue.work(never)
@@ -59,8 +70,12 @@ test('the transaction of a worker that was too slow is refused', async () => {
 
 test('a job is added with its transaction, or not at all', async () => {
   const { queue, answer, client } = await begin()
-  for (const _ of upTo(2)) await answer(client.store.txn().if(key('a').missing()).then(queue.added(1), put('a', ''), queue.added(2)).commit())
-  const refused = client.store.txn().then(queue.added(3), put('b', '', { lease: 99 })).commit()
+  for (const _ of upTo(2))
+    await answer(client.store.txn().if(key('a').missing()).then(queue.added(1), put('a', ''), queue.added(2)).commit())
+  const refused = client.store
+    .txn()
+    .then(queue.added(3), put('b', '', { lease: 99 }))
+    .commit()
   await expect(answer(refused)).rejects.toMatchObject({ code: 'LeaseNotFound' })
   expect((await answer(queue.jobs('waiting'))).jobs).toMatchObject([{ data: 1 }, { data: 2 }])
 })
@@ -93,27 +108,39 @@ test('idle workers write nothing, and a new job wakes them', async () => {
   await fixture.until(() => seen.length === 1, 50)
 })
 
-test.each([{}, { key: 'k' }, { delayMs: 1e6 }])('taking jobs visits no more keys behind a long backlog with %o', async (options) => {
-  const { app, answer } = await begin()
-  const visits = []
-  for (const count of [10, 600]) {
-    const queue = app.queue(`q${count}`)
-    await answer(queue.addMany([...many(count, options), ...many(2)]))
-    const view = vi.spyOn(KeyTable.prototype, 'view')
-    await answer(queue.work(never, { concurrency: 2 }).ready())
-    visits.push(view.mock.calls.length)
-    view.mockRestore()
-  }
-  expect(visits[0]).toBeGreaterThan(0)
-  expect(visits[1]).toBe(visits[0])
-})
+test.each([{}, { key: 'k' }, { delayMs: 1e6 }])(
+  'taking jobs visits no more keys behind a long backlog with %o',
+  async (options) => {
+    const { app, answer } = await begin()
+    const visits = []
+    for (const count of [10, 600]) {
+      const queue = app.queue(`q${count}`)
+      await answer(queue.addMany([...many(count, options), ...many(2)]))
+      const view = vi.spyOn(KeyTable.prototype, 'view')
+      await answer(queue.work(never, { concurrency: 2 }).ready())
+      visits.push(view.mock.calls.length)
+      view.mockRestore()
+    }
+    expect(visits[0]).toBeGreaterThan(0)
+    expect(visits[1]).toBe(visits[0])
+  },
+)
 
 test('a full queue says which jobs it took, and drains with transactions', async () => {
   const { fixture, queue, answer, client } = await begin()
   await answer(client.admin.configure({ quotaKeys: 1_000 }))
-  await expect(answer(queue.addMany(many(600)))).rejects.toMatchObject({ code: 'NoSpace', details: { added: 250, uncertain: 0 } })
+  await expect(answer(queue.addMany(many(600)))).rejects.toMatchObject({
+    code: 'NoSpace',
+    details: { added: 250, uncertain: 0 },
+  })
   await answer(client.admin.configure({ quotaKeys: 1, quotaBytes: 1 }))
-  queue.work(({ data }, { txn }) => txn().then(put(`done/${data}`, '')).commit(), { concurrency: 100 })
+  queue.work(
+    ({ data }, { txn }) =>
+      txn()
+        .then(put(`done/${data}`, ''))
+        .commit(),
+    { concurrency: 100 },
+  )
   await fixture.world.run(1_000)
   expect(await answer(queue.status())).toEqual(empty)
   expect(fixture.world.node('n1').status().keys).toBeLessThanOrEqual(251)
@@ -142,7 +169,11 @@ test('jobs that no longer fit the schema can be read, retried and discarded', as
   expect([[...page.jobs, ...rest.jobs].map(({ data }) => data), rest.next]).toEqual([upTo(260), undefined])
   expect(await answer(queue.retryAll())).toBe(260)
   await fixture.world.run(500)
-  expect(await answer(Promise.all([queue.discard(first.id), queue.retry(second.id), queue.retry('none')]))).toEqual([true, true, false])
+  expect(await answer(Promise.all([queue.discard(first.id), queue.retry(second.id), queue.retry('none')]))).toEqual([
+    true,
+    true,
+    false,
+  ])
   await fixture.world.run(500)
   expect(await answer(queue.discardAll())).toBe(259)
 })
@@ -177,7 +208,8 @@ test('a clock that was a year ahead strands no job', async () => {
 test('while an older member remains, requests say so and workers wait', async () => {
   const { fixture, queue, answer } = await begin(1, { flagsUpTo: 19 })
   const worker = queue.work(never)
-  for (const request of [() => queue.add(1), () => queue.cancel('a')]) await expect(answer(request())).rejects.toThrow('queues need flag 20')
+  for (const request of [() => queue.add(1), () => queue.cancel('a')])
+    await expect(answer(request())).rejects.toThrow('queues need flag 20')
   fixture.world.member('n1').flagsUpTo = undefined
   fixture.world.restart('n1')
   await answer(worker.ready())

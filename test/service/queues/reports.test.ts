@@ -46,11 +46,19 @@ test('a handler that hangs is aborted and reported, and keeps its key (BullMQ 31
   const { fixture, queue, answer, pause } = await begin()
   await answer(queue.addMany([{ data: 3_000, key: 'k', id: 'slow' }, { data: 1, key: 'k' }, { data: 2 }]))
   const seen = []
-  queue.work(({ data }, { signal }) => pause(data).then(() => seen.push([data, signal.aborted])), { concurrency: 4, timeoutMs: 500, attempts: 1 })
+  queue.work(({ data }, { signal }) => pause(data).then(() => seen.push([data, signal.aborted])), {
+    concurrency: 4,
+    timeoutMs: 500,
+    attempts: 1,
+  })
   await fixture.world.run(1_000)
   expect(fixture.log.join()).toContain('longer than its timeoutMs')
   await fixture.world.run(3_000)
-  expect(seen).toEqual([[2, false], [3_000, true], [1, false]])
+  expect(seen).toEqual([
+    [2, false],
+    [3_000, true],
+    [1, false],
+  ])
   expect(await answer(queue.get('slow'))).toMatchObject({ state: 'failed' })
 })
 
@@ -67,7 +75,10 @@ test('a retry stays ahead of the next job of its key, and holds up no other (pg-
   const { fixture, queue, answer } = await begin()
   await answer(queue.addMany(['a1', 'a2', 'b1'].map((data) => ({ data, key: data[0] }))))
   const seen = []
-  queue.work(({ data, attempt }) => (data === 'a1' && attempt < 3 ? Promise.reject(new Error('down')) : seen.push(data)), { concurrency: 3 })
+  queue.work(
+    ({ data, attempt }) => (data === 'a1' && attempt < 3 ? Promise.reject(new Error('down')) : seen.push(data)),
+    { concurrency: 3 },
+  )
   await fixture.world.run(2_900)
   expect(seen).toEqual(['b1'])
   await fixture.world.run(2_000)
@@ -77,7 +88,8 @@ test('a retry stays ahead of the next job of its key, and holds up no other (pg-
 test('several workers never run two jobs of a key at once (pg-boss 367)', async () => {
   const { fixture, queue, answer, pause } = await begin()
   const seen = []
-  for (const _ of upTo(3)) queue.work(({ data }) => seen.push(data) && pause(20).then(() => seen.push(data)), { concurrency: 4 })
+  for (const _ of upTo(3))
+    queue.work(({ data }) => seen.push(data) && pause(20).then(() => seen.push(data)), { concurrency: 4 })
   await answer(Promise.all(upTo(20).map((n) => queue.add(n, { key: 'k' }))))
   await fixture.until(() => seen.length === 40)
   expect(seen).toEqual(upTo(20).flatMap((n) => [n, n]))
@@ -85,8 +97,12 @@ test('several workers never run two jobs of a key at once (pg-boss 367)', async 
 
 test('an id is taken for as long as its job exists, and no longer (pg-boss 137)', async () => {
   const { fixture, queue, answer } = await begin()
-  const add = async () => (await answer(queue.addMany([1, 2].map((data) => ({ data, id: 'é' }))))).map(({ added }) => added)
-  expect([await add(), await add()]).toEqual([[true, false], [false, false]])
+  const add = async () =>
+    (await answer(queue.addMany([1, 2].map((data) => ({ data, id: 'é' }))))).map(({ added }) => added)
+  expect([await add(), await add()]).toEqual([
+    [true, false],
+    [false, false],
+  ])
   queue.work(() => undefined)
   await fixture.world.run(500)
   expect(await add()).toEqual([true, false])

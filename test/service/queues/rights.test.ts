@@ -20,7 +20,10 @@ test.each([
   const queue = app.queue('q')
   await new Promise((resolve, reject) => {
     const worker = queue.work(({ data }, { txn }) => (data === 1 ? txn().then(queue.added(2)).commit() : resolve(data)))
-    worker.ready().then(() => queue.add(1)).catch(reject)
+    worker
+      .ready()
+      .then(() => queue.add(1))
+      .catch(reject)
   })
   expect(await app.queues()).toEqual(['q'])
   await app.close()
@@ -31,7 +34,15 @@ test('a service of another namespace may do nothing with them, even with a role 
   await node.auth.roleGrantPermission('bank/billing', { access: 'readwrite', key: '\0', rangeEnd: '\0' })
   const app = createApp({ cluster, namespace: 'shop', logger })
   const queue = app.queue('q')
-  const uses = [queue.add(1), queue.get('a'), queue.jobs('failed'), queue.remove(), app.queues(), queue.work(() => undefined).ready(), cluster.store.range({ prefix: '\0q' })]
+  const uses = [
+    queue.add(1),
+    queue.get('a'),
+    queue.jobs('failed'),
+    queue.remove(),
+    app.queues(),
+    queue.work(() => undefined).ready(),
+    cluster.store.range({ prefix: '\0q' }),
+  ]
   expect(await Promise.allSettled(uses)).toMatchObject(uses.map(() => ({ reason: { code: 'PermissionDenied' } })))
   await app.close()
 })

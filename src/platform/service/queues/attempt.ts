@@ -81,21 +81,30 @@ export class Attempt {
   }
 
   outcome(kind: Outcome['kind'], delayMs = 0, reason = ''): Outcome {
-    return { token: this.claim.token, kind, delayMs, reason: reason && toStored(reason).slice(0, queueLimits.reasonBytes) }
+    return {
+      token: this.claim.token,
+      kind,
+      delayMs,
+      reason: reason && toStored(reason).slice(0, queueLimits.reasonBytes),
+    }
   }
 
   async transact(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
     const { error } = this.interruption ?? {}
     if (error !== undefined) throw new NitroError(error.code, error.message, { executed: 'no' })
     if (this.isOver) throw new NitroError('InvalidArgument', 'the handler of this job has ended: await its transaction')
-    if (this.isCommitted || this.committing !== undefined) throw new NitroError('InvalidArgument', 'a job has one transaction')
+    if (this.isCommitted || this.committing !== undefined)
+      throw new NitroError('InvalidArgument', 'a job has one transaction')
     const committing = this.commit(userTxn, options).finally(() => (this.committing = undefined))
     this.committing = committing
     return committing
   }
 
   private async commit(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
-    const marker: Op = { operation: { kind: 'queue', method: 'commit', args: encode(commitArgs, this.claim) }, result: () => undefined }
+    const marker: Op = {
+      operation: { kind: 'queue', method: 'commit', args: encode(commitArgs, this.claim) },
+      result: () => undefined,
+    }
     try {
       const done = await this.store.txn().then(withMarker(userTxn, marker)).commit(options)
       if (!done.succeeded) throw new NitroError('MalformedFrame', 'a transaction without conditions has failed')
@@ -125,7 +134,9 @@ export class Attempt {
     const job = { id: fromStored(id), key: key === '' ? undefined : fromStored(key), data, attempt: attempts + 1 }
     if (interceptors.length === 0) return handler(job, context)
     const { service, endpoint, headers } = context
-    return interceptHandler(interceptors, { service, endpoint, input: data, headers: new Map(headers) }, () => handler(job, context))
+    return interceptHandler(interceptors, { service, endpoint, input: data, headers: new Map(headers) }, () =>
+      handler(job, context),
+    )
   }
 
   private timeOut(limitMs: number): void {
@@ -139,7 +150,14 @@ export class Attempt {
     const { name, logger, random, retries } = this.work
     const { id, attempts, failures } = this.job
     const reason = describeThrown(error)
-    const fields = { queue: name, id: fromStored(id), attempt: attempts + 1, reason, cause: describeCauses(error), stack: stackOf(error) }
+    const fields = {
+      queue: name,
+      id: fromStored(id),
+      attempt: attempts + 1,
+      reason,
+      cause: describeCauses(error),
+      stack: stackOf(error),
+    }
     if (this.isCommitted) {
       logger.error(fields, 'the handler of a job failed after its transaction, so the job is done')
       return this.outcome('done')
@@ -148,7 +166,12 @@ export class Attempt {
     this.noSpace = isFinal ? undefined : noSpaceIn(error)
     if (this.noSpace !== undefined) return this.outcome('released', noSpacePauseMs)
     const pauseMs = isFinal ? undefined : pauseAfter(retries, failures + 1, 0)
-    logger.error(fields, pauseMs === undefined ? 'a job has failed, and stays until it is retried or discarded' : 'the handler of a job failed')
+    logger.error(
+      fields,
+      pauseMs === undefined
+        ? 'a job has failed, and stays until it is retried or discarded'
+        : 'the handler of a job failed',
+    )
     if (pauseMs === undefined) return this.outcome('failed', 0, reason)
     return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), reason)
   }

@@ -8,7 +8,10 @@ import type { QueueOptions, WorkOptions } from './api.ts'
 import type { QueueSpec } from './context.ts'
 
 const queueRules = new OptionRules<QueueOptions>({ schema: 'any' }, { strict: true })
-const workRules = new OptionRules<WorkOptions>({ concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any' }, { strict: true })
+const workRules = new OptionRules<WorkOptions>(
+  { concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any' },
+  { strict: true },
+)
 
 export function readQueueSpec(name: unknown, options: QueueOptions): QueueSpec {
   if (typeof name !== 'string' || !/^[a-z0-9][\w.-]{0,254}$/i.test(name)) {

@@ -17,7 +17,10 @@ export const queuesProgram = 'nitro queues'
 export const jobsPerStep = 250
 
 const states: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
-const pageRules = new OptionRules<JobPageOptions>({ limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' }, { strict: true, critical: true })
+const pageRules = new OptionRules<JobPageOptions>(
+  { limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' },
+  { strict: true, critical: true },
+)
 
 export const toStored = (given: string): string => latin1(utf8(given))
 export const fromStored = (stored: string): string => text(fromLatin1(stored))
@@ -89,7 +92,12 @@ export class QueueInspector {
     return Math.max(0, Math.floor(this.clock.wallMs()))
   }
 
-  private async change(action: codec.ChangeArgs['action'], id: string, limit: number, options?: RequestOptions): Promise<number> {
+  private async change(
+    action: codec.ChangeArgs['action'],
+    id: string,
+    limit: number,
+    options?: RequestOptions,
+  ): Promise<number> {
     const args = codec.encode(codec.changeArgs, { queue: this.queue, action, id, limit })
     return codec.decode(codec.changeResult, await this.engine.command(queuesProgram, 'change', args, options))
   }

@@ -81,7 +81,8 @@ export class Notices {
     const hesitationMs = this.misses === 0 ? 0 : fraction(random) * Math.min(2 * this.misses, hesitationMsMax)
     this.revision = revision
     this.hasSuspects = hasSuspects
-    this.askAtMs = waitMs === queueLimits.timeMs ? Infinity : clock.monotonicMs() + Math.min(waitMs, sleepMsMax) + hesitationMs
+    this.askAtMs =
+      waitMs === queueLimits.timeMs ? Infinity : clock.monotonicMs() + Math.min(waitMs, sleepMsMax) + hesitationMs
     this.changed()
   }
 }

@@ -1,5 +1,14 @@
 /** Adds jobs to an app's queues. Jobs are encoded like the events of streams, and batched by the same appender. */
-import { NitroError, OptionRules, checkList, checkObject, hex, isNitroError, latin1, messageOf } from '../../../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  checkList,
+  checkObject,
+  hex,
+  isNitroError,
+  latin1,
+  messageOf,
+} from '../../../../base/index.ts'
 import { addArgs, addResult, decode, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { NewStreamEvent, Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
@@ -63,7 +72,12 @@ export class Producer {
     return { id, added: sequence === 1 }
   }
 
-  async addMany({ name, schema }: QueueSpec, list: readonly NewJob[], options: RequestOptions, trace?: string): Promise<readonly AddedJob[]> {
+  async addMany(
+    { name, schema }: QueueSpec,
+    list: readonly NewJob[],
+    options: RequestOptions,
+    trace?: string,
+  ): Promise<readonly AddedJob[]> {
     const results: AddedJob[] = []
     let sent = 0
     try {
@@ -77,11 +91,19 @@ export class Producer {
         if (!('data' in job)) throw new NitroError('InvalidArgument', 'a job of addMany() has the form { data }')
         return this.encode(job.data, job, trace)
       })
-      if (schema !== undefined) await checkValues(schema, list.map(({ data }) => data))
+      if (schema !== undefined)
+        await checkValues(
+          schema,
+          list.map(({ data }) => data),
+        )
       for (const part of partsOf(jobs)) {
         request.signal?.throwIfAborted()
         sent = part.length
-        const areNew = await this.send(name, part.flatMap(({ events }) => events), request)
+        const areNew = await this.send(
+          name,
+          part.flatMap(({ events }) => events),
+          request,
+        )
         sent = 0
         results.push(...part.map(({ id }, at) => ({ id, added: areNew[at] === true })))
       }
@@ -115,7 +137,10 @@ export class Producer {
     for (const appender of this.appenders.values()) appender.close()
   }
 
-  private requestOf({ signal, timeoutMs = this.ports.timeoutMs }: RequestOptions): { signal: AbortSignal | undefined; timeoutMs: number } {
+  private requestOf({ signal, timeoutMs = this.ports.timeoutMs }: RequestOptions): {
+    signal: AbortSignal | undefined
+    timeoutMs: number
+  } {
     checkSignal(signal)
     return { signal, timeoutMs: checkTimeout(timeoutMs) }
   }
@@ -126,12 +151,18 @@ export class Producer {
     const longest = Math.max(events[0]?.id?.length ?? 0, events[0]?.key?.length ?? 0)
     if (longest > queueLimits.nameBytes) {
       const details = { bytes: longest, limit: queueLimits.nameBytes }
-      throw new NitroError('KeyTooLarge', `the id or key has ${longest} bytes; at most ${details.limit} are allowed`, { details })
+      throw new NitroError('KeyTooLarge', `the id or key has ${longest} bytes; at most ${details.limit} are allowed`, {
+        details,
+      })
     }
     return { id, events, bytes: Math.max(bytes, jobBytesMin) }
   }
 
-  private async send(name: string, events: readonly NewStreamEvent[], options: RequestOptions): Promise<readonly boolean[]> {
+  private async send(
+    name: string,
+    events: readonly NewStreamEvent[],
+    options: RequestOptions,
+  ): Promise<readonly boolean[]> {
     const { store, queue } = await reach(this.ports, name)
     const { results } = await store.txn().then(addOp(queue, events)).commit(options)
     return results[0] ?? []
@@ -149,7 +180,8 @@ function addOp(queue: string, events: readonly NewStreamEvent[]): Op<readonly bo
   return {
     operation: { kind: 'queue', method: 'add', args: encode(addArgs, { queue, jobs }) },
     result(answer) {
-      if (answer.kind !== 'queue') throw new NitroError('MalformedFrame', 'adding jobs got the answer of another operation')
+      if (answer.kind !== 'queue')
+        throw new NitroError('MalformedFrame', 'adding jobs got the answer of another operation')
       return decode(addResult, answer.payload)
     },
   }

@@ -166,9 +166,21 @@ export class Worker implements QueueWorker {
     this.isUnsure = true
     // The answer is newer than every notice so far, even if it comes from a restored cluster.
     this.notices.revision = 0
-    const args = encode(exchangeArgs, { queue: reached.queue, worker, firstToken, ttlMs, running, outcomes, wanted, takesSuspect })
+    const args = encode(exchangeArgs, {
+      queue: reached.queue,
+      worker,
+      firstToken,
+      ttlMs,
+      running,
+      outcomes,
+      wanted,
+      takesSuspect,
+    })
     const options = { timeoutMs: ttlMs, signal: this.stopping.signal }
-    const answer = decode(exchangeResult, (await reached.engine.command(queuesProgram, 'exchange', args, options)).slice())
+    const answer = decode(
+      exchangeResult,
+      (await reached.engine.command(queuesProgram, 'exchange', args, options)).slice(),
+    )
     this.outcomes.splice(0, outcomes.length)
     this.notices.answered(reached, answer, running.length + outcomes.length === 0)
     for (const token of answer.lost) this.running.get(token)?.interrupt('lost', jobLost())
@@ -231,7 +243,8 @@ export class Worker implements QueueWorker {
     for (const attempt of this.running.values()) attempt.interrupt('released', closed())
     await atMost(scheduler, abortedMs, handlers)
     // A handler that ignores its signal ends only with its process, so its key stays taken as after a crash.
-    for (const attempt of this.running.values()) this.report(attempt.outcome('released', attempt.job.key === '' ? 0 : ttlMs))
+    for (const attempt of this.running.values())
+      this.report(attempt.outcome('released', attempt.job.key === '' ? 0 : ttlMs))
     if (!this.isFinished) await atMost(scheduler, Math.max(lastExchangeMs, untilMs - clock.monotonicMs()), this.ended)
     this.stopping.abort(closed())
     await this.ended
