@@ -25,7 +25,7 @@ const revisionMargin = 1_000_000_000
 
 const examples = `
 Stop the writers first. Leases keep their ids and begin anew; keys get new revisions. Users, roles,
-documents, streams and NitroState's own locks are not copied.
+documents, streams, queues and NitroState's own locks are not copied.
 
 Examples:
   nitrostate snapshot copy-to-etcd http://127.0.0.1:2379`

@@ -32,7 +32,7 @@ interface Flags extends SelectionFlags {
 const examples = `
 Deleted keys are created again, changed keys get their old values, and newer keys are deleted. A key
 that somebody changes during the run is left as it is. An interrupted run can be repeated.
-Documents, streams, locks and the records of apps are not keys, and are never changed.
+Documents, streams, queues, locks and the records of apps are not keys, and are never changed.
 
 Examples:
   nitrostate history --prefix config/    # find the revision of the mistake

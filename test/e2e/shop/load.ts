@@ -64,6 +64,12 @@ export async function load(report: Report, directory: string, isShort: boolean):
     const wanted = new Set([idler, ...customers].map(({ email }) => email))
     expect(isDeepStrictEqual(stored, wanted), `${wanted.size} addresses have ${stored.size} accounts`)
   })
+  await report.check('each account has got its welcome mail', async () => {
+    const lines = shop.log.filter((line) => line.includes('a mail would be sent'))
+    const sent = new Set(lines.map((line) => JSON.parse(line).to.toLowerCase()))
+    const missing = [...(await shop.valuesOf('accounts/')).keys()].filter((email) => !sent.has(email))
+    expect(missing.length === 0, `no mail went to ${missing.join(', ')}`)
+  })
   await report.check('exactly the confirmed orders are stored, and nothing is oversold', () =>
     checkStock(shop, customers, delivered),
   )

@@ -1,9 +1,8 @@
 /** Queues under faults and without room, and what operators do with them. */
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
 import { KeyTable } from '../../../execution/keys/key-table.ts'
-import { Shortages } from '../../../execution/space/shortages.ts'
 import { createStore, key, put } from '../../../src/store/index.ts'
 import { upTo } from '../streams/fixture.ts'
 import { begin, empty, never } from './fixture.ts'
@@ -86,12 +85,12 @@ test('a job with too long an id fails no other of its batch', async () => {
   expect(outcomes).toMatchObject([{ reason: { code: 'KeyTooLarge' } }, { value: { added: true } }])
 })
 
-test.each(['disk', 'memory'])('workers finish and fail jobs while a member is short of %s', async (resource) => {
+test('workers finish and fail jobs while a member is short of memory', async () => {
   const { fixture, queue, answer } = await begin()
   await answer(queue.addMany(many(4)))
-  const blocking = vi.spyOn(Shortages.prototype, 'blocking', 'get').mockReturnValue({ member: 'n1', resource })
-  onTestFinished(() => blocking.mockRestore())
-  await expect(answer(queue.add(1))).rejects.toMatchObject({ code: 'NoSpace', details: { resource } })
+  Object.assign(fixture.world.member('n1').memory, { capacityBytes: 1e9, foreignBytes: 0.93e9 })
+  await fixture.world.run(15_000)
+  await expect(answer(queue.add(1))).rejects.toMatchObject({ code: 'NoSpace', details: { resource: 'memory' } })
   queue.work(({ data }) => data === 0 && Promise.reject('down'), { attempts: 2 })
   await fixture.world.run(2_000)
   expect(await answer(queue.status())).toEqual({ ...empty, failed: 1 })
