@@ -87,8 +87,8 @@ test('a job with too long an id fails no other of its batch', async () => {
 
 test('workers finish and fail jobs while a member is short of memory', async () => {
   const { fixture, queue, answer } = await begin()
-  await answer(queue.addMany(many(4)))
-  Object.assign(fixture.world.member('n1').memory, { capacityBytes: 1e9, foreignBytes: 0.93e9 })
+  await answer(queue.addMany(many(8)))
+  Object.assign(fixture.world.member('n1').memory, { capacityBytes: 10_000, foreignBytes: 7_000, bytesPerKey: 0 })
   await fixture.world.run(15_000)
   await expect(answer(queue.add(1))).rejects.toMatchObject({ code: 'NoSpace', details: { resource: 'memory' } })
   queue.work(({ data }) => data === 0 && Promise.reject('down'), { attempts: 2 })
