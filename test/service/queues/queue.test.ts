@@ -91,7 +91,7 @@ test('workers finish and fail jobs while a member is short of memory', async () 
   Object.assign(fixture.world.member('n1').memory, { capacityBytes: 10_000, foreignBytes: 7_000, bytesPerKey: 0 })
   await fixture.world.run(15_000)
   await expect(answer(queue.add(1))).rejects.toMatchObject({ code: 'NoSpace', details: { resource: 'memory' } })
-  queue.work(({ data }) => data === 0 && Promise.reject('down'), { attempts: 2 })
+  queue.work(({ data }) => data === 0 && Promise.reject(new Error('down')), { attempts: 2 })
   await fixture.world.run(2_000)
   expect(await answer(queue.status())).toEqual({ ...empty, failed: 1 })
 })
@@ -136,7 +136,7 @@ test('a full queue says which jobs it took, and drains with transactions', async
   queue.work(
     ({ data }, { txn }) =>
       txn()
-        .then(put(`done/${data}`, ''))
+        .then(put(`done/${String(data)}`, ''))
         .commit(),
     { concurrency: 100 },
   )
@@ -150,7 +150,7 @@ test('jobs that fail while there is no room leave locks their allowance', async 
   await answer(queue.addMany(many(3_200)))
   await answer(client.admin.configure({ quotaKeys: 1 }))
   await answer(client.sync.lock('before'))
-  queue.work(() => Promise.reject('down'), { concurrency: 1_000, backoff: { initialMs: 60_000 } })
+  queue.work(() => Promise.reject(new Error('down')), { concurrency: 1_000, backoff: { initialMs: 60_000 } })
   await fixture.world.run(2_000)
   expect(await answer(queue.status())).toMatchObject({ delayed: 3_200 })
   await answer(client.sync.lock('after'))
