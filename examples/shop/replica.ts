@@ -5,6 +5,7 @@ import type { OnceJob } from 'nitrostate'
 import { prometheusMetrics } from 'nitrostate/monitoring'
 import { pino } from 'pino'
 import { createApp } from './app.ts'
+import { openMailer } from './mails.ts'
 import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
@@ -15,6 +16,7 @@ const logger = log.child({}, { level: 'warn' })
 const metrics = prometheusMetrics()
 const node = await openNode({ discover, joinSecret, listen, dataDir, programs: [checkout], logger, metrics })
 const server = createServer()
+const mailer = openMailer(node, log)
 let report: OnceJob | undefined
 
 // A node that has failed heals at its next start, so the process ends with it.
@@ -26,6 +28,7 @@ void node.stopped.then((reason) => {
 /** Requests and a report that is under way finish first. Then the node hands over its vote. */
 async function stop(): Promise<void> {
   await Promise.all([new Promise((resolve) => server.close(resolve)), report?.stop()])
+  await mailer.close()
   await node.close()
 }
 let stopping: Promise<void> | undefined
@@ -40,7 +43,7 @@ server.on('request', (_request, response) => {
 try {
   await node.ready()
   report = scheduleReport(node, log)
-  server.on('request', await createApp(node, log))
+  server.on('request', await createApp(node, mailer.start(), log))
   if (stopping === undefined) server.listen(settings.port, settings.host)
 } catch (error) {
   if (!isNitroError(error, 'Closed')) throw error
