@@ -116,6 +116,7 @@ const queryPrices: { readonly [Name in Builtin]?: Readonly<Record<string, QueryP
     jobList: listStreams,
     waitingKeys: costs(({ streams }) => prices.sort * streams.sizes.waitingKeys),
     storesTraces: oneRecord,
+    takesSettings: oneRecord,
   },
   draws: { key: oneRecord, value: oneRecord },
   // `check` is missing, because members answer it outside the machine.

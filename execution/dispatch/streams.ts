@@ -12,7 +12,16 @@ import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
 import { decodeBuryArgs } from '../format/stream-set-codec.ts'
-import { jobList, jobStatus, list, read, status, storesTraces, waitingKeys } from '../programs/stream-queries.ts'
+import {
+  jobList,
+  jobStatus,
+  list,
+  read,
+  status,
+  storesTraces,
+  takesSettings,
+  waitingKeys,
+} from '../programs/stream-queries.ts'
 import {
   appendEvents,
   buryEvent,
@@ -60,6 +69,7 @@ export const streamsTable: Table<typeof streamMethods> = {
     jobList: { flag: streamsFlag, bft: true, permission: mayList, handler: jobList },
     waitingKeys: { flag: streamsFlag, bft: true, permission: mayRead, handler: waitingKeys },
     storesTraces: { flag: streamsFlag, bft: true, permission: anyUser, handler: storesTraces },
+    takesSettings: { flag: streamsFlag, bft: true, permission: anyUser, handler: takesSettings },
   },
 }
 

@@ -67,6 +67,9 @@ export const accessFlag = flagNumbers.access
 /** Puts with a time to live, counters, and a reserve for the leases of locks. */
 export const expiryFlag = flagNumbers.expiry
 
+/** Settings in appends, inherited retention of dead letters, and fencing the consumers of a removed group. */
+export const streamSettingsFlag = flagNumbers.streamSettings
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -135,6 +138,11 @@ export const knownFlags: readonly Flag[] = [
     number: expiryFlag,
     summary:
       'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
+  },
+  {
+    number: streamSettingsFlag,
+    summary:
+      'An append can carry the settings of its stream, dead letters inherit the retention of their stream, and a group that is created again refuses the offsets of its earlier consumers.',
   },
 ]
 

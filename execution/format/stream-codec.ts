@@ -3,7 +3,7 @@
  * leading fields of `move`, so it is shown here, but `stream-set-codec.ts` encodes it. A stream's name is
  * `namespace/name`. A grant is a held lock with its fencing token.
  *
- *   append   blob stream, uint n, n x event                    -> uint n, n x (uint first sequence, uint count)
+ *   append   blob stream, [uint 0, settings], uint n, n x event   -> uint n, n x (uint first sequence, uint count)
  *   move     blob stream, blob group, u8 bits, [grant], [uint number], then   -> u8 moved
  *              begin:  uint next; 0 for the end of the stream
  *              else:   uint n, n x offset
@@ -14,6 +14,7 @@
  *            8 (flag 13) offsets have a kind, and `bury` has an offset
  *   offset   uint partition, uint next, uint attempts, [u8 kind: 0 plain, 1 keeps waiting keys, 2 also changes one, [waiting key]]
  *   waiting key   uint id, next, version, attempts, crashes, sinceMs, dueMs
+ *   settings (flag 21) as in `set`
  *   grant    resource, uint token
  *
  * In kv.txn, `append` and `move` are operations with the same arguments and results. The others are in

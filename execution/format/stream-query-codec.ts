@@ -11,6 +11,7 @@
  *   waitingKeys   blob stream, blob group, uint partition
  *              -> uint limit, uint next, uint attempts, uint n, n x waiting key
  *   storesTraces  -> u8 whether events may have trace contexts
+ *   takesSettings -> u8 whether appends may have settings
  *
  *   row      uint number, uint first, uint next, uint bytes, uint groups
  *
@@ -32,6 +33,7 @@ export {
   encodeGroupAt,
   encodeStreamRemove,
   encodeStreamSet,
+  withStreamSettings,
 } from './stream-set-codec.ts'
 
 /**

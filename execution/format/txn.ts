@@ -94,6 +94,10 @@ export interface StreamOperation {
   readonly args: Uint8Array
   /** The arguments with the events' trace contexts. A client sends them in place of `args` if the cluster stores those. */
   readonly tracedArgs?: Uint8Array | undefined
+  /** The producer's settings of the stream. A client inserts them into the arguments if the cluster takes those. */
+  readonly settings?:
+    | { readonly partitions?: number; readonly retainBytes?: number; readonly retainMs?: number }
+    | undefined
 }
 
 /** One operation of a transaction. */

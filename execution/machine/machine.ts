@@ -200,6 +200,7 @@ export class Machine {
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
+    parts.streams.hasSettingsFlag = () => this.activation.flagOn(flagNumbers.streamSettings)
     this.trust.keepsDevices = this.state.boundsUnsigned
     this.sessions.boundsAnswers = this.state.boundsUnsigned
     this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)

@@ -115,6 +115,10 @@ export function storesTraces({ activation }: StreamContext): Uint8Array {
   return okResult(Uint8Array.of(activation.flagOn(programsFlag) ? 1 : 0))
 }
 
+export function takesSettings({ streams }: StreamContext): Uint8Array {
+  return okResult(Uint8Array.of(streams.hasSettingsFlag() ? 1 : 0))
+}
+
 function rowOf({ delayed }: Streams, { number, first, next, bytes, groups }: Stream, hasJobs: boolean): StreamRow {
   return { number, first, next, bytes, groups: groups.size, ...(hasJobs && { delayed: delayed.countOf(number) }) }
 }

@@ -14,8 +14,10 @@ import {
   decodeGroupAt,
   decodeStreamRemove,
   decodeStreamSet,
+  readStreamSettings,
   writeStreamSettings,
 } from '../format/stream-set-codec.ts'
+import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamOperation } from '../format/txn.ts'
 import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
@@ -30,7 +32,7 @@ import type { Stream } from '../streams/stream.ts'
 import type { EntryTimes, NewEvents, Streams } from '../streams/streams.ts'
 import { firstUnhandled } from '../streams/unhandled.ts'
 import type { Sync } from '../sync/sync.ts'
-import { liftConsumerBarriers } from './consumer-barriers.ts'
+import { hasConsumers, liftConsumerBarriers } from './consumer-locks.ts'
 import { jobsFlag, programsFlag } from '../format/flags.ts'
 import type { Activation } from './activation.ts'
 
@@ -141,7 +143,11 @@ export class StreamCommands {
 
   append(reader: ByteReader): PreparedOperation {
     const name = checkStreamName(reader.blob())
-    const count = reader.uint()
+    const first = reader.uint()
+    const hasSettings = first === 0 && reader.remaining > 0 && this.streams.hasSettingsFlag()
+    const settings = hasSettings ? readStreamSettings(reader) : undefined
+    if (settings !== undefined) checkPartitions(settings)
+    const count = hasSettings ? reader.uint() : first
     const events = { count, bytes: reader.raw(reader.remaining) }
     this.context.meter.charge(prices.operation * Math.min(count, events.bytes.length))
     const delayed = checkEvents(events, false, this.context.activation.flagOn(programsFlag), this.hasJobs)
@@ -149,7 +155,7 @@ export class StreamCommands {
     this.checkStreamLimit(name)
     if (name === auditStream && delayed === 0 && this.context.state.boundsUnsigned()) this.checkAuditRoom()
     else this.growth?.add(this.streams.storedBytesMax(events))
-    return () => encodeAppendResult(this.appendTo(name, events))
+    return () => encodeAppendResult(this.appendTo(name, events, settings))
   }
 
   move(reader: ByteReader): Uint8Array {
@@ -180,23 +186,19 @@ export class StreamCommands {
   }
 
   set(reader: ByteReader): Uint8Array {
-    const { stream: bytes, partitions, retainBytes, retainMs } = decodeStreamSet(reader)
+    const { stream: bytes, ...changes } = decodeStreamSet(reader)
+    const { partitions } = changes
     const name = checkStreamName(bytes)
     const stream = this.streams.find(name)
     const before = stream?.settings ?? streamDefaults
-    if (partitions > streamLimits.partitions) throw invalid({ partitions, limit: streamLimits.partitions })
+    checkPartitions(changes)
     if (stream !== undefined && partitions !== 0 && partitions !== before.partitions) {
       throw invalid({ partitions, has: before.partitions })
     }
-    const settings = {
-      partitions: partitions || before.partitions,
-      retainBytes: retainBytes || before.retainBytes,
-      retainMs: retainMs || before.retainMs,
-    }
     this.checkStreamLimit(name)
     this.growth?.check()
-    if (stream === undefined) this.streams.make(name, settings)
-    else this.streams.set(stream, settings, this.times)
+    if (stream !== undefined) this.streams.set(stream, changes, this.times)
+    const { settings } = stream ?? this.streams.make(name, changes)
     if (stream !== undefined && this.hasJobs) this.streams.enableIdleExpiry(stream)
     const writer = new ByteWriter(32)
     writeStreamSettings(writer, settings)
@@ -262,9 +264,10 @@ export class StreamCommands {
     this.growth?.add(waitingKeyBytes)
   }
 
-  private appendTo(name: string, events: NewEvents): readonly SequenceRun[] {
+  private appendTo(name: string, events: NewEvents, settings?: StreamSettings): readonly SequenceRun[] {
     const { streams } = this
-    const stream = streams.find(name) ?? streams.make(name, streamDefaults)
+    const stream = streams.find(name) ?? streams.make(name, settings)
+    if (settings !== undefined) streams.adopt(stream, settings)
     if (this.hasJobs) streams.enableIdleExpiry(stream)
     return streams.append(stream, events, this.times)
   }
@@ -278,14 +281,16 @@ export class StreamCommands {
   }
 
   private begin(args: MoveArgs & { readonly begin: number }): boolean {
-    const { streams } = this
+    const { streams, sync, meter, state } = this.context
     const stream = this.streamOf(args)
     const group = checkGroupName(stream.name, args.group)
     if (stream.groups.has(group)) return false
     if (stream.groups.size >= streams.sizes.groups) throw tooMany('groups', streams.sizes.groups)
     // Groups count against no quota, but they take memory.
     this.growth?.add(0).check()
-    streams.groups.begin(stream, group, args.begin || stream.next)
+    // Consumers that own partitions already have the offsets of a removed group. They must rejoin, as after a rewind.
+    const isFenced = streams.hasSettingsFlag() && hasConsumers(sync, meter, stream, group)
+    streams.groups.begin(stream, group, args.begin || stream.next, isFenced ? state.revision : 0)
     return true
   }
 
@@ -317,6 +322,10 @@ export class StreamCommands {
     }
     return { stream, group }
   }
+}
+
+function checkPartitions({ partitions }: StreamSettings): void {
+  if (partitions > streamLimits.partitions) throw invalid({ partitions, limit: streamLimits.partitions })
 }
 
 function encodeAppendResult(sequences: readonly SequenceRun[]): Uint8Array {

@@ -21,7 +21,7 @@ export class Group {
   readonly places: StreamPlace[]
   /** By partition and id. No inner map is empty, and each key is behind the offset of its partition. */
   readonly waiting: Map<number, Map<number, WaitingKey>> = new Map()
-  /** Grants with tokens up to this revision were taken before the last rewind, and can't move the group. */
+  /** Grants with tokens up to this revision were taken before the last rewind or recreation, and can't move the group. */
   rewoundAt = 0
   /** Whether the stream's size limit spares every event that this group has not handled. */
   retainsBacklog = false

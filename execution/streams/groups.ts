@@ -18,10 +18,11 @@ export class Groups {
     this.heads = heads
   }
 
-  /** Makes a group that begins with this sequence. */
-  begin(stream: Stream, name: string, next: number): void {
+  /** Makes a group that begins with this sequence, and that grants with tokens up to `rewoundAt` can't move. */
+  begin(stream: Stream, name: string, next: number, rewoundAt: number): void {
     const places = Array.from({ length: stream.settings.partitions }, () => ({ next, attempts: 0 }))
     const group = new Group(name, places)
+    group.rewoundAt = rewoundAt
     stream.groups.set(name, group)
     this.heads.moved(stream, group)
   }

@@ -1,7 +1,8 @@
 /**
  * The in-memory state of one stream, and the stored format of its head.
  *
- *   head    u8 format, latin1 name, settings, uint next, uint touched, uint last time, uint last log time,
+ *   head    u8 format, latin1 name, settings, in format 2 (flag 21): u8 explicit limits,
+ *           uint next, uint touched, uint last time, uint last log time,
  *           the tail: uint first sequence, uint first log time, 4 x u32 hash,
  *           once written under flag 13: uint time of the last delayed append, uint last released sequence
  */
@@ -14,14 +15,18 @@ import type { Group } from './group.ts'
 import type { RecentIds } from './ids.ts'
 import { StreamTail } from './tail.ts'
 
-const format = 1
+const formats = { plain: 1, withExplicit: 2 } as const
 
 export class Stream {
   /** Unique, and never reused for another stream. */
   readonly number: number
   /** As latin1, like the names of groups. */
   readonly name: string
+  /** For dead letters, the name of the stream that they came from. */
+  readonly origin: string | undefined
   settings: StreamSettings
+  /** Which limits of retention somebody has set (`settings.ts`). Undefined until they change under flag 21. */
+  explicit: number | undefined
   /** The sequence of the next event. */
   next = 1
   /** The length of all runs. */
@@ -47,6 +52,7 @@ export class Stream {
   constructor(number: number, name: string, settings: StreamSettings) {
     this.number = number
     this.name = name
+    this.origin = /^(.+)\.dead\../s.exec(name)?.[1]
     this.settings = settings
   }
 
@@ -59,9 +65,10 @@ export class Stream {
 export function encodeHead(stream: Stream): ByteWriter {
   const { name, settings, next, touched, lastAtMs, lastLogMs, end, delayedAtMs, lastReleased } = stream
   const writer = new ByteWriter(name.length + 128)
-  writer.u8(format)
+  writer.u8(stream.explicit === undefined ? formats.plain : formats.withExplicit)
   writer.latin1(name)
   writeStreamSettings(writer, settings)
+  if (stream.explicit !== undefined) writer.u8(stream.explicit)
   for (const number of [next, touched, lastAtMs, lastLogMs, end.first, end.sinceMs]) writer.uint(number)
   for (const lane of end.hash) writer.u32(lane)
   if (stream.expiresWhileIdle) for (const number of [delayedAtMs, lastReleased]) writer.uint(number)
@@ -71,8 +78,10 @@ export function encodeHead(stream: Stream): ByteWriter {
 /** A stream without events and groups. Throws `MalformedFrame` or `UnsupportedFormat`. */
 export function decodeHead(number: number, reader: ByteReader): Stream {
   const found = reader.u8()
-  if (found !== format) throw new NitroError('UnsupportedFormat', `a stream of format ${found}`)
+  if (found !== formats.plain && found !== formats.withExplicit)
+    throw new NitroError('UnsupportedFormat', `a stream of format ${found}`)
   const stream = new Stream(number, reader.latin1(), readStreamSettings(reader))
+  if (found === formats.withExplicit) stream.explicit = reader.u8()
   stream.next = reader.uint()
   stream.touched = reader.uint()
   stream.lastAtMs = reader.uint()

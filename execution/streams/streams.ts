@@ -5,17 +5,19 @@
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { SequenceRun } from '../format/stream-codec.ts'
-import { streamLimits } from '../format/stream-event-codec.ts'
+import { streamDefaults, streamLimits } from '../format/stream-event-codec.ts'
 import { EventOffsets, dueBits } from '../format/stream-record-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { StreamBlocks } from './blocks.ts'
+import { deadLettersOf } from './checks.ts'
 import { DelayedEvents, delayedEventBytes, noSequence } from './delayed.ts'
 import { Groups, waitingKeyBytes } from './groups.ts'
 import { Heads, recordBytes } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
 import type { StreamsMetadata } from './metadata.ts'
 import { expiredBlocks, expiryOf, isTailOld } from './retention.ts'
+import { adoptedLimits, changedSettings, explicitLimits, limitsIn } from './settings.ts'
 import { Stream } from './stream.ts'
 
 /** Sizes that affect answers and stored records, so they must be the same on every node. Only tests override them. */
@@ -78,6 +80,8 @@ export class Streams {
   readonly delayed: DelayedEvents
   /** Called with the name of each stream that gets events or is removed. It must not call the machine. */
   changed: ((name: string) => void) | undefined
+  /** Whether `streamSettingsFlag` is on. */
+  hasSettingsFlag = (): boolean => false
   private readonly byName = new Map<string, Stream>()
   private readonly byNumber = new Map<number, Stream>()
   private sorted: readonly Stream[] | undefined
@@ -139,8 +143,11 @@ export class Streams {
     return (this.sorted ??= [...this.byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)))
   }
 
-  make(name: string, settings: StreamSettings): Stream {
-    const stream = new Stream(++this.made, name, settings)
+  /** Makes a stream with these changes to the default settings. */
+  make(name: string, changes: StreamSettings | undefined): Stream {
+    const stream = new Stream(++this.made, name, streamDefaults)
+    if (changes !== undefined) this.change(stream, changes, limitsIn(changes))
+    this.inherit(stream)
     this.byName.set(name, stream)
     this.byNumber.set(stream.number, stream)
     this.sorted = undefined
@@ -148,10 +155,19 @@ export class Streams {
     return stream
   }
 
-  set(stream: Stream, settings: StreamSettings, { logTime }: EntryTimes): void {
-    stream.settings = settings
-    this.heads.changed(stream)
+  set(stream: Stream, changes: StreamSettings, { logTime }: EntryTimes): void {
+    this.change(stream, changes, limitsIn(changes))
     this.retain(stream, logTime)
+    for (const group of [...stream.groups.keys()].sort()) {
+      const dead = this.find(deadLettersOf(stream.name, group))
+      if (dead !== undefined) this.inherit(dead)
+    }
+  }
+
+  /** Gives a producer's limits to a stream that another app has created without them. This drops no event. */
+  adopt(stream: Stream, offered: StreamSettings): void {
+    const changes = adoptedLimits(stream, offered, stream.next === 1)
+    if (changes !== undefined) this.change(stream, changes, limitsIn(changes))
   }
 
   remove(stream: Stream): void {
@@ -333,7 +349,21 @@ export class Streams {
     }
   }
 
+  private change(stream: Stream, changes: StreamSettings, explicit: number): void {
+    if (this.hasSettingsFlag()) stream.explicit = explicitLimits(stream) | explicit
+    stream.settings = changedSettings(stream.settings, changes)
+    this.heads.changed(stream)
+  }
+
+  /** Raises the limits of dead letters to those of their stream. They are stored, so that they outlast its removal. */
+  private inherit(dead: Stream): void {
+    const origin = dead.origin !== undefined && this.hasSettingsFlag() ? this.find(dead.origin) : undefined
+    const changes = origin && adoptedLimits(dead, origin.settings, false)
+    if (changes !== undefined) this.change(dead, changes, 0)
+  }
+
   private retain(stream: Stream, logTime: number): void {
+    this.inherit(stream)
     if (isTailOld(stream, logTime)) this.close(stream)
     const count = expiredBlocks(stream, logTime)
     if (count === 0) return

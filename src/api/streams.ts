@@ -32,6 +32,15 @@ export interface NewStreamEvent {
   readonly dueAtMs?: number | undefined
 }
 
+/** Options of {@link EventStreams.append}. */
+export interface StreamAppendOptions extends RequestOptions {
+  /**
+   * The settings with which the append creates the stream. An existing stream takes only the limits that were never set
+   * for it, and lower ones only before its first event. Ignored until flag 21 is on.
+   */
+  readonly streamSettings?: Partial<StreamSettings> | undefined
+}
+
 /** An event as it is read. */
 export interface StreamEvent {
   /** The position of the event in the stream. Starts at 1 and increases by one across all partitions. */
@@ -194,7 +203,10 @@ export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings
     readonly name: string
     /** For each partition, the offset before which every event is handled. */
     readonly places: readonly StreamPlace[]
-    /** The revision at the last rewind, if any. Grants with tokens up to it can't move the group. */
+    /**
+     * The revision at which the group was last rewound, or created again under running consumers. Grants with tokens up
+     * to it can't move the group.
+     */
     readonly rewoundAt?: number
   }[]
 }
@@ -212,7 +224,7 @@ export interface EventStreams {
    * original event. The first append creates the stream. Throws `ValueTooLarge`, `LimitExceeded` for too many streams,
    * and `RequestTooLarge` for more than 1.5 MiB at once. The number is 0 for an event that is delayed.
    */
-  append(stream: string, events: readonly NewStreamEvent[], options?: RequestOptions): Promise<readonly number[]>
+  append(stream: string, events: readonly NewStreamEvent[], options?: StreamAppendOptions): Promise<readonly number[]>
   /** Like `append`, as an operation for a transaction. */
   appended(stream: string, events: readonly NewStreamEvent[]): Op<readonly number[]>
   /** Reads events. A stream that does not exist is treated as empty, so a read can wait for its first event. */

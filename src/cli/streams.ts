@@ -4,7 +4,7 @@
  */
 import { NitroError, isNitroError, text } from '../../base/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
-import { deadLettersName, pendingDeadLetters, retryDeadLetters } from '../platform/service/codec.ts'
+import { deadLettersName, droppedDeadLetters, pendingDeadLetters, retryDeadLetters } from '../platform/service/codec.ts'
 import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
 import type { AppScope } from './app.ts'
 import { bytesMember } from './bytes-text.ts'
@@ -125,8 +125,13 @@ export async function groupsOf(scope: AppScope, name: string): Promise<readonly 
   return rows
 }
 
-/** Appends a group's dead letters to the stream again, and returns their number. */
-export async function retry(scope: AppScope, name: string, group: string, isForAll: boolean): Promise<number> {
+/** Appends a group's dead letters to the stream again. Counts them, and those that retention has dropped. */
+export async function retry(
+  scope: AppScope,
+  name: string,
+  group: string,
+  isForAll: boolean,
+): Promise<{ readonly retried: number; readonly dropped: number }> {
   const {
     client: { streams },
     timeoutMs,
@@ -134,15 +139,17 @@ export async function retry(scope: AppScope, name: string, group: string, isForA
   const status = await statusOf(scope, name)
   const others = status.groups.map((one) => one.name).filter((one) => one !== groupName(group))
   const deadName = fullName(scope, deadLettersName(name, groupName(group)))
-  if ((await streams.status(deadName, { timeoutMs })) === undefined) {
-    if (others.length < status.groups.length) return 0
+  const dead = await streams.status(deadName, { timeoutMs })
+  if (dead === undefined) {
+    if (others.length < status.groups.length) return { retried: 0, dropped: 0 }
     throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
   }
   if (others.length > 0 && !isForAll) {
     const message = `other groups would get the events a second time: ${others.join(', ')}; --all-groups accepts that`
     throw new NitroError('InvalidArgument', message)
   }
-  return retryDeadLetters(scope.client, status.name, group, { timeoutMs })
+  const retried = await retryDeadLetters(scope.client, status.name, group, { timeoutMs })
+  return { retried, dropped: droppedDeadLetters(dead) }
 }
 
 /** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */

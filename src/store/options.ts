@@ -29,6 +29,7 @@ import type {
   ReadOptions,
   RequestOptions,
   SessionOptions,
+  StreamAppendOptions,
   StreamGroupOptions,
   StreamReadOptions,
   StreamSettings,
@@ -309,16 +310,19 @@ export const deleteDocRules = new OptionRules<RequestOptions>(request, {
 })
 export const appendUpdateRules = new OptionRules<AppendUpdateOptions>({ createRevision: 'number!', ...request })
 
-export const streamAppendRules = new OptionRules<RequestOptions>(request, {
-  unsupported: [
-    { ...conditions, advice: 'use txn().if(...).then(streams.appended(...))' },
-    guards,
-    retention,
-    { names: ['id'], type: 'bytes', advice: 'give it in each event, as in [{ value, id }]' },
-    { names: ['key'], type: 'bytes', warns: true, advice: 'give it in each event, as in [{ value, key }]' },
-    { names: ['delayMs', 'dueAtMs'], warns: true, advice: 'give it in each event, as in [{ value, delayMs }]' },
-  ],
-})
+export const streamAppendRules = new OptionRules<StreamAppendOptions>(
+  { streamSettings: 'any', ...request },
+  {
+    unsupported: [
+      { ...conditions, advice: 'use txn().if(...).then(streams.appended(...))' },
+      guards,
+      retention,
+      { names: ['id'], type: 'bytes', advice: 'give it in each event, as in [{ value, id }]' },
+      { names: ['key'], type: 'bytes', warns: true, advice: 'give it in each event, as in [{ value, key }]' },
+      { names: ['delayMs', 'dueAtMs'], warns: true, advice: 'give it in each event, as in [{ value, delayMs }]' },
+    ],
+  },
+)
 export const streamReadRules = new OptionRules<StreamReadOptions>(
   {
     from: 'any',

@@ -37,6 +37,7 @@ import type {
   NewStreamEvent,
   ReadOptions,
   RequestOptions,
+  StreamAppendOptions,
   StreamEvent,
   StreamGroupOptions,
   StreamInfo,
@@ -68,7 +69,7 @@ import {
   moved,
   streamBytes,
 } from './stream-operations.ts'
-import { maySendTraces } from './stream-traces.ts'
+import { sendWithExtras } from './stream-extras.ts'
 
 /** The default timeout of a long-poll read, in addition to its waiting time. */
 const answerMs = 10_000
@@ -98,13 +99,19 @@ export function createStreams(engine: Engine): EventStreams {
     async append(
       stream: string,
       events: readonly NewStreamEvent[],
-      options?: RequestOptions,
+      options?: StreamAppendOptions,
     ): Promise<readonly number[]> {
       streamAppendRules.check(options, 'append')
-      const { args, tracedArgs } = appendArgs(stream, events)
-      const isTraced = tracedArgs !== undefined && (await maySendTraces(engine, tracedArgs, options))
+      const append = {
+        ...appendArgs(stream, events),
+        settings: options?.streamSettings && checkSettings(options.streamSettings, 'append'),
+      }
       try {
-        return decodeAppended(await command(stream, 'append', isTraced ? tracedArgs : args, options))
+        const payload = await sendWithExtras(engine, [append], options, {
+          encode: (argsOf) => argsOf(append),
+          send: (args) => command(stream, 'append', args, options),
+        })
+        return decodeAppended(payload)
       } catch (error) {
         const isDelayed = events.some(({ delayMs = 0, dueAtMs }) => delayMs > 0 || dueAtMs !== undefined)
         throw isDelayed ? explainJobsError(error, 'a delayed event') : error
@@ -212,13 +219,7 @@ export function createStreams(engine: Engine): EventStreams {
     },
 
     async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
-      streamSettingsRules.check(settings, 'set')
-      checkObject(settings, 'the settings', '{ partitions: 8 }')
-      const args = encodeStreamSet(streamBytes(stream), {
-        partitions: checkNumber(settings.partitions, 'partitions'),
-        retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
-        retainMs: checkNumber(settings.retainMs, 'retainMs'),
-      })
+      const args = encodeStreamSet(streamBytes(stream), checkSettings(settings, 'set'))
       return decodeStreamSettings(await command(stream, 'set', args, options))
     },
 
@@ -278,6 +279,16 @@ export function createStreams(engine: Engine): EventStreams {
         after = last.name
       }
     },
+  }
+}
+
+function checkSettings(settings: Partial<StreamSettings>, method: string): StreamSettings {
+  streamSettingsRules.check(settings, method)
+  checkObject(settings, 'the settings', '{ partitions: 8 }')
+  return {
+    partitions: checkNumber(settings.partitions, 'partitions'),
+    retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
+    retainMs: checkNumber(settings.retainMs, 'retainMs'),
   }
 }
 

@@ -12,7 +12,7 @@ import { owned } from './entry.ts'
 import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
 import { explainTxnError } from './stream-operations.ts'
-import { hasTraces, maySendTraces, withTraces } from './stream-traces.ts'
+import { appendsWithExtras, sendWithExtras, withStreamArgs } from './stream-extras.ts'
 import { LeasedWrite, hasTtl, sendOrFallBack } from './ttl.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
@@ -54,10 +54,12 @@ interface TxnStore {
 }
 
 async function send(engine: Engine, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
-  const args = encodeTxnArgs(request)
-  const tracedArgs = hasTraces(request) ? encodeTxnArgs(withTraces(request)) : undefined
-  const isTraced = tracedArgs !== undefined && (await maySendTraces(engine, tracedArgs, options))
-  return engine.command('kv', 'txn', isTraced ? tracedArgs : args, options)
+  const appends = appendsWithExtras(request)
+  if (appends.length === 0) return engine.command('kv', 'txn', encodeTxnArgs(request), options)
+  return sendWithExtras(engine, appends, options, {
+    encode: (argsOf) => encodeTxnArgs(withStreamArgs(request, argsOf)),
+    send: (args) => engine.command('kv', 'txn', args, options),
+  })
 }
 
 function sendWithTtl({ engine, ports }: TxnStore, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {

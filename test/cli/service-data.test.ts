@@ -125,6 +125,15 @@ describe('service stream', () => {
     expect((await run('stream read seen --from 2999-01-01')).out).toBe('')
   })
 
+  test('a retry says once how many dead letters retention has dropped', async () => {
+    await node.streams.set('default/large.dead.g', { retainBytes: 1 })
+    await app.stream('large').append(Array(3).fill('x'.repeat(70_000)))
+    await bury('large', 'g', 3)
+    expect((await run('stream retry large g')).err).toContain('dropped 2 of the dead letters')
+    expect((await run('stream retry large g')).err).toBe('')
+    for (const name of ['large', 'large.dead.g']) await node.streams.remove(`default/${name}`)
+  })
+
   test('rewinds a group, and lists delayed events', async () => {
     await app.stream('again').append([1, 2, 3])
     await app.stream('again').append(4, { delayMs: 1e9 })

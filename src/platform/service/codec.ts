@@ -15,7 +15,7 @@ export { tablePrefix, tablesPrefix } from './records/engine.ts'
 export { TableInspector } from './records/inspector.ts'
 export type { TableSummary } from './records/inspector.ts'
 export { fullName } from './streams/backend.ts'
-export { pendingDeadLetters, retryDeadLetters } from './streams/dead-letter-retry.ts'
+export { droppedDeadLetters, pendingDeadLetters, retryDeadLetters } from './streams/dead-letter-retry.ts'
 export {
   assignmentName,
   assignmentsPrefix,

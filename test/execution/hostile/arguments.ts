@@ -441,6 +441,7 @@ function streams({ gen, machine, value }) {
       jobList: () => codec.encodeStreamList(emptyBytes, emptyBytes, 0),
       waitingKeys: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), gen.number(0, 1)),
       storesTraces: none,
+      takesSettings: none,
     },
   }
 }

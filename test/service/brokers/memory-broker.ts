@@ -112,6 +112,7 @@ export class MemoryBroker {
       count: events.length,
       bytes: sizeOf(events),
       retainBytes: settings.retainBytes,
+      retainMs: settings.retainMs,
       valueBytesMax: 100_000,
     }
   }

@@ -108,8 +108,11 @@ function retryCommand(context: CliContext): Command {
     .option('--all-groups', 'do it although other groups get the events a second time')
     .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
       await withApp(context, command, async (scope) => {
-        const retried = await retry(scope, name, group, allGroups === true)
+        const { retried, dropped } = await retry(scope, name, group, allGroups === true)
         await printRecord(context, scope.output ?? 'table', { retried }, 'retried')
+        if (dropped === 0) return
+        const hint = `retention had dropped ${dropped} of the dead letters; see "nitrostate service stream set ${name}.dead.${group}"`
+        await context.stderr.write(hintLine(hint, context.invocation))
       })
     })
 }

@@ -102,6 +102,7 @@ class NatsStreams implements StreamAdapter {
       count,
       bytes,
       retainBytes: Number(retainBytes) > 0 ? Number(retainBytes) : Infinity,
+      retainMs: info.config.max_age > 0 ? Math.round(info.config.max_age / nsPerMs) : Infinity,
       valueBytesMax,
     }
   }

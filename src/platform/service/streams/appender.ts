@@ -8,7 +8,7 @@
  */
 import { NitroError, isNitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
-import type { NewStreamEvent, RequestOptions } from '../../../api/index.ts'
+import type { NewStreamEvent, StreamAppendOptions, StreamSettings } from '../../../api/index.ts'
 import { AbortListeners } from '../call/aborts.ts'
 import type { Abortable } from '../call/aborts.ts'
 import type { EncodedEvents } from './events.ts'
@@ -34,13 +34,15 @@ export interface AppenderPorts {
   readonly scheduler: Scheduler
   readonly metrics: Metrics | undefined
   /** Runs one command, and gives the sequence of each event. */
-  readonly send: (events: readonly NewStreamEvent[], options: RequestOptions) => Promise<readonly number[]>
+  readonly send: (events: readonly NewStreamEvent[], options: StreamAppendOptions) => Promise<readonly number[]>
   readonly limits?: AppenderLimits | undefined
 }
 
 /** The arguments of one append. */
 export interface AppendRequest extends EncodedEvents {
   readonly key: string | undefined
+  /** Sent with the events, in case the stream has been removed. */
+  readonly settings?: Partial<StreamSettings> | undefined
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
   /** The append keeps its position in the queue, but is not sent until this resolves. It fails if this rejects. */
@@ -178,8 +180,14 @@ export class Appender {
   private async commit(batch: readonly Append[]): Promise<void> {
     const events: NewStreamEvent[] = []
     for (const { request } of batch) for (const event of request.events) events.push(event)
+    const given = new Set(batch.map(({ request }) => request.settings))
+    const streamSettings = [...given].reduce((all, one) => (one === undefined ? all : { ...all, ...one }))
     try {
-      const sequences = await this.ports.send(events, { timeoutMs: commandMs, signal: this.ending.signal })
+      const sequences = await this.ports.send(events, {
+        streamSettings,
+        timeoutMs: commandMs,
+        signal: this.ending.signal,
+      })
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
       this.takesDelays ||= batch[0]?.request.isDelayed === true
       let count = 0

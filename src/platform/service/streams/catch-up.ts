@@ -4,7 +4,7 @@
  * is not read once for each key.
  */
 import { waitingIdOf } from '../../../../execution/format/stream-query-codec.ts'
-import type { StreamEvent } from '../../../api/index.ts'
+import type { StreamEvent, StreamMove } from '../../../api/index.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { crashed } from './event-runner.ts'
 import type { EventRunner, Failure } from './event-runner.ts'
@@ -40,6 +40,8 @@ interface Page {
 export class CatchUp {
   private readonly ports: CatchUpPorts
   private page: Page | undefined
+  /** The move that takes back the running attempt, if that was recorded in advance. */
+  private withdrawal: StreamMove | undefined
 
   constructor(ports: CatchUpPorts) {
     this.ports = ports
@@ -65,6 +67,12 @@ export class CatchUp {
       if (keys.byId.size === 0) this.page = undefined
       await keys.write()
     }
+  }
+
+  /** Stores that an attempt which the consumer has interrupted was no crash. If this fails, it counts as one. */
+  async withdrawAttempt(): Promise<void> {
+    if (this.withdrawal === undefined) return
+    await this.ports.place.grant.move([this.withdrawal], new AbortController().signal).catch(() => undefined)
   }
 
   private async pageOf({ stored: { next: from, attempts } }: WaitingKey): Promise<Page> {
@@ -110,7 +118,7 @@ export class CatchUp {
   }
 
   private async attempt(key: WaitingKey, event: StreamEvent): Promise<void> {
-    const { work, keys, runner, isEnding, needsCare } = this.ports
+    const { work, place, keys, runner, isEnding, needsCare } = this.ports
     if (isEnding()) return
     const { sequence } = event
     if (key.stored.next < sequence) keys.advance(key, sequence)
@@ -120,10 +128,13 @@ export class CatchUp {
     if (crashes > 0 || needsCare(sequence, attempts > 0)) {
       runner.isAttempting = true
       keys.change(key, { crashes: crashes + 1 })
+      const waitingKey = { ...key.stored, crashes, version: key.stored.version + 1 }
+      this.withdrawal = { partition: place.partition, next: place.next, waitingKey }
       await keys.write()
     }
     const outcome = await runner.run(event, attempts + 1, keys.moveTo(key, sequence + 1))
-    if (outcome === 'lost') return
+    if (outcome === 'lost' || runner.isStopped) return
+    this.withdrawal = undefined
     if (typeof outcome === 'string') return keys.advance(key, sequence + 1, outcome === 'committed')
     if (outcome.kind === 'blocked') return keys.postpone(key, attempts, noSpacePauseMs)
     const triedMs = attempts === 0 ? 0 : work.clock.monotonicMs() - key.failedAtMs

@@ -43,7 +43,7 @@ function grantOf(
     partition,
     token: owned.token,
     signal: owned.signal,
-    // The machine knows this name too, and lifts the barrier when the group is removed.
+    // The machine knows the names of barriers and items too (`execution/programs/consumer-locks.ts`).
     barrier: sync.barrier(`${assignmentName(name, group, number)}${partition}`, { namespace }),
     transactions: { store, guard, moved: (move) => streams.moved(stream, group, [move], { number }) },
     throwIfLost: () => owned.throwIfLost(),

@@ -141,8 +141,7 @@ export class GroupConsumer implements Consumer {
         continue
       }
       checkPartitions(name, settings, status.partitions)
-      if (status.groups.length === 0)
-        await streams.begin(stream, group, await this.beginning(backend, status), { signal })
+      if (status.groups.length === 0) await this.beginGroup(backend, status)
       await this.setRetention(streams, stream)
       return status
     }
@@ -179,13 +178,21 @@ export class GroupConsumer implements Consumer {
     }
   }
 
-  private async beginning(backend: StreamBackend, { name, number, first }: BackendStatus): Promise<number | 'end'> {
+  private async beginGroup({ streams }: StreamBackend, { name, number, first }: BackendStatus): Promise<void> {
+    const { group, logger } = this.params
+    const { signal } = this.closing
     const isNews = number !== this.firstNumber && (this.firstNumber !== 0 || this.params.from === 'latest')
     const from: From = isNews ? 'earliest' : this.params.from
-    if (from === 'earliest') return first
-    if (from === 'latest') return 'end'
-    if (typeof from === 'number') return from
-    return firstFrom(backend.streams, name, { from, signal: this.closing.signal })
+    const known = typeof from === 'object' ? await firstFrom(streams, name, { from, signal }) : from
+    await streams.begin(name, group, known === 'earliest' ? first : known === 'latest' ? 'end' : known, {
+      number,
+      signal,
+    })
+    if (from !== 'earliest' || first === 1) return
+    const dropped = first - 1
+    const reason = `retention had dropped ${dropped} of them before`
+    const hint = 'raise retainBytes or retainMs, or start the group with retainBacklog before the first append'
+    logger.warn({ dropped, reason, hint }, 'a new group misses the earliest events of its stream')
   }
 
   /**
@@ -259,7 +266,7 @@ export class GroupConsumer implements Consumer {
       const rewoundAt = status.groups[0]?.rewoundAt ?? 0
       for (const partition of this.partitions) {
         partition.updateBounds(status.first, status.next)
-        if (partition.token <= rewoundAt) rejoin(new NitroError('NotHeld', 'the group was rewound'))
+        if (partition.token <= rewoundAt) rejoin(new NitroError('NotHeld', 'the group was rewound, or created again'))
       }
     }
     const look = async (): Promise<void> => {

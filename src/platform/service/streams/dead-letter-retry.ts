@@ -1,6 +1,6 @@
 /** Counts and retries dead letters, for the command line and the dashboard. Names include their namespace. */
 import { isNitroError } from '../../../../base/index.ts'
-import type { EventStreams, ReadOptions, RequestOptions, Store } from '../../../api/index.ts'
+import type { EventStreams, ReadOptions, RequestOptions, Store, StreamStatus } from '../../../api/index.ts'
 import { deadLettersName } from './derived-names.ts'
 import { positionOf } from './reader.ts'
 
@@ -17,6 +17,12 @@ export async function pendingDeadLetters(
   if (dead === undefined) return { first: 1, next: 1 }
   const [retried] = dead.groups
   return { first: retried ? await positionOf(streams, dead, retried.places, options) : dead.first, next: dead.next }
+}
+
+/** How many dead letters retention has dropped after the last one that was retried. */
+export function droppedDeadLetters({ first, groups }: StreamStatus): number {
+  const places = groups.find(({ name }) => name === retriedGroup)?.places ?? []
+  return Math.max(0, first - Math.max(1, ...places.map(({ next }) => next)))
 }
 
 /**

@@ -15,12 +15,15 @@ import { describeCauses, describeThrown } from '../thrown.ts'
 
 /**
  * Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. One
- * that is `blocked`, by a lack of room or of transactions, is not to blame and uses up no attempt.
+ * that is `blocked`, by a lack of room or of transactions or by a shutdown, is not to blame and uses up no attempt.
  */
 export interface Failure {
   readonly kind: 'failed' | 'blocked' | 'unreadable' | 'crashed'
   readonly reason: string
 }
+
+/** A handler's calls inherit the deadline of a shutdown, and can time out this long before the handler is aborted. */
+const deadlineSlackMs = 20
 
 export const crashed: Failure = { kind: 'crashed', reason: 'its process ended while it was handled' }
 
@@ -45,6 +48,11 @@ export class EventRunner {
     this.work = work
     this.scope = scope
     this.giveUp = giveUp
+  }
+
+  /** Whether the partition has stopped waiting for its handler. */
+  get isStopped(): boolean {
+    return this.scope.signal.aborted
   }
 
   /** Makes the attempt with this number. Its transaction commits the move `past`. */
@@ -166,7 +174,7 @@ export class EventRunner {
   }
 
   private failed({ sequence }: StreamEvent, attempt: number, error: unknown): Failure {
-    const { logger, metrics, retrier } = this.work
+    const { clock, logger, metrics, retrier } = this.work
     const reason = describeThrown(error)
     if (error instanceof UnreadableEvent) return { kind: 'unreadable', reason }
     const noSpace = noSpaceIn(error)
@@ -174,6 +182,7 @@ export class EventRunner {
       retrier.warn(noSpace)
       return { kind: 'blocked', reason }
     }
+    if (clock.monotonicMs() >= this.scope.deadlineMs - deadlineSlackMs) return { kind: 'blocked', reason }
     // After an abort, an error is just the handler stopping.
     if (!this.scope.signal.aborted) {
       metrics?.add('nitrostate_stream_handlers_failed_total')

@@ -5,7 +5,7 @@
  */
 import { NitroError, messageOf, text, utf8 } from '../../../../base/index.ts'
 import { decodeAppended, maxCommandBytes, streamLimits } from '../../../../execution/codec.ts'
-import type { Op, StreamEvent, NewStreamEvent } from '../../../api/index.ts'
+import type { Op, StreamEvent, StreamSettings, NewStreamEvent } from '../../../api/index.ts'
 import { appended } from '../../../store/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
 import { newDate } from '../codecs/dates.ts'
@@ -45,15 +45,20 @@ export function encodeEvents(
   }
   const events: NewStreamEvent[] = []
   let bytes = 0
-  for (const one of values) {
+  for (const [at, one] of values.entries()) {
     const value = encodeMsgpack(one)
     if (value.length > streamLimits.eventBytes)
       throw tooLarge('ValueTooLarge', 'the event', value.length, streamLimits.eventBytes)
     // Each event of a list needs an id of its own, which no other append has.
-    const id = first === undefined || events.length === 0 ? first : nameBytes(`${options.id}\0${events.length}`, 'id')
+    const id = first === undefined || at === 0 ? first : nameBytes(`${options.id}\0${at}`, 'id')
     bytes += value.length + (key?.length ?? 0) + (id?.length ?? 0) + framingBytes + (due === undefined ? 0 : dueBytes)
-    if (bytes > commandBytesMax) throw tooLarge('RequestTooLarge', 'the list of events', bytes, commandBytesMax)
-    events.push({ value, key, id, traceContext, ...due })
+    if (bytes <= commandBytesMax) events.push({ value, key, id, traceContext, ...due })
+  }
+  if (bytes > commandBytesMax) {
+    const message =
+      `the list of ${values.length} events has ${bytes} bytes; at most ${commandBytesMax} are allowed, because it is ` +
+      `appended atomically. Nothing was appended. Split the list: its first ${events.length} events fit`
+    throw new NitroError('RequestTooLarge', message, { details: { bytes, limit: commandBytesMax } })
   }
   // Trace contexts count towards a batch, but not towards the limit: they are dropped if they do not fit.
   if (traceContext !== undefined) bytes = Math.min(commandBytesMax, bytes + events.length * (traceContext.length + 2))
@@ -61,9 +66,14 @@ export function encodeEvents(
 }
 
 /** Builds an append operation for a transaction. It does not use the client, which may not be connected yet. */
-export function appendOp(stream: string, { events }: EncodedEvents): Op<{ readonly sequence: number }> {
+export function appendOp(
+  stream: string,
+  { events }: EncodedEvents,
+  settings: Partial<StreamSettings> | undefined,
+): Op<{ readonly sequence: number }> {
+  const { operation } = appended(stream, events)
   return {
-    operation: appended(stream, events).operation,
+    operation: { ...operation, ...(settings && { settings }) },
     result(answer) {
       const sequence = answer.kind === 'stream' ? decodeAppended(answer.payload).at(-1) : undefined
       if (sequence === undefined) throw new NitroError('MalformedFrame', 'an append was answered without a sequence')
@@ -126,11 +136,6 @@ function nameBytes(given: unknown, what: string): Uint8Array | undefined {
   throw tooLarge('KeyTooLarge', `the ${what}`, bytes.length, streamLimits.keyBytes)
 }
 
-function tooLarge(
-  code: 'ValueTooLarge' | 'KeyTooLarge' | 'RequestTooLarge',
-  what: string,
-  bytes: number,
-  limit: number,
-): NitroError {
+function tooLarge(code: 'ValueTooLarge' | 'KeyTooLarge', what: string, bytes: number, limit: number): NitroError {
   return new NitroError(code, `${what} has ${bytes} bytes; at most ${limit} are allowed`, { details: { bytes, limit } })
 }

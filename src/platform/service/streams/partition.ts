@@ -5,7 +5,7 @@
  * To detect events that crash the process, each partition has a barrier that stays raised while it has an owner. A new
  * owner that finds the barrier raised records each attempt in the log before starting it. For example, if event 7 kills
  * every process that handles it, its stored attempt count grows with each crash, until an owner dead-letters it without
- * running it.
+ * running it. A consumer that closes lifts the barrier, and does not count the attempt that it interrupts.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
@@ -48,6 +48,8 @@ export class Partition {
   private end = 0
   /** The number of attempts started for the current event. */
   private begun = 0
+  /** Whether the last of them has no outcome that counts, because it still runs or was interrupted. */
+  private isUnfinished = false
   /**
    * Events below `carefulBelow` existed when the previous owner crashed. Attempts are recorded in advance for
    * `carefulLeft` more of them.
@@ -114,9 +116,13 @@ export class Partition {
   private async handOver(isCutShort: boolean): Promise<void> {
     const { places } = this.work
     const { place } = this
-    const isInOrder = !isCutShort && (this.isBlocked || !this.isCareful(place.next))
-    if (this.countsFailures) place.attempts = this.begun
-    await Promise.all([places.write(place), isInOrder && this.owned.barrier.lift({ timeoutMs: finalCommitMs })])
+    const isInOrder = isCutShort || this.isBlocked || !this.isCareful(place.next)
+    if (this.countsFailures) place.attempts = this.begun - Number(this.isUnfinished)
+    await Promise.all([
+      places.write(place),
+      this.catchUp.withdrawAttempt(),
+      isInOrder && this.owned.barrier.lift({ timeoutMs: finalCommitMs }),
+    ])
   }
 
   /** Stops immediately, without committing anything. */
@@ -274,7 +280,7 @@ export class Partition {
     const isCareful = this.takeCare(event.sequence)
     // A count in the log never falls, so it may include attempts that found no room. It condemns only after a crash.
     if (isCareful && this.begun >= crashesMax(retries)) return this.bury(event, crashed)
-    let failure = await (this.begun > 0 ? alone(() => this.suspect(event)) : this.attempt(event, isCareful))
+    let failure = await (this.begun > 0 ? alone(() => this.suspect(event, isCareful)) : this.attempt(event, isCareful))
     let failedAtMs: number | undefined
     while (failure !== undefined && !this.over.signal.aborted) {
       let pauseMs: number | undefined = noSpacePauseMs
@@ -289,7 +295,7 @@ export class Partition {
       await pause(scheduler, pauseMs, this.owned.signal)
       if (this.isEnding) return false
       this.isBlocked = false
-      failure = await this.attempt(event, this.countsFailures && (isCareful || this.begun > 0))
+      failure = await this.attempt(event, this.countsFailures && isCareful)
     }
     return this.place.next > event.sequence
   }
@@ -314,26 +320,29 @@ export class Partition {
   /**
    * Runs an event that is suspected of a crash, and commits the result before the next suspect can crash the process.
    */
-  private async suspect(event: StreamEvent): Promise<Failure | undefined> {
+  private async suspect(event: StreamEvent, isCareful: boolean): Promise<Failure | undefined> {
     if (this.isEnding) return undefined
-    const failure = await this.attempt(event, true)
+    const failure = await this.attempt(event, isCareful)
     if (!this.over.signal.aborted) await this.work.places.write(this.place)
     return failure
   }
 
+  /** A stored count never falls, so an attempt is counted in advance only after a crash, and otherwise once it has failed. */
   private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure | undefined> {
     const { place, over, runner } = this
     const { places } = this.work
     place.next = event.sequence
-    if (isCounted) {
+    if (isCounted || (this.countsFailures && this.begun > 0)) {
       runner.isAttempting = true
       // After a crash, the previous owner may have made one unrecorded attempt.
-      place.attempts = Math.max(1, this.begun) + 1
+      place.attempts = isCounted ? Math.max(1, this.begun) + 1 : this.begun
       await places.write(place)
       if (over.signal.aborted) return undefined
     }
     this.begun++
+    this.isUnfinished = true
     const outcome = await runner.run(event, this.begun, this.past(event))
+    this.isUnfinished = over.signal.aborted
     if (typeof outcome !== 'string') return outcome
     if (outcome !== 'lost') this.moveTo(event.sequence + 1, outcome === 'committed')
     return undefined

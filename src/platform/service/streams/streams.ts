@@ -183,7 +183,16 @@ export class Streams {
     const prepared = this.prepare(shared, stream, settingsKey)
     const isFree = checked === undefined && shared.beginning.size === 0
     const after = isFree ? prepared : Promise.all([checked, prepared, ...shared.beginning])
-    return shared.appender.append({ events, bytes, isDelayed, key, timeoutMs, signal, after })
+    return shared.appender.append({
+      events,
+      bytes,
+      isDelayed,
+      key,
+      settings: givenSettings(stream),
+      timeoutMs,
+      signal,
+      after,
+    })
   }
 
   private appended(
@@ -206,8 +215,12 @@ export class Streams {
     if (namespace === undefined) {
       throw new NitroError('InvalidArgument', 'appended() needs the namespace of the app: first await app.state()')
     }
-    const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options, traceContext))
-    // Send the settings now, ahead of the transaction, which would otherwise create the stream with defaults.
+    const op = appendOp(
+      fullName({ namespace }, name),
+      encodeEvents([event], options, traceContext),
+      givenSettings(stream),
+    )
+    // Send the settings now, ahead of the transaction, which does not change limits that were set before.
     this.prepare(this.shared.get(name), stream, settingsKey)?.catch((error: unknown) => {
       this.options.logger.error(
         { stream: name, reason: messageOf(error) },
@@ -353,6 +366,10 @@ export class Streams {
   private async reachCluster<T>(request: (state: ClusterState, namespace: string) => T | Promise<T>): Promise<T> {
     return request(await this.options.state(), await this.options.namespace())
   }
+}
+
+function givenSettings({ settings }: StreamSpec): StreamSpec['settings'] | undefined {
+  return (settings.partitions ?? settings.retainBytes ?? settings.retainMs) === undefined ? undefined : settings
 }
 
 function closed(): NitroError {

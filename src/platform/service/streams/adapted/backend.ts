@@ -24,16 +24,17 @@ import type {
   StreamPorts,
   StreamRequests,
 } from '../backend.ts'
-import { deadLettersName } from '../derived-names.ts'
+import { deadLettersName, originOf } from '../derived-names.ts'
 import { effective, lowestOf } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
+import { inheritLimits, stopInheriting } from './dead-limits.ts'
 import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
 import { groupCheckpoint, groupNames, groupState, loadCheckpoints } from './group-values.ts'
 import { checkedOffset, markAt } from './history.ts'
 import type { AppendAttempts } from './keyed-appender.ts'
-import { Logs, checkSize, numberOf, recentMs } from './logs.ts'
+import { Logs, checkSize, defaultSettings, numberOf, recentMs } from './logs.ts'
 import type { LoggedEvent } from './logs.ts'
 import { Member } from './member.ts'
 import type { Claim, MemberPorts } from './member.ts'
@@ -54,6 +55,8 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   private readonly logs: Logs
   /** What this app has asked for, in case it must create a stream again. */
   private readonly settings = new Map<string, Partial<StreamSettings>>()
+  /** The id of the stream that was last given this app's limits. */
+  private readonly limited = new Map<string, string>()
   private readonly delays = new Map<string, Delays>()
   private readonly retentions = new Map<string, Retention>()
   private readonly closing = new AbortController()
@@ -98,8 +101,11 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     return this.request({}, async () => {
       const stream = await this.logs.ensure(name, settings)
       checkPartitions(name.slice(name.indexOf('/') + 1), settings, stream.partitions)
-      this.settings.set(name, settings)
-      if (Object.keys(limits).length > 0) await this.adapter.retain(stream, limits)
+      this.settings.set(name, { ...this.settings.get(name), ...settings })
+      if (Object.keys(limits).length === 0) return
+      if (originOf(name) !== undefined) await stopInheriting(this.adapter, stream, limits)
+      await this.adapter.retain(stream, limits)
+      this.limited.set(name, stream.id)
     })
   }
 
@@ -238,6 +244,11 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
         return this.request({ signal }, async () => {
           const current = await this.logs.existing(stream.name, undefined, recentMs)
+          await inheritLimits(
+            this.adapter,
+            await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs),
+            current,
+          )
           return this.store(deadName, id, deadLetterOf(current, event, burial))
         })
       },
@@ -284,11 +295,25 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
 
   private async store(name: string, id: string, event: LoggedEvent): Promise<number> {
     try {
+      if (this.limited.has(name)) await this.restoreLimits(name)
       return await this.logs.append(name, this.settings.get(name) ?? {}, id, event)
     } finally {
       // A refused append counts too, or a broker that is full would stay so.
       this.retentionOf(name)?.noteAppend(event.value)
     }
+  }
+
+  /** After a removal, another app may have created the stream without this app's limits. */
+  private async restoreLimits(name: string): Promise<void> {
+    const settings = this.settings.get(name) ?? {}
+    const stream = await this.logs.ensure(name, settings, 5 * recentMs)
+    if (stream.id === this.limited.get(name)) return
+    for (const limit of ['retainBytes', 'retainMs'] as const) {
+      const [has = defaultSettings[limit], wanted = has] = [stream[limit], settings[limit]]
+      const isAdopted = has === defaultSettings[limit] && (wanted > has || stream.next === 1)
+      if (isAdopted && wanted !== has) await this.adapter.retain(stream, { [limit]: wanted })
+    }
+    this.limited.set(name, stream.id)
   }
 
   private retentionOf(name: string): Retention | undefined {

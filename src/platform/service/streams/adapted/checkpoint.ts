@@ -6,6 +6,8 @@ import type { Mark } from './history.ts'
 export interface Checkpoint extends StreamPlace {
   /** The fencing token of the last owner. */
   readonly token: number
+  /** The id of that member. Tokens alone repeat in a group that was removed and created again. */
+  readonly owner?: string | undefined
   /** Set while the partition has an owner, and after a crash. */
   readonly isRaised: boolean
   /** The last event that was read. */

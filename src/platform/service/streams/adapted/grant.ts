@@ -151,10 +151,13 @@ export class AdapterGrant implements PartitionGrant {
     const { shared, claim, checkedOffset } = this.ports
     const { value, version } = await shared.load()
     if (value !== undefined && value.token > this.token) claim.yieldTo(value.token)
+    const owner = claim.state.owners[this.partition]
+    const isOwn = value?.token === this.token && value.owner === owner
+    if (this.saved !== undefined && !isOwn) claim.lose('its group was removed or restored')
     claim.throwIfLost()
-    if (this.wanted === undefined || (value?.token !== this.token && this.saved === undefined)) {
+    if (this.wanted === undefined || !isOwn) {
       const found = effective(value, claim.state)
-      this.wanted = { ...setBack(found, await checkedOffset(found)), token: this.token }
+      this.wanted = { ...setBack(found, await checkedOffset(found)), token: this.token, owner }
       this.wasLifted = !found.isRaised
     }
     return version

@@ -8,7 +8,7 @@ import { headersOf, streamEventOf } from './headers.ts'
 import type { EventFields } from './headers.ts'
 
 /** The same as in the cluster. */
-const defaultSettings: StreamSettings = { partitions: 8, retainBytes: 64 << 20, retainMs: 7 * 86_400_000 }
+export const defaultSettings: StreamSettings = { partitions: 8, retainBytes: 64 << 20, retainMs: 7 * 86_400_000 }
 /** How old a description may be from which a reader learns of retention and removal. */
 export const recentMs = 200
 
