@@ -7,7 +7,7 @@ const count = 200
 
 async function scene(flagsUpTo?: number) {
   const fixture = await StreamFixture.begin(1, 1, { flagsUpTo, sizes: { streamSizes: { blockBytes: 500 } } })
-  const { app, pause } = await fixture.startApp()
+  const { app, client, pause } = await fixture.startApp()
   const jobs = app.stream('jobs', { partitions: 2, retainBytes })
   const handled: number[] = []
   const consume = async (options, before = async () => {}) => {
@@ -29,17 +29,19 @@ async function scene(flagsUpTo?: number) {
     await fixture.until(() => handled.includes(count - 1))
     return handled
   }
-  return { fixture, pause, consume, fill, stored, finish }
+  return { fixture, client, pause, consume, fill, stored, finish }
 }
 
 describe.each([{ order: 'key' }, { retryForMs: 600_000 }, { retainBacklog: true }])('a group with %o', (options) => {
   test('gets the jobs that were added while no consumer ran, which are dropped afterwards', async () => {
-    const { fixture, consume, fill, stored, finish } = await scene()
+    const { fixture, client, consume, fill, stored, finish } = await scene()
     await fixture.answer((await consume(options)).close())
     await fill()
     await consume({})
     expect(await finish()).toEqual(upTo(count))
     await fixture.world.run(2_000)
+    // An idle cluster applies size limits with its next entry.
+    await fixture.answer(client.store.put('other', 'x'))
     expect(await stored()).toBe(1)
   })
 
