@@ -33,7 +33,6 @@ export {
   encodeGroupAt,
   encodeStreamRemove,
   encodeStreamSet,
-  withStreamSettings,
 } from './stream-set-codec.ts'
 
 /**

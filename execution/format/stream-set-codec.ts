@@ -64,18 +64,6 @@ export function decodeStreamSettings(payload: Uint8Array): StreamSettings {
   return settings
 }
 
-/** Inserts the settings of a producer into the arguments of streams.append. */
-export function withStreamSettings(args: Uint8Array, settings: Partial<StreamSettings>): Uint8Array {
-  const { partitions = 0, retainBytes = 0, retainMs = 0 } = settings
-  const reader = new ByteReader(args)
-  const writer = new ByteWriter(args.length + 32)
-  writer.blob(reader.blob())
-  writer.uint(0)
-  writeStreamSettings(writer, { partitions, retainBytes, retainMs })
-  writer.raw(reader.rest())
-  return writer.take()
-}
-
 /** Appends settings. */
 export function writeStreamSettings(writer: ByteWriter, settings: StreamSettings): void {
   writer.uint(settings.partitions)

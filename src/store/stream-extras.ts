@@ -2,11 +2,10 @@
  * Adds to appends what older clusters can't read: the trace contexts of events (flag 11), and the producer's settings of
  * the stream (flag 21). They are also left out where they would make a command too large, because they must not fail it.
  */
-import { emptyBytes, isNitroError } from '../../base/index.ts'
+import { ByteReader, ByteWriter, emptyBytes, isNitroError } from '../../base/index.ts'
 import { maxCommandBytes } from '../../execution/codec.ts'
 import type { Operation, StreamOperation, Txn } from '../../execution/codec.ts'
-import { withStreamSettings } from '../../execution/format/stream-query-codec.ts'
-import type { Engine, RequestOptions } from '../api/index.ts'
+import type { Engine, RequestOptions, StreamSettings } from '../api/index.ts'
 
 /** These leave room for the header of a command. Settings fit even beside the largest list of an app. */
 const tracedBytesMax = maxCommandBytes - 2048
@@ -59,6 +58,18 @@ async function ask(engine: Engine, query: keyof typeof supporting, options?: Req
     // Older members refuse the query.
     return false
   }
+}
+
+/** Inserts the settings of a producer into the arguments of streams.append. */
+export function withStreamSettings(args: Uint8Array, settings: Partial<StreamSettings>): Uint8Array {
+  const { partitions = 0, retainBytes = 0, retainMs = 0 } = settings
+  const reader = new ByteReader(args)
+  const writer = new ByteWriter(args.length + 32)
+  writer.blob(reader.blob())
+  writer.uint(0)
+  for (const setting of [partitions, retainBytes, retainMs]) writer.uint(setting)
+  writer.raw(reader.rest())
+  return writer.take()
 }
 
 /** The appends of a transaction that have extras. */

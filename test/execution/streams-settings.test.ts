@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
 import { streamDefaults } from '../../execution/codec.ts'
-import { withStreamSettings } from '../../execution/format/stream-set-codec.ts'
+import { withStreamSettings } from '../../src/store/stream-extras.ts'
 import { appendArgs } from '../../src/store/stream-operations.ts'
 import { activateCommand } from '../support/activation.ts'
 import { call, payloadOf } from './harness.ts'

@@ -82,6 +82,7 @@ describe.each([
     await answer(second.ready())
     await pass(30)
     finish()
+    await pass(70)
     await answer(first.close())
     await answer(second.close())
     expect((await answer(fresh.status())).groups).toEqual([{ name: 'g', position: 1, lag: 2 }])
