@@ -25,6 +25,7 @@ export const flagNumbers = {
   access: 18,
   expiry: 19,
   queues: 20,
+  streamSettings: 21,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -70,6 +70,9 @@ export const expiryFlag = flagNumbers.expiry
 /** Job queues. */
 export const queuesFlag = flagNumbers.queues
 
+/** Settings in appends, inherited retention of dead letters, and fencing the consumers of a removed group. */
+export const streamSettingsFlag = flagNumbers.streamSettings
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -140,6 +143,11 @@ export const knownFlags: readonly Flag[] = [
       'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
   },
   { number: queuesFlag, summary: 'The log takes the jobs of queues, also in transactions.' },
+  {
+    number: streamSettingsFlag,
+    summary:
+      'An append can carry the settings of its stream, dead letters inherit the retention of their stream, and a group that is created again refuses the offsets of its earlier consumers.',
+  },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */
