@@ -24,6 +24,7 @@ export const flagNumbers = {
   deviceRevocation: 17,
   access: 18,
   expiry: 19,
+  lenientMethods: 22,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

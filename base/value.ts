@@ -40,6 +40,9 @@ export const maxValueDepth = 64
 /** The longest encoding, in bytes. */
 export const maxValueBytes: number = 4 * 1024 * 1024
 
+/** The objects that the encoder accepts. Each level includes those before it. */
+type Accepted = 'ownRealm' | 'anyRealm' | 'undefinedFields'
+
 const tags = { null: 0, false: 1, true: 2, int: 3, negative: 4, big: 5, bigNegative: 6, double: 7 } as const
 const longTags = { string: 8, bytes: 9, array: 10, map: 11 } as const
 const loneSurrogate = /\p{Surrogate}/u
@@ -52,13 +55,25 @@ export function encodeValue(value: Value): Uint8Array {
   return writer.take()
 }
 
+/** Like {@link encodeValue}, but leaves out the fields that are `undefined`, as optional fields may be. */
+export function encodeDefined(value: Value): Uint8Array {
+  const writer = new ByteWriter(64)
+  encodeDefinedTo(writer, value)
+  return writer.take()
+}
+
+/** Appends what {@link encodeDefined} returns. */
+export function encodeDefinedTo(writer: ByteWriter, value: Value): void {
+  write(writer, value, 0, writer.length + maxValueBytes, 'undefinedFields')
+}
+
 /**
  * Appends the canonical bytes of a value. If this throws `NotCanonical`, the caller must drop the bytes appended so far.
  * Without `anyRealm`, objects and bytes of other realms are refused, as the replay of an older log requires.
  * A caller that limits the length itself passes `isUnlimited`.
  */
 export function encodeValueTo(writer: ByteWriter, value: Value, anyRealm = true, isUnlimited = false): void {
-  write(writer, value, 0, isUnlimited ? Infinity : writer.length + maxValueBytes, anyRealm)
+  write(writer, value, 0, isUnlimited ? Infinity : writer.length + maxValueBytes, anyRealm ? 'anyRealm' : 'ownRealm')
 }
 
 /** Decodes canonical bytes. The value shares no memory with them. Throws `NotCanonical`. */
@@ -79,14 +94,14 @@ export function decodeValueFrom(reader: ByteReader): Value {
   }
 }
 
-function write(writer: ByteWriter, value: Value | undefined, depth: number, end: number, anyRealm: boolean): void {
+function write(writer: ByteWriter, value: Value | undefined, depth: number, end: number, accepts: Accepted): void {
   if (value === null) writer.u8(tags.null)
   else if (value === false) writer.u8(tags.false)
   else if (value === true) writer.u8(tags.true)
   else if (typeof value === 'number') writeNumber(writer, value)
   else if (typeof value === 'bigint') writeBig(writer, value)
   else if (typeof value === 'string') writeText(writer, value, end)
-  else if (typeof value === 'object') writeObject(writer, value, depth, end, anyRealm)
+  else if (typeof value === 'object') writeObject(writer, value, depth, end, accepts)
   else throw refused(`${typeof value} has no canonical form`)
   if (writer.length > end) throw tooLong()
 }
@@ -134,7 +149,8 @@ const binaryAdvice: ReadonlyMap<string, string> = new Map([
   ['File', `a File ${blobAdvice}`],
 ])
 
-function writeObject(writer: ByteWriter, value: object, depth: number, end: number, anyRealm: boolean): void {
+function writeObject(writer: ByteWriter, value: object, depth: number, end: number, accepts: Accepted): void {
+  const anyRealm = accepts !== 'ownRealm'
   if (isBytes(value) && (anyRealm || isOwnInstance(value, Uint8Array))) {
     if (value.length > end - writer.length) throw tooLong()
     writer.u8(longTags.bytes)
@@ -148,7 +164,7 @@ function writeObject(writer: ByteWriter, value: object, depth: number, end: numb
     writer.uint(value.length)
     for (let i = 0; i < value.length; i++) {
       try {
-        write(writer, value[i] as Value, depth + 1, end, anyRealm)
+        write(writer, value[i] as Value, depth + 1, end, accepts)
       } catch (thrown) {
         throw RefusedValue.at(thrown, i)
       }
@@ -161,7 +177,8 @@ function writeObject(writer: ByteWriter, value: object, depth: number, end: numb
     throw refused(binaryAdvice.get(name) ?? `a ${name} is no plain object`)
   }
   const map = value as ValueMap
-  const keys = Object.keys(map)
+  let keys = Object.keys(map)
+  if (accepts === 'undefinedFields') keys = keys.filter((key) => map[key] !== undefined)
   sortKeys(keys)
   writer.u8(longTags.map)
   writer.uint(keys.length)
@@ -169,7 +186,7 @@ function writeObject(writer: ByteWriter, value: object, depth: number, end: numb
     if (loneSurrogate.test(key)) throw refused('a key holds a lone surrogate')
     writer.string(key)
     try {
-      write(writer, map[key], depth + 1, end, anyRealm)
+      write(writer, map[key], depth + 1, end, accepts)
     } catch (thrown) {
       throw RefusedValue.at(thrown, key)
     }

@@ -1,6 +1,6 @@
 /** The exports of the package that are the same in Node and in browsers. */
 export { NitroError, errorCodes, isNitroError } from '../base/index.ts'
-export type { ErrorCode, ErrorDetails, Executed, Logger, Metrics, Value } from '../base/index.ts'
+export type { BasicLogger, ErrorCode, ErrorDetails, Executed, Logger, Metrics, Value } from '../base/index.ts'
 export { ProgramError, defineProgram, deployed, recordsOf } from '../execution/index.ts'
 export type {
   DeployedCalls,

@@ -13,6 +13,30 @@ export interface Logger {
   child(fields: LogFields): Logger
 }
 
+/**
+ * What the option `logger` takes: a {@link Logger} that may lack `child`, such as `console`. The types of options have the
+ * logger's type as their last parameter, as in `AppOptions<BasicLogger>`.
+ */
+export interface BasicLogger extends Omit<Logger, 'child'> {
+  child?(fields: LogFields): BasicLogger
+}
+
+/** Adds `child` to a logger that lacks it. */
+export function withChild(logger: BasicLogger): Logger {
+  return typeof logger.child === 'function' ? (logger as Logger) : withFields(logger, {})
+}
+
+/** Each line looks up its function anew, because error trackers and tests replace those of `console`. */
+function withFields(logger: BasicLogger, bound: LogFields): Logger {
+  return {
+    debug: (fields, message) => logger.debug({ ...bound, ...fields }, message),
+    info: (fields, message) => logger.info({ ...bound, ...fields }, message),
+    warn: (fields, message) => logger.warn({ ...bound, ...fields }, message),
+    error: (fields, message) => logger.error({ ...bound, ...fields }, message),
+    child: (fields) => withFields(logger, { ...bound, ...fields }),
+  }
+}
+
 export const silentLogger: Logger = {
   debug() {},
   info() {},

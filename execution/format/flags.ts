@@ -67,6 +67,9 @@ export const accessFlag = flagNumbers.access
 /** Puts with a time to live, counters, and a reserve for the leases of locks. */
 export const expiryFlag = flagNumbers.expiry
 
+/** Methods log without guards, and their results may have fields that are `undefined`. */
+export const lenientMethodsFlag = flagNumbers.lenientMethods
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -135,6 +138,11 @@ export const knownFlags: readonly Flag[] = [
     number: expiryFlag,
     summary:
       'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
+  },
+  {
+    number: lenientMethodsFlag,
+    summary:
+      'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors.',
   },
 ]
 

@@ -12,7 +12,7 @@ import type { ByteWriter } from '../../base/index.ts'
 export interface ProgramVersion {
   readonly name: string
   readonly version: number
-  /** 32 hexadecimal digits over name, version and methods: nodes with different hashes do not run the same program. */
+  /** 32 hexadecimal digits over name, version, methods and options: nodes with different hashes do not run the same program. */
   readonly hash: string
 }
 

@@ -71,6 +71,8 @@ export class State {
   checksProgramOptions = (): boolean => false
   /** Whether `programsFlag` is on. */
   hasProgramsFlag = (): boolean => false
+  /** Whether `lenientMethodsFlag` is on. */
+  hasLenientMethods = (): boolean => false
   /** Whether `signedBatchesFlag` is on. */
   hasSignedBatches = (): boolean => false
   /** Whether `jobsFlag` is on. */

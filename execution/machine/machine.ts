@@ -194,6 +194,7 @@ export class Machine {
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
+    this.state.hasLenientMethods = () => this.activation.flagOn(flagNumbers.lenientMethods)
     this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.hasJobsFlag = () => this.activation.flagOn(flagNumbers.jobs)
     this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)

@@ -40,5 +40,8 @@ export function manifestOf(
 export function versionOf(program: Program): ProgramVersion {
   checkProgram(program)
   const { name, version, methods } = program
-  return { name, version, hash: hashText(hash128(encodeValue([name, version, Object.keys(methods).sort()]))) }
+  // A member of 0.3.0 ignores the option. Its hash then differs, so the version is not activated while it is a member.
+  const options = program.guardDateConstructor === true ? ['guardDateConstructor'] : []
+  const identity = [name, version, Object.keys(methods).sort(), ...options]
+  return { name, version, hash: hashText(hash128(encodeValue(identity))) }
 }

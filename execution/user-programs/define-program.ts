@@ -32,6 +32,11 @@ export interface ProgramDefinition<Name extends string, Methods extends TypedMet
   readonly methods: Methods
   /** No query may have the name of a method. */
   readonly queries?: Queries
+  /**
+   * Makes the `constructor` of a date the guarded `Date` in methods, so that both are equal and show the log's time. It can
+   * change results, so set or remove it only with a new `version`. Default false.
+   */
+  readonly guardDateConstructor?: boolean | undefined
 }
 
 /**

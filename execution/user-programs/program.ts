@@ -111,6 +111,10 @@ export interface GuardedCall {
   readonly times: Pick<ReadView, 'index' | 'logTime' | 'wallTime'>
   /** Whether `programsFlag` is on. Without it, a guard must refuse exactly what release 0.2.0 refused. */
   readonly hasProgramsFlag: boolean
+  /** Whether the code behind `console` and the standard streams may use any API. It may with `lenientMethodsFlag`. */
+  readonly hasUnguardedOutput?: boolean
+  /** See {@link Program.guardDateConstructor}. */
+  readonly guardDateConstructor?: boolean
 }
 
 /**
@@ -147,6 +151,11 @@ export interface Program {
   readonly version: number
   readonly methods: Readonly<Record<string, Method>>
   readonly queries?: Readonly<Record<string, Query>>
+  /**
+   * Makes the `constructor` of a date the guarded `Date` in methods, so that both are equal and show the log's time. It can
+   * change results, so set or remove it only with a new `version`. Default false.
+   */
+  readonly guardDateConstructor?: boolean | undefined
   /** Set by `deployed`. Such a program only names the functions of a module, and no node runs it. */
   readonly isDeployed?: boolean
 }

@@ -10,6 +10,8 @@ import {
   assert,
   checksum32,
   decodeValue,
+  encodeDefined,
+  encodeDefinedTo,
   encodeValueTo,
   equalBytes,
   isBytes,
@@ -252,7 +254,21 @@ export class UserPrograms {
   }
 
   private guardedCall(program: string, method: string, times: ViewTimes): GuardedCall {
-    return { program, method, times, hasProgramsFlag: this.base.state.hasProgramsFlag() }
+    const { state } = this.base
+    return {
+      program,
+      method,
+      times,
+      hasProgramsFlag: state.hasProgramsFlag(),
+      hasUnguardedOutput: state.hasLenientMethods(),
+      guardDateConstructor: this.programs.get(program)?.guardDateConstructor === true,
+    }
+  }
+
+  private encode(writer: ByteWriter, value: Value): void {
+    const { state } = this.base
+    if (state.hasLenientMethods()) encodeDefinedTo(writer, value)
+    else encodeValueTo(writer, value, state.hasProgramsFlag())
   }
 
   private attempt(program: string, method: string, call: () => Value | void): Uint8Array {
@@ -261,7 +277,7 @@ export class UserPrograms {
       if (isThenable(value)) return programError(program, method, 'Thenable', null)
       const writer = new ByteWriter(64)
       writer.u8(okStatus)
-      encodeValueTo(writer, value, this.base.state.hasProgramsFlag())
+      this.encode(writer, value)
       if (writer.length > this.limits.resultBytes) return this.tooLarge(writer.length)
       return writer.take()
     } catch (thrown) {
@@ -295,9 +311,12 @@ export class UserPrograms {
   private declared(program: string, method: string, thrown: ProgramError): Uint8Array {
     try {
       const writer = new ByteWriter(64)
-      encodeValueTo(writer, [thrown.code, thrown.details], this.base.state.hasProgramsFlag())
+      this.encode(writer, [thrown.code, thrown.details])
       if (writer.length <= this.limits.resultBytes) {
-        return programError(program, method, thrown.code, thrown.details)
+        const details = this.base.state.hasLenientMethods()
+          ? decodeValue(encodeDefined(thrown.details))
+          : thrown.details
+        return programError(program, method, thrown.code, details)
       }
     } catch (error) {
       return this.causedBy(error, programError(program, method, 'NotCanonical', null))
@@ -369,11 +388,12 @@ function kindOf(thrown: unknown, anyCopy: boolean): 'assertion' | 'nitro' | 'pro
 
 /** Throws `InvalidArgument` unless names and version are as `Program` demands. */
 export function checkProgram(program: Program): void {
-  const { name, version } = program
+  const { name, version, guardDateConstructor = false } = program
   if (!latin1Name.test(name)) throw invalid(name, 'the name must have 1 to 64 latin1 characters')
   if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
   if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
+  if (typeof guardDateConstructor !== 'boolean') throw invalid(name, 'guardDateConstructor must be true or false')
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
   }

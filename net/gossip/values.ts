@@ -1,11 +1,11 @@
 /** Validates the values, names and handlers that applications pass to a mesh. */
-import { NitroError, encodeValue } from '../../base/index.ts'
+import { NitroError, encodeDefined } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { meshLimits } from './limits.ts'
 
-/** Throws `LimitExceeded`, and what `encodeValue` throws. */
+/** Throws `LimitExceeded`, and what `encodeDefined` throws. */
 export function encodeWithin(value: unknown, name: 'messageBytes' | 'presenceBytes'): Uint8Array {
-  const bytes = encodeValue(value as Value)
+  const bytes = encodeDefined(value as Value)
   const limit = meshLimits[name]
   if (bytes.length <= limit) return bytes
   throw new NitroError(

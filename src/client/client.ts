@@ -1,6 +1,6 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
 import { Fields, NitroError, messageOf, untraced } from '../../base/index.ts'
-import type { Timer } from '../../base/index.ts'
+import type { BasicLogger, Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type {
@@ -90,7 +90,7 @@ export interface Client<List extends readonly Program[] = readonly []> {
 /** Connects a client that runs on this platform; see `connect`. */
 export async function connectOn<const List extends readonly Program[] = readonly []>(
   platform: Platform,
-  options: ConnectOptions<List>,
+  options: ConnectOptions<List, BasicLogger>,
 ): Promise<Client<List>> {
   const settings = checkOptions(options, platform)
   if (settings.verify !== undefined) {

@@ -1,5 +1,6 @@
 /** Configures the client for Node: the WebSocket transport, document storage in a folder, and BFT agreement. */
 import { systemRandom } from '../../base/index.ts'
+import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { loadDocuments } from '../store/index.ts'
@@ -35,7 +36,7 @@ export const nodePlatform: Platform = {
  * login is refused; `InvalidArgument`; or `signal.reason`.
  */
 export async function connect<const List extends readonly Program[] = readonly []>(
-  options: ConnectOptions<List>,
+  options: ConnectOptions<List, BasicLogger>,
 ): Promise<Client<List>> {
   const { identity, followLeader, agree, verify = false } = Object(options) as ConnectOptions<List>
   if (identity === undefined || followLeader === false || agree === true || verify !== false)

@@ -10,8 +10,9 @@ import {
   systemRandom,
   systemScheduler,
   timerMsMax,
+  withChild,
 } from '../../base/index.ts'
-import type { Clock, DeviceKeys, Logger, Random, Scheduler } from '../../base/index.ts'
+import type { BasicLogger, Clock, DeviceKeys, Logger, Random, Scheduler } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { isLoopback, normalEndpoint, parseAddress } from '../../net/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
@@ -55,7 +56,10 @@ export interface RevocationSink {
 }
 
 /** Options of `connect`. */
-export interface ConnectOptions<List extends readonly Program[] = readonly Program[]> {
+export interface ConnectOptions<
+  List extends readonly Program[] = readonly Program[],
+  Log extends BasicLogger = Logger,
+> {
   /**
    * Where nodes are: `host:port`, or a URL like `wss://state.example` or `https://app.example/state/v1/link`, as of a proxy. One that
    * answers is enough.
@@ -145,7 +149,7 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
    */
   readonly verify?: boolean | VerifyOptions | undefined
   /** Gets log messages about lost connections and refusals. Default: no logging. */
-  readonly logger?: Logger | undefined
+  readonly logger?: Log | undefined
   /** Aborting this signal stops `connect`. After `connect` has resolved, the signal has no effect. */
   readonly signal?: AbortSignal | undefined
   /** Replaces the system's clock, scheduler, random source or transport, as the simulator does. */
@@ -179,7 +183,9 @@ export interface ClientSettings {
   readonly ports: ClientPorts
 }
 
-const connectRules = new OptionRules<ConnectOptions>(
+export type AnyConnectOptions = ConnectOptions<readonly Program[], BasicLogger>
+
+const connectRules = new OptionRules<AnyConnectOptions>(
   {
     endpoints: 'any',
     programs: 'any',
@@ -219,7 +225,7 @@ const clientKeepaliveMs = 1_000
 const nameMax = 128
 
 /** Checks options and fills in the defaults. Throws `InvalidArgument`. */
-export function checkOptions(options: ConnectOptions, platform: Platform): ClientSettings {
+export function checkOptions(options: AnyConnectOptions, platform: Platform): ClientSettings {
   checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
   connectRules.check(options, 'connect')
   checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
@@ -246,7 +252,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     agree: options.agree === true,
     verify: checkVerify(options),
     capabilities: [capabilities.errorMessages],
-    logger: options.logger ?? silentLogger,
+    logger: withChild(options.logger ?? silentLogger),
     signal: options.signal,
     credentials: credentialsOf(options, platform),
     identity: options.identity,
@@ -266,7 +272,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
   }
 }
 
-function storageOf(options: ConnectOptions, platform: Platform): ClientSettings['storage'] {
+function storageOf(options: AnyConnectOptions, platform: Platform): ClientSettings['storage'] {
   const { storage, persist = true, onPersistence, ports } = options
   if (storage === undefined) return undefined
   if (typeof storage !== 'string' || storage === '') throw invalid("storage must be like 'notes'")
@@ -281,13 +287,13 @@ function storageOf(options: ConnectOptions, platform: Platform): ClientSettings[
   }
 }
 
-function givenTransport({ identity, ports }: ConnectOptions): Transport | undefined {
+function givenTransport({ identity, ports }: AnyConnectOptions): Transport | undefined {
   const given = ports?.transport
   return identity === undefined ? given : (given?.encrypted?.(identity.encryption) ?? given)
 }
 
 function transportOf(
-  { identity, owner, encryption: given }: ConnectOptions,
+  { identity, owner, encryption: given }: AnyConnectOptions,
   scheduler: Scheduler,
   platform: Platform,
 ): Transport {
@@ -304,7 +310,7 @@ const ownerEncryption: Encryption = {
   dials: (address) => (isLoopback(parseAddress(address).host) ? 'also' : 'never'),
 }
 
-function credentialsOf(options: ConnectOptions, platform: Platform): Credentials | undefined {
+function credentialsOf(options: AnyConnectOptions, platform: Platform): Credentials | undefined {
   const { user, password, token, owner, identity, as, device, invite } = options
   if (device !== undefined) {
     if ([user, password, token, owner, identity, as].some((one) => one !== undefined)) {

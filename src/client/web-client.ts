@@ -1,6 +1,6 @@
 /** Configures the client for web pages: the browser's WebSocket, and IndexedDB for documents and device keys. */
 import { NitroError } from '../../base/index.ts'
-import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
+import type { BasicLogger, DeviceKey, DeviceKeys } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { webTransport } from '../../net/index.ts'
 import { cronLater } from '../sync/index.ts'
@@ -30,7 +30,7 @@ const webPlatform: Platform = {
  * login is refused; `InvalidArgument`; or `signal.reason`.
  */
 export function connect<const List extends readonly Program[] = readonly []>(
-  options: ConnectOptions<List>,
+  options: ConnectOptions<List, BasicLogger>,
 ): Promise<Client<List>> {
   return connectOn(webPlatform, options)
 }

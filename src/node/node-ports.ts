@@ -9,6 +9,7 @@ import {
   systemRandom,
   systemScheduler,
   systemWasm,
+  withChild,
 } from '../../base/index.ts'
 import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
@@ -75,7 +76,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
   const taken = { http, http2, webSocket, allowOrigins, linksPages: true, takesProvisionalLinks: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })
-  const logger = options.logger ?? given.logger ?? silentLogger
+  const logger = withChild(options.logger ?? given.logger ?? silentLogger)
   const metrics = options.metrics ?? given.metrics ?? silentMetrics
   const connectionRefused = (): void => metrics.add('nitrostate_server_connections_refused_total')
   return {

@@ -1,6 +1,7 @@
 /** The public `openNode`, which chooses the thread that a node runs on. */
 import type { Program } from '../../execution/index.ts'
 import { loadOnDemand, untraced } from '../../base/index.ts'
+import type { BasicLogger } from '../../base/index.ts'
 import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
@@ -11,7 +12,7 @@ import type { NodeOptions, ThreadNodeOptions } from './options.ts'
  * `Unavailable` if the thread cannot be started.
  */
 export function openNode<const List extends readonly Program[] = readonly []>(
-  options: ThreadNodeOptions,
+  options: ThreadNodeOptions<BasicLogger>,
 ): Promise<Node<List>>
 /**
  * Opens a node: in memory without options, durable with `dataDir`, a cluster member with `discover`, `peers` or `join`. Resolves when
@@ -19,9 +20,13 @@ export function openNode<const List extends readonly Program[] = readonly []>(
  * `InsecureAddress`, `IdentityLost`, `LogDamaged`, `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`.
  */
 export function openNode<const List extends readonly Program[] = readonly []>(
-  options?: NodeOptions<List>,
+  options?: NodeOptions<List, BasicLogger>,
 ): Promise<Node<List>>
-export function openNode(options?: NodeOptions | ThreadNodeOptions): Promise<Node> {
+export function openNode(
+  given?: NodeOptions<readonly Program[], BasicLogger> | ThreadNodeOptions<BasicLogger>,
+): Promise<Node> {
+  // The logger gets its `child` where the ports are made.
+  const options = given as NodeOptions | ThreadNodeOptions | undefined
   if (options?.thread !== true) return untraced(() => openLocalNode(options))
   return loadOnDemand('threads', () => import('./thread/thread-node.ts')).then(({ openThreadNode }) =>
     untraced(() => openThreadNode(options)),

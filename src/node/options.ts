@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, OptionRules, checkList, checkObject, checkOverrides } from '../../base/index.ts'
-import type { Logger, Metrics } from '../../base/index.ts'
+import type { BasicLogger, Logger, Metrics } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { MachineLimits, Program, SettingChanges } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
@@ -21,7 +21,10 @@ import type { BackupOptions } from './backups/options.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
 /** Options of `openNode`. Without any option, the node is a single node in memory. */
-export interface NodeOptions<List extends readonly Program[] = readonly Program[]> extends DiscoverySettings {
+export interface NodeOptions<
+  List extends readonly Program[] = readonly Program[],
+  Log extends BasicLogger = Logger,
+> extends DiscoverySettings {
   /** This member's name. Default `node`. With `discover` the default is the host name, and eight random digits are added. */
   readonly name?: string | undefined
   /** The directory for log and state. Default: none; everything is in memory and lost when the process ends. */
@@ -109,7 +112,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly flagsUpTo?: number | undefined
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
   readonly print?: ((text: string, program: string) => void) | undefined
-  readonly logger?: Logger | undefined
+  /** Gets the log of the node; `console` will do. Default: no logging. */
+  readonly logger?: Log | undefined
   readonly metrics?: Metrics | undefined
   /** Answers plain HTTP requests on the same port. */
   readonly http?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined
@@ -157,7 +161,10 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
 }
 
 /** Options of `openNode` for a node in a worker thread. */
-export interface ThreadNodeOptions extends Omit<NodeOptions, 'programs' | 'http' | 'http2' | 'webSocket' | 'ports'> {
+export interface ThreadNodeOptions<Log extends BasicLogger = Logger> extends Omit<
+  NodeOptions<readonly Program[], Log>,
+  'programs' | 'http' | 'http2' | 'webSocket' | 'ports'
+> {
   readonly thread: true
   /** The file URL or path of a module whose default export is an array of programs. */
   readonly programs?: URL | string | undefined

@@ -1,7 +1,7 @@
 /**
  * Implements calls to state machine programs on top of an `Engine`, encoding arguments and results as canonical values.
  */
-import { NitroError, decodeValue, encodeValue } from '../../base/index.ts'
+import { NitroError, decodeValue, encodeDefined } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { Engine, Programs, ProgramsOf, ReadOptions, RequestOptions } from '../api/index.ts'
@@ -21,10 +21,10 @@ export function createPrograms<const List extends readonly Program[] = readonly 
 ): ProgramsOf<List> {
   const programs: Programs = {
     async call(program: string, method: string, args: Value, options?: RequestOptions): Promise<Value> {
-      return decodeValue(await engine.command(program, method, encodeValue(args), options))
+      return decodeValue(await engine.command(program, method, encodeDefined(args ?? null), options))
     },
     async query(program: string, method: string, args: Value, options?: ReadOptions): Promise<Value> {
-      return decodeValue(await engine.query(program, method, encodeValue(args), options))
+      return decodeValue(await engine.query(program, method, encodeDefined(args ?? null), options))
     },
   }
   const all: Record<string, unknown> = { ...programs }

@@ -1,15 +1,15 @@
 /** Reports the errors that no caller receives, so that none is silent and none ends the process. */
 import { messageOf, silentLogger, stackOf, systemWarn } from '../../base/index.ts'
-import type { LogFields, Logger } from '../../base/index.ts'
+import type { BasicLogger, LogFields } from '../../base/index.ts'
 
 /** No method throws or leaves a rejected promise behind, whatever the handler or the logger does. */
 export class Reporter {
-  private readonly logger: Logger
+  private readonly logger: BasicLogger
   private readonly fields: LogFields
   private readonly onError: ((error: unknown) => unknown) | undefined
 
   /** `fields` say whose reports these are, as in `{ job: 'invoices' }`. */
-  constructor(logger: Logger | undefined, fields: LogFields = {}, onError?: (error: unknown) => unknown) {
+  constructor(logger: BasicLogger | undefined, fields: LogFields = {}, onError?: (error: unknown) => unknown) {
     this.logger = logger ?? silentLogger
     this.fields = fields
     this.onError = onError

@@ -3,6 +3,7 @@
  * from the options or from environment variables, then connects a client.
  */
 import { NitroError, OptionRules, checkList, checkObject } from '../../../base/index.ts'
+import type { BasicLogger, Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../index.ts'
 import type { Client, ConnectOptions } from '../index.ts'
@@ -18,10 +19,10 @@ const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' |
 })
 
 /** Options of `connect` with an identity or an invite. Both contain endpoints, so `endpoints` is optional. */
-export interface EntryOptions<List extends readonly Program[] = readonly Program[]> extends Omit<
-  ConnectOptions<List>,
-  'endpoints' | 'identity' | 'encryption'
-> {
+export interface EntryOptions<
+  List extends readonly Program[] = readonly Program[],
+  Log extends BasicLogger = Logger,
+> extends Omit<ConnectOptions<List, Log>, 'endpoints' | 'identity' | 'encryption'> {
   /**
    * Default: the identity's endpoints. If neither `identity` nor `invite` is passed, NITROSTATE_ENDPOINTS takes
    * precedence over them.
@@ -49,7 +50,7 @@ export interface EntryOptions<List extends readonly Program[] = readonly Program
  * `AuthFailed`, `NoPasswordUser` or `InvalidAuthToken` when the login is refused; `InvalidArgument`; or `signal.reason`.
  */
 export async function connect<const List extends readonly Program[] = readonly []>(
-  options?: ConnectOptions<List> | EntryOptions<List>,
+  options?: ConnectOptions<List, BasicLogger> | EntryOptions<List, BasicLogger>,
 ): Promise<Client<List>> {
   // An address or a list of addresses in place of the options must not lead to the cluster of the environment.
   if (options) checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")

@@ -2,6 +2,7 @@
  * `openMesh` for Node: joins a peer-to-peer gossip group over WebSocket, with TLS if the process has a certificate.
  */
 import { NitroError } from '../../../base/index.ts'
+import type { BasicLogger } from '../../../base/index.ts'
 import { isLoopback, readEndpoint, wsTransport } from '../../../net/node.ts'
 import { openMeshAt } from './mesh.ts'
 import type { Mesh } from './mesh.ts'
@@ -13,7 +14,7 @@ import { MeshTrust } from './trust.ts'
  * Opens a mesh. Resolves when its port is open, whether or not another member answers: `joined` waits for one. Throws `InvalidArgument`,
  * `AddressInUse`, and `InsecureAddress` for plain text beyond loopback without `insecure`.
  */
-export async function openMesh(options: MeshOptions): Promise<Mesh> {
+export async function openMesh(options: MeshOptions<BasicLogger>): Promise<Mesh> {
   const settings = checkMeshOptions(options)
   const { identity, insecure, ports } = options
   const { scheduler, allowOrigins, listen, join } = settings

@@ -10,8 +10,9 @@ import {
   systemClock,
   systemRandom,
   systemScheduler,
+  withChild,
 } from '../../../base/index.ts'
-import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
+import type { BasicLogger, Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
 import { checkName, defineGossip, meshLimits } from '../../../net/gossip/index.ts'
 import type { GossipProtocol } from '../../../net/gossip/index.ts'
 import { normalEndpoint, parseAddress } from '../../../net/index.ts'
@@ -26,7 +27,7 @@ export interface MeshPorts {
 }
 
 /** Options of `openMesh`. */
-export interface MeshOptions {
+export interface MeshOptions<Log extends BasicLogger = Logger> {
   /** The name of the mesh. A peer with a different name is refused. It is not a secret. */
   readonly name: string
   /**
@@ -57,7 +58,7 @@ export interface MeshOptions {
   /** The origins of web pages that may link with this process. Default: none. */
   readonly allowOrigin?: readonly string[] | undefined
   /** Logs refused links and errors thrown by handlers. Without a logger, those errors become unhandled rejections. */
-  readonly logger?: Logger | undefined
+  readonly logger?: Log | undefined
   /** Gets the metrics `nitrostate_mesh_*`. */
   readonly metrics?: Metrics | undefined
   /** Replaces the system's clock, scheduler, random source or transport, as the simulator does. */
@@ -95,7 +96,7 @@ const meshRules = new OptionRules<MeshOptions>(
 const joinMax = 64
 
 /** Throws `InvalidArgument`. */
-export function checkMeshOptions(options: MeshOptions): MeshSettings {
+export function checkMeshOptions(options: MeshOptions<BasicLogger>): MeshSettings {
   checkObject(options, 'what openMesh is given', "{ name: 'shed', listen: '127.0.0.1:7500' }")
   meshRules.check(options, 'openMesh')
   const { name, listen, advertise, identity, label = '', ports } = options
@@ -123,7 +124,7 @@ export function checkMeshOptions(options: MeshOptions): MeshSettings {
     allowOrigins: new Set(
       texts(options.allowOrigin, 'allowOrigin', "['https://app.example']").map((one) => readOrigin(one)),
     ),
-    logger: checkMethods(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error']),
+    logger: withChild(checkMethods(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error'])),
     metrics: checkMethods(options.metrics ?? silentMetrics, 'metrics', ['add', 'set']),
     clock: ports?.clock ?? systemClock,
     scheduler: ports?.scheduler ?? systemScheduler,
@@ -143,7 +144,7 @@ function texts(given: readonly string[] | undefined, what: string, example: stri
   throw invalid(`${what} must be a list of texts such as ${example}`)
 }
 
-function protocolsOf({ protocols = [] }: MeshOptions): MeshSettings['protocols'] {
+function protocolsOf({ protocols = [] }: MeshOptions<BasicLogger>): MeshSettings['protocols'] {
   checkList(protocols, 'protocols', '[defineGossip(...)]')
   if (protocols.length > meshLimits.protocols) throw invalid(`at most ${meshLimits.protocols} protocols are allowed`)
   for (const [at, { name, version }] of protocols.map(defineGossip).entries()) {

@@ -2,6 +2,7 @@
  * Entry point of `nitrostate/mesh` in browsers. Bundlers choose it instead of `index.ts` through the export condition
  * `browser`.
  */
+import type { BasicLogger } from '../../../base/index.ts'
 import { webTransport } from '../../../net/index.ts'
 import { openMeshAt } from './mesh.ts'
 import type { Mesh } from './mesh.ts'
@@ -14,7 +15,7 @@ export * from './common-exports.ts'
  * Connects a web page as a relay client of the members in `join`, which must list its origin in `allowOrigin`. Resolves
  * at once: `joined` waits for a link. Throws `InvalidArgument`.
  */
-export async function openMesh(options: MeshOptions): Promise<Mesh> {
+export async function openMesh(options: MeshOptions<BasicLogger>): Promise<Mesh> {
   const settings = checkMeshOptions(options)
   if (options.listen !== undefined || options.identity !== undefined)
     throw invalid(

@@ -1,5 +1,5 @@
 /** The public API of apps, which serve and call services: options, calls, handlers and plugins. */
-import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
+import type { BasicLogger, Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { RequestOptions, StoreTxn } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -23,7 +23,7 @@ import type { Stream, StreamOptions } from './streams/api.ts'
 /**
  * Options of `createApp`. An omitted option falls back to its `NITROSTATE_APP_...` environment variable, if it has one.
  */
-export interface AppOptions {
+export interface AppOptions<Log extends BasicLogger = Logger> {
   /** The name of the app's own service. Default `app`. */
   readonly name?: string | undefined
   /** The version of the app's services. Default `0.0.0`. */
@@ -79,7 +79,7 @@ export interface AppOptions {
   /** Origins of web pages that may call the app, such as `https://app.example`. Default: none. */
   readonly allowOrigin?: readonly string[] | undefined
   readonly limits?: Partial<ServiceLimits> | undefined
-  readonly logger?: Logger | undefined
+  readonly logger?: Log | undefined
   readonly metrics?: Metrics | undefined
   /** Replacements for clock, network and the like. The simulator and tests provide their own. */
   readonly ports?: Partial<ServicePorts> | undefined

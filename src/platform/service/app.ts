@@ -3,6 +3,7 @@
  * controls their startup and shutdown.
  */
 import { NitroError, OptionRules, systemClock, systemRandom, systemScheduler, untraced } from '../../../base/index.ts'
+import type { BasicLogger } from '../../../base/index.ts'
 import { check, invalidInput } from '../../api/codec.ts'
 import type { Node } from '../../node/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -65,7 +66,7 @@ const runRules = new OptionRules<{ once: boolean; signal: AbortSignal }>({ once:
  * Creates an app, which calls services, serves them, or both. It opens nothing until it starts or makes its first call.
  * Throws `InvalidArgument`, naming the invalid option or environment variable.
  */
-export function createApp(options: AppOptions = {}): App {
+export function createApp(options: AppOptions<BasicLogger> = {}): App {
   const { host = systemHost } = Object((Object(options) as AppOptions).ports) as Partial<ServicePorts>
   return new ServiceApp(readOptions(options, host), host)
 }

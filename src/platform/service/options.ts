@@ -1,6 +1,14 @@
 /** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
-import { NitroError, OptionRules, checkObject, largeIntegersOf, nearestName, readOrigin } from '../../../base/index.ts'
-import type { LargeIntegers, Logger } from '../../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  largeIntegersOf,
+  nearestName,
+  readOrigin,
+  withChild,
+} from '../../../base/index.ts'
+import type { BasicLogger, LargeIntegers, Logger } from '../../../base/index.ts'
 import { chooseAdapter } from './adapters/choice.ts'
 import type { Choice } from './adapters/choice.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
@@ -107,8 +115,8 @@ export interface AppSettings {
 
 /** Throws `InvalidArgument`, which names the option or the variable. */
 export function readOptions(
-  options: AppOptions,
-  { environment, logger }: Pick<Host, 'environment' | 'logger'>,
+  options: AppOptions<BasicLogger>,
+  { environment, logger: defaultLogger }: Pick<Host, 'environment' | 'logger'>,
 ): AppSettings {
   checkObject(options, 'what createApp is given', "{ name: 'greeter' }")
   appRules.check(options, 'createApp')
@@ -119,7 +127,8 @@ export function readOptions(
     const found = textIn(environment, variable)
     return found === undefined ? undefined : checkText(found, variable)
   }
-  warnOfMistyped(environment, options.logger ?? logger)
+  const logger = withChild(options.logger ?? defaultLogger)
+  warnOfMistyped(environment, logger)
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
   if (listen !== undefined) addressesOf(checkListen(listen))
@@ -160,7 +169,7 @@ export function readOptions(
       ).map((one) => readOrigin(one as string, 'allowOrigin')),
     ),
     limits: checkLimits(options.limits ?? {}),
-    logger: options.logger ?? logger,
+    logger,
     metrics: options.metrics,
     ports: options.ports ?? {},
   }

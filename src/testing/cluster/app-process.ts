@@ -2,8 +2,8 @@
  * Runs an app as a simulated process of a virtual cluster. After each start it connects and creates the app again, as a
  * real process does.
  */
-import { NitroError, OptionRules, isNitroError } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import { NitroError, OptionRules, isNitroError, withChild } from '../../../base/index.ts'
+import type { BasicLogger, Logger } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { createApp } from '../../platform/service/index.ts'
 import type { App, AppOptions } from '../../platform/service/index.ts'
@@ -20,7 +20,8 @@ type AdapterOption = 'discovery' | 'records' | 'broadcasts' | 'streams'
 type AdapterObjects = { readonly [Name in AdapterOption]?: Exclude<AppOptions[Name], string> }
 
 /** Options of an app in a virtual cluster, which gives it its connection and its ports. */
-export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports' | AdapterOption>, AdapterObjects {
+export interface SimulatedAppOptions<Log extends BasicLogger = Logger>
+  extends Omit<AppOptions<Log>, 'cluster' | 'ports' | AdapterOption>, AdapterObjects {
   /**
    * Registers the app's handlers each time its process starts: `(app) => app.handle({ ... })`. Time is virtual, so
    * handlers must take their timers and their clock from `life`.
@@ -42,13 +43,13 @@ export class AppProcess {
   private readonly process: ClientProcess
   private readonly machine: Loopback
   private readonly logger: Logger
-  private readonly options: SimulatedAppOptions
+  private readonly options: SimulatedAppOptions<BasicLogger>
   private opened: { readonly app: App; readonly client: Client } | undefined
   private starting: Promise<App> | undefined
   private rejectStart: (error: NitroError) => void = () => undefined
   private ended: PendingStop | undefined
 
-  constructor(process: ClientProcess, machine: Loopback, logger: Logger, options: SimulatedAppOptions) {
+  constructor(process: ClientProcess, machine: Loopback, logger: Logger, options: SimulatedAppOptions<BasicLogger>) {
     simulatedRules.check(options, 'app')
     this.name = process.name
     this.process = process
@@ -106,7 +107,8 @@ export class AppProcess {
   }
 
   private async open(): Promise<App> {
-    const { setUp, logger = this.logger, ...options } = this.options
+    const { setUp, ...options } = this.options
+    const logger = withChild(options.logger ?? this.logger)
     const client = await this.connect()
     const { clock, scheduler, random, transport } = this.process.ports
     const app = createApp({

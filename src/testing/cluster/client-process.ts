@@ -3,6 +3,7 @@
  * restarted.
  */
 import { isNitroError } from '../../../base/index.ts'
+import type { Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { connect } from '../../client/index.ts'
 import type { Client, ClientPorts, ConnectOptions, Identity, IdentityContent } from '../../client/index.ts'
@@ -32,6 +33,8 @@ export interface ClientWorld extends Inviters {
 export interface ClientTraits {
   readonly endpoints: readonly string[]
   readonly followLeader: boolean
+  /** The programs for which the client has typed calls. Default: those of the cluster. */
+  readonly programs?: readonly Program[] | undefined
   /** The error of the client's clock. Default: none. */
   readonly skew?: Skew | undefined
   /** For a duration by the cluster's clock, how long it surely lasts by the client's clock. Default: the bound of the product. */
@@ -42,7 +45,7 @@ export interface ClientTraits {
   readonly options?: ((client: ClientProcess) => Partial<ConnectOptions>) | undefined
 }
 
-export class ClientProcess implements ClusterClient {
+export class ClientProcess<List extends readonly Program[] = readonly []> implements ClusterClient<List> {
   readonly name: string
   life: Life
   running = true
@@ -82,15 +85,15 @@ export class ClientProcess implements ClusterClient {
   }
 
   /** Connects as {@link connect} of the product does; in an encrypted cluster with an identity, for which it first uses an invite. */
-  connect(login?: Login): Promise<Client> {
+  connect(login?: Login): Promise<Client<List>> {
     return this.world.tls === undefined || this.traits.options !== undefined
       ? this.connectAs(login)
       : this.identity().then((one) => this.connectAs(login, one))
   }
 
-  private connectAs(login?: Login, identity?: Identity): Promise<Client> {
+  private connectAs(login?: Login, identity?: Identity): Promise<Client<List>> {
     const { name, ports, life } = this
-    const { endpoints, followLeader, holderMs, disk } = this.traits
+    const { endpoints, followLeader, holderMs, disk, programs } = this.traits
     const device = disk && { openStorage: () => Promise.resolve(disk.open(life)) }
     const options = this.traits.options?.(this)
     return connect({
@@ -101,6 +104,7 @@ export class ClientProcess implements ClusterClient {
       identity,
       ...(disk === undefined ? {} : { storage: 'documents' }),
       ...options,
+      programs: (options?.programs ?? programs) as List | undefined,
       ports: { ...ports, ...options?.ports, ...device, ...(holderMs === undefined ? {} : { holderMs }) },
     })
   }

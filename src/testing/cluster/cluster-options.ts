@@ -20,9 +20,10 @@ export interface OlderRelease {
 }
 
 /** Options of {@link cluster}. */
-export interface ClusterOptions {
+export interface ClusterOptions<List extends readonly Program[] = readonly Program[]> {
   readonly seed: string | number
-  readonly programs?: readonly Program[]
+  /** The programs that the nodes run. Clients get typed calls for them. */
+  readonly programs?: List
   /** Limits of the state machine. Default: the limits of the product. */
   readonly limits?: Partial<MachineLimits>
   /** Bounds of memory and disk. Default: {@link smallSizes}. */
@@ -75,9 +76,9 @@ export const smallSizes: Partial<ReplicaSizes> = {
 export type Login = Pick<ConnectOptions, 'user' | 'password'>
 
 /** A client that runs in a process of its own. */
-export interface ClusterClient {
+export interface ClusterClient<List extends readonly Program[] = readonly []> {
   readonly name: string
   readonly life: Life
   /** Connects with all nodes as endpoints, without a login or as a user. Rejects as `connect` does. */
-  connect(login?: Login): Promise<Client>
+  connect(login?: Login): Promise<Client<List>>
 }

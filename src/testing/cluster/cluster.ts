@@ -12,7 +12,7 @@
  */
 import { NitroError, OptionRules, assert, checkObject, present } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
-import type { Files } from '../../../base/index.ts'
+import type { BasicLogger, Files } from '../../../base/index.ts'
 import { MemoryNetwork } from '../../../net/index.ts'
 import type { PartitionMode } from '../../../net/index.ts'
 import type { Node } from '../../node/index.ts'
@@ -75,13 +75,16 @@ const clusterRules = new OptionRules<ClusterOptions>({
 const defaultDelayMs = [0.2, 3] as const
 
 /** Makes a cluster of `size` nodes with the names n1, n2 and so on. No node runs yet. */
-export function cluster(size: number, options: ClusterOptions): Cluster {
+export function cluster<const List extends readonly Program[] = readonly Program[]>(
+  size: number,
+  options: ClusterOptions<List>,
+): Cluster<List> {
   checkObject(options, 'what cluster is given beside its size', '{ seed: 1 }')
   return new Cluster(size, options)
 }
 
-/** A virtual cluster. */
-export class Cluster {
+/** A virtual cluster. Its nodes and clients have typed calls for the programs in its options. */
+export class Cluster<List extends readonly Program[] = readonly Program[]> {
   readonly random: SeededRandom
   readonly trace: Trace
   readonly time: VirtualTime
@@ -116,7 +119,7 @@ export class Cluster {
   /** How members encrypt; undefined if they don't. */
   readonly tls: ClusterOptions['tls']
 
-  constructor(size: number, options: ClusterOptions) {
+  constructor(size: number, options: ClusterOptions<List>) {
     clusterRules.check(options, 'cluster')
     const { delayMs = defaultDelayMs, liars = {}, skew = defaultSkew } = options
     this.liars = Object.keys(liars)
@@ -207,8 +210,8 @@ export class Cluster {
   }
 
   /** The node with this name, while it runs and is open; otherwise undefined. */
-  node(name: string): Node | undefined {
-    return this.member(name).node
+  node(name: string): Node<List> | undefined {
+    return this.member(name).node as Node<List> | undefined
   }
 
   /** Whether a node's process is running. */
@@ -382,13 +385,13 @@ export class Cluster {
    * Makes a client process. It also knows the addresses of the nodes `extra`, which may be added later. With `followLeader` false,
    * the client stays with the node that answers it.
    */
-  client(name: string, extra: readonly string[] = [], followLeader = true): ClusterClient {
-    return this.guests.client(name, { extra, followLeader })
+  client(name: string, extra: readonly string[] = [], followLeader = true): ClusterClient<List> {
+    return this.guests.client(name, { extra, followLeader }) as ClientProcess<List>
   }
 
   /** Makes a client that faults can hit as they hit nodes. */
-  mortalClient(name: string, extra: readonly string[], traits: Omit<ClientTraits, 'endpoints'>): ClientProcess {
-    return this.guests.mortalClient(name, { ...traits, extra })
+  mortalClient(name: string, extra: readonly string[], traits: Omit<ClientTraits, 'endpoints'>): ClientProcess<List> {
+    return this.guests.mortalClient(name, { ...traits, extra }) as ClientProcess<List>
   }
 
   /** Clients that faults can hit. */
@@ -400,7 +403,7 @@ export class Cluster {
    * Makes the process of an app. It does not run yet: `start()` connects it to the cluster, and `setUp` gives it its handlers.
    * Apps listen on ports of 127.0.0.1; the network can be cut between any two of them, and between an app and the nodes.
    */
-  app(name: string, options: SimulatedAppOptions = {}): AppProcess {
+  app(name: string, options: SimulatedAppOptions<BasicLogger> = {}): AppProcess {
     return this.guests.app(name, options, {})
   }
 

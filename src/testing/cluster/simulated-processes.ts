@@ -1,6 +1,6 @@
 /** Creates and tracks the processes of a virtual cluster that are not nodes: clients, apps, devices and runners. */
 import { assert } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import type { BasicLogger, Logger } from '../../../base/index.ts'
 import { AppProcess } from './app-process.ts'
 import type { SimulatedAppOptions } from './app-process.ts'
 import { ClientProcess } from './client-process.ts'
@@ -34,12 +34,12 @@ export class SimulatedProcesses {
   /** The options of `connect` for all clients that are made from now on. */
   options: ClientTraits['options']
   private readonly world: ProcessContext
-  private readonly logs: Pick<MemberContext, 'logger'>
+  private readonly members: Pick<MemberContext, 'logger' | 'programs'>
   private readonly machine = new Loopback()
 
-  constructor(world: ProcessContext, logs: Pick<MemberContext, 'logger'>) {
+  constructor(world: ProcessContext, members: Pick<MemberContext, 'logger' | 'programs'>) {
     this.world = world
-    this.logs = logs
+    this.members = members
   }
 
   client(name: string, { extra = [], followLeader = true, ...traits }: ProcessTraits): ClientProcess {
@@ -49,6 +49,7 @@ export class SimulatedProcesses {
     const endpoints = [...new Set([...world.names, ...extra])].map(addressOf)
     return new ClientProcess(name, world, world.random.split(name), {
       options: this.options,
+      programs: this.members.programs,
       ...traits,
       endpoints,
       followLeader,
@@ -67,14 +68,14 @@ export class SimulatedProcesses {
     return device
   }
 
-  app(name: string, options: SimulatedAppOptions, traits: ProcessTraits): AppProcess {
-    const app = new AppProcess(this.client(name, traits), this.machine, this.logs.logger(name), options)
+  app(name: string, options: SimulatedAppOptions<BasicLogger>, traits: ProcessTraits): AppProcess {
+    const app = new AppProcess(this.client(name, traits), this.machine, this.members.logger(name), options)
     this.apps.push(app)
     return app
   }
 
   logger(name: string): Logger {
-    return this.logs.logger(name)
+    return this.members.logger(name)
   }
 
   /** Resumes all paused processes and starts all killed ones. */

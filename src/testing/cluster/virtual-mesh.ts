@@ -1,5 +1,6 @@
 /** Runs the members of a gossip mesh under virtual time, so that users can test their own mesh protocols. */
 import { OptionRules, checkObject } from '../../../base/index.ts'
+import type { BasicLogger } from '../../../base/index.ts'
 import { MemoryNetwork } from '../../../net/index.ts'
 import type { Mesh, MeshOptions } from '../../platform/mesh/index.ts'
 import { VirtualProcess } from '../runtime/process.ts'
@@ -14,7 +15,7 @@ export interface VirtualMesh {
   /** Delays and partitions, by the names of hosts. */
   readonly network: MemoryNetwork
   /** Starts a member, in place of any on that host. It joins through the first three hosts. Throws what `openMesh` throws. */
-  open(host: string, options?: Pick<MeshOptions, 'protocols' | 'logger' | 'metrics'>): Promise<Mesh>
+  open(host: string, options?: Pick<MeshOptions<BasicLogger>, 'protocols' | 'logger' | 'metrics'>): Promise<Mesh>
   /** Ends a member without a goodbye. */
   kill(host: string): void
   /** Lets so many virtual milliseconds pass. */

@@ -7,6 +7,7 @@
 import { AsyncLocalStorage, AsyncResource, createHook } from 'node:async_hooks'
 // Deno lacks `promiseHooks`, so it could not load a named import of it.
 import * as v8 from 'node:v8'
+import { isWritingOutput } from './output.ts'
 
 /** Stands for one call, and takes the errors of the work that it has left behind. */
 export type Origin = (error: unknown) => void
@@ -23,6 +24,7 @@ export class AsyncOrigins {
   private isInCall = false
   private asyncIdAtEntry = 0
   private promisesOfCall = 0
+  private hasOwnPromise = false
   private hasLeftPromises = false
   private hasLeftWork = false
 
@@ -32,6 +34,7 @@ export class AsyncOrigins {
       this.stopPromiseHook = onNewPromise(this.record)
     }
     this.promisesOfCall = 0
+    this.hasOwnPromise = false
     this.asyncIdAtEntry = nextAsyncId()
     this.isInCall = true
     // `run` would restore the context in a `finally`, which a terminated method skips.
@@ -48,9 +51,9 @@ export class AsyncOrigins {
     return hasLeftWork
   }
 
-  /** Whether the latest call has made a promise. */
+  /** Whether the latest call has made a promise, other than by logging. */
   get hasMadePromise(): boolean {
-    return this.promisesOfCall > 0
+    return this.hasOwnPromise
   }
 
   /** The origin of the code that is running, or undefined if it stems from no call. */
@@ -72,6 +75,7 @@ export class AsyncOrigins {
     if (origin === undefined) return
     this.promises.set(promise, origin)
     this.hasLeftPromises = true
+    this.hasOwnPromise ||= this.isInCall && !isWritingOutput()
     // Node keeps rejections and reactions until the call ends, so an endless loop would fill the heap before it is
     // interrupted. Slowing it down changes no outcome, as a refusal would.
     if (this.isInCall && ++this.promisesOfCall > this.promisesAtFullSpeed) Atomics.wait(this.neverNotified, 0, 0, 1)

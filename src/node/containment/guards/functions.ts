@@ -14,9 +14,6 @@ export type Put = (on: Holder, it: unknown) => void
  */
 export type GuardedFunction = readonly [what: string, holder: () => unknown, put: Put]
 
-/** To print a stack, these functions of `console` read the working directory and source maps, which test mode would refuse. */
-const printing: readonly string[] = ['log', 'info', 'debug', 'warn', 'error', 'trace', 'dir', 'dirxml', 'table']
-
 /**
  * The engine's own clock is refused. A request to a node or client reads that clock first. From a method, the
  * request would be repeated by each member and each replay, and would bring the log's time into real deadlines.
@@ -72,7 +69,6 @@ export const guardedIfStrict: readonly GuardedFunction[] = [
   ['fs.readdirSync', () => moduleOf('fs'), (on, it) => (on['readdirSync'] = it)],
   ['child_process.execSync', () => moduleOf('child_process'), (on, it) => (on['execSync'] = it)],
   ['child_process.spawnSync', () => moduleOf('child_process'), (on, it) => (on['spawnSync'] = it)],
-  ...printing.map((name): GuardedFunction => [`console.${name}`, () => console, (on, it) => (on[name] = it)]),
 ]
 
 function world(): unknown {

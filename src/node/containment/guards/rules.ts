@@ -49,7 +49,6 @@ export function callGuarded(what: string, original: AnyFunction, self: unknown, 
   const { method } = running
   if (method === undefined) return original.apply(self, args)
   const hasFlag = method.times !== undefined
-  if (what.startsWith('console.')) return hasFlag ? callUnguarded(original, self, args) : original.apply(self, args)
   if (hasFlag && schedulers.has(what)) return original.apply(self, args)
   if (what === engineClock)
     return hasFlag ? refuse(method, 'a request to a node or client') : original.apply(self, args)
@@ -62,19 +61,14 @@ export function readTimes(method: RunningMethod, what: string): Times {
   return method.times === undefined || ++method.clockReadings > clockReadingsMax ? refuse(method, what) : method.times
 }
 
+/** The arguments that make a `Date` of the present: the log's time in a method, and none outside. Throws `NonDeterministic`. */
+export function presentTime(): unknown[] {
+  return running.method === undefined ? [] : [readTimes(running.method, 'Date').wallTime]
+}
+
 function refuse(method: RunningMethod, what: string): never {
   method.refused ??= what
   throw new NitroError('NonDeterministic', `${what} differs between nodes`, { details: { what } })
-}
-
-function callUnguarded(original: AnyFunction, self: unknown, args: unknown[]): unknown {
-  const { method } = running
-  running.method = undefined
-  try {
-    return original.apply(self, args)
-  } finally {
-    running.method = method
-  }
 }
 
 function hrtime(timeMs: number, [sinceSeconds = 0, sinceNanos = 0]: readonly number[] = []): [number, number] {

@@ -1,8 +1,10 @@
 /** Replaces functions of the process with stubs while a method runs, and then puts back what it found. */
 import type { GuardedCall, MethodGuard } from '../../../../execution/index.ts'
+import { guardDateConstructor, restoreDateConstructor } from './date-constructor.ts'
 import type { AnyFunction, GuardedFunction, Holder, Put } from './functions.ts'
 import { isGuardedExport } from './module-exports.ts'
-import { callGuarded, readTimes, running, schedulers } from './rules.ts'
+import { restoreOutput, unguardOutput } from './output.ts'
+import { callGuarded, presentTime, running, schedulers } from './rules.ts'
 
 /** A method can be terminated at any point, even inside `enter` or `leave`, so `leave` may be called at any time and repeatedly. */
 export class SwappingGuard implements MethodGuard {
@@ -18,7 +20,10 @@ export class SwappingGuard implements MethodGuard {
   enter(call?: GuardedCall): void {
     this.slots ??= this.functions.filter(([, holderOf]) => holderOf() !== undefined).map((one) => new Slot(one))
     const times = call?.hasProgramsFlag === true ? call.times : undefined
+    const originalDate = globalThis.Date
+    unguardOutput(call, this.isStrict)
     for (const slot of this.slots) slot.swap(times !== undefined)
+    if (call?.guardDateConstructor === true) guardDateConstructor(originalDate)
     running.method = { times, isStrict: this.isStrict, clockReadings: 0, refused: undefined }
   }
 
@@ -26,6 +31,8 @@ export class SwappingGuard implements MethodGuard {
     const refused = running.method?.refused
     running.method = undefined
     for (const slot of this.slots ?? []) slot.restore()
+    restoreDateConstructor()
+    restoreOutput()
     return refused
   }
 }
@@ -106,11 +113,10 @@ function plainStub(original: AnyFunction, what: string): AnyFunction {
 
 /** A replacement for `Date` that makes dates from numbers and fields, but never from the real time. */
 function dateStub(original: DateConstructor): unknown {
-  const present = (): unknown[] => (running.method === undefined ? [] : [readTimes(running.method, 'Date').wallTime])
   const stub = function (...args: unknown[]): unknown {
-    if (new.target === undefined) return String(Reflect.construct(original, present()))
+    if (new.target === undefined) return String(Reflect.construct(original, presentTime()))
     const target = new.target === (stub as unknown) ? original : new.target
-    return Reflect.construct(original, args.length === 0 ? present() : args, target) as unknown
+    return Reflect.construct(original, args.length === 0 ? presentTime() : args, target) as unknown
   }
   stub.prototype = original.prototype as unknown
   return Object.assign(stub, { now: plainStub(original.now, 'Date.now'), UTC: original.UTC, parse: original.parse })

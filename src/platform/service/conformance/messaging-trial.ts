@@ -1,7 +1,7 @@
 /** What one test of the conformance suites for broadcasts and streams works with: adapters, apps, and waiting for them. */
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { hex, silentLogger, systemClock, systemRandom, systemScheduler } from '../../../../base/index.ts'
-import type { Clock, Scheduler } from '../../../../base/index.ts'
+import type { BasicLogger, Clock, Scheduler } from '../../../../base/index.ts'
 import { inTime, pause } from '../../../waiting/index.ts'
 import { repeatedWithin } from '../adapter-requests.ts'
 import type { App, AppOptions } from '../api.ts'
@@ -14,7 +14,7 @@ export interface MessagingFixture<Adapter> {
   /** Makes the adapter of one more app. If it has a method `close`, that is called at the end of the test. */
   adapter(): Adapter | Promise<Adapter>
   /** Further options for the apps of the test. */
-  readonly options?: AppOptions
+  readonly options?: AppOptions<BasicLogger>
   /** Called at the end of the test. */
   close?(): unknown
   /** Replaces the system's clock and timers. */

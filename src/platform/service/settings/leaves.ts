@@ -2,7 +2,14 @@
  * Represents an app's settings as a flat map of leaves (a path and a value), and computes the undo record of a change.
  * No leaf's path is a prefix of another's.
  */
-import { NitroError, RefusedValue, encodeValue, equalBytes, equalValues } from '../../../../base/index.ts'
+import {
+  NitroError,
+  RefusedValue,
+  decodeValue,
+  encodeDefined,
+  equalBytes,
+  equalValues,
+} from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
 import { depthMax } from '../codecs/errors.ts'
 import { isBranch } from '../config/merge.ts'
@@ -44,8 +51,7 @@ export function leavesOf(path: Path, value: unknown): readonly Leaf[] {
 /** Returns a value that can be stored. Throws `NotCanonical`, with the path from the root of the settings. */
 export function checkedValue(path: Path, value: unknown): Value {
   try {
-    encodeValue(value as Value)
-    return value as Value
+    return decodeValue(encodeDefined(value as Value))
   } catch (thrown) {
     throw RefusedValue.at(thrown, ...path)
   }

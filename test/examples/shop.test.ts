@@ -1,0 +1,45 @@
+/** The example shop's own code, on a client of a virtual cluster. */
+import { once } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { checkout, productsOf } from '../../examples/shop/stock.ts'
+import { cluster } from '../../src/testing/index.ts'
+
+test('an order that is sent again after the leader has crashed is bought once', async () => {
+  const environment = { DISCOVER: 'unused', JOIN_SECRET: 'unused', COOKIE_SECRET: 'secret', PASSWORD_COST: '16' }
+  for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const { createApp } = await import('../../examples/shop/app.ts')
+
+  const three = cluster(3, { seed: 7, programs: [checkout] })
+  three.startAll()
+  await three.until(() => three.converged(), 10_000)
+  const client = await three.answer(three.client('shop').connect())
+  const app = await three.answer(createApp(client, console))
+  await using server = app.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+
+  let cookie = ''
+  async function post(path, form) {
+    const request = { method: 'POST', body: new URLSearchParams(form), headers: { cookie }, redirect: 'manual' }
+    const reply = fetch(`http://127.0.0.1:${server.address().port}${path}`, request).then(async (response) => {
+      await response.text()
+      cookie = response.headers.get('set-cookie')?.split(';')[0] ?? cookie
+      return response.status
+    })
+    // Sockets and scrypt are real, so virtual time passes in small steps, with a turn of the event loop after each.
+    while ((await Promise.race([reply, setImmediate()])) === undefined) await three.run(1)
+    return reply
+  }
+  async function buyTwoPots(digit) {
+    await post('/basket', { product: 'pot', quantity: '2' })
+    return post('/orders', { id: digit.repeat(36) })
+  }
+
+  expect(await post('/signup', { name: 'Ada', email: 'ada@example.com', password: 'long enough' })).toBe(303)
+  expect(await buyTwoPots('1')).toBe(303)
+  three.crash(three.leader())
+  expect([await buyTwoPots('1'), await buyTwoPots('2')]).toEqual([303, 409])
+  expect(await three.answer(productsOf(client.store).get('pot'))).toMatchObject({ value: { stock: 1 } })
+  expect(three.violations.found).toEqual([])
+})

@@ -1,0 +1,57 @@
+/** The option `guardDateConstructor` of a program. */
+import { expect, test } from 'vitest'
+import { decodeValue, encodeValue } from '../../../base/index.ts'
+import { emptyProgramSet, nextActivation } from '../../../execution/format/program-set.ts'
+import { defineProgram, manifestOf } from '../../../execution/index.ts'
+import { methodGuard } from '../../../src/node/containment/method-guard.ts'
+import { MachineHarness, call, payloadOf } from '../../execution/harness.ts'
+
+const RealDate = Date
+const madeBefore = new Date(5)
+const programOf = (method, guardDateConstructor?) =>
+  defineProgram({ name: 'user', version: 1, guardDateConstructor, methods: { method } })
+
+function run(method, guardDateConstructor?) {
+  const box = new MachineHarness({ guard: methodGuard, programs: [programOf(method, guardDateConstructor)] })
+  return decodeValue(payloadOf(box.run(call('user', 'method', encodeValue(null)))))
+}
+
+test('with the option, the ways in which libraries recognize dates work as outside of a method', () => {
+  const inspect = () => {
+    class Deadline extends Date {}
+    return [new Date(5), madeBefore, structuredClone(madeBefore), new Deadline(5)].map((date) => [
+      date.constructor === Date,
+      date.constructor.name,
+      date instanceof Date,
+      Date.prototype.constructor === Date,
+      Reflect.ownKeys(date),
+      new date.constructor(+date).getTime(),
+    ])
+  }
+  expect(run(inspect, true)).toEqual(inspect())
+})
+
+test("with the option, the constructor of a date shows the log's time", () => {
+  const drifts = (tx) => {
+    const Clock = madeBefore.constructor
+    return [+new Clock(), Clock.now(), Date.parse(Clock()), +new Date()].map((ms) => ms - tx.wallTime)
+  }
+  expect(run(drifts, true)).toEqual([0, 0, 0, 0])
+})
+
+test('the application and programs without the option keep the original constructor', () => {
+  run(() => null, true)
+  expect([Date === RealDate, madeBefore.constructor === RealDate]).toEqual([true, true])
+  expect(run(() => [madeBefore.constructor === RealDate, madeBefore.constructor === Date])).toEqual([true, false])
+})
+
+test('a version is not activated while a member ignores its option', () => {
+  const [on, off, absent] = [true, false, undefined].map((option) => manifestOf([programOf(String, option)], {}, []))
+  expect(off).toEqual(absent)
+  expect(nextActivation(emptyProgramSet, [on, absent])).toBeUndefined()
+  expect(nextActivation(emptyProgramSet, [on, on])?.programs).toHaveLength(1)
+})
+
+test('an option that is no boolean is refused', () => {
+  expect(() => programOf(String, 'true')).toThrow('must be true or false')
+})
