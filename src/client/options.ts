@@ -183,7 +183,7 @@ export interface ClientSettings {
   readonly ports: ClientPorts
 }
 
-export type AnyConnectOptions = ConnectOptions<readonly Program[], BasicLogger>
+type AnyConnectOptions = ConnectOptions<readonly Program[], BasicLogger>
 
 const connectRules = new OptionRules<AnyConnectOptions>(
   {
@@ -260,7 +260,7 @@ export function checkOptions(options: AnyConnectOptions, platform: Platform): Cl
     onWarning: options.onWarning,
     mesh,
     revocations: options.mesh?.revocations,
-    dialName: platform.nameDialer?.(options),
+    dialName: platform.nameDialer?.(options as ConnectOptions),
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,

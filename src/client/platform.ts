@@ -9,7 +9,7 @@ import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { DialName } from './dialing.ts'
 import type { DeviceCredentials } from './login/device.ts'
-import type { ClientSettings, AnyConnectOptions } from './options.ts'
+import type { ClientSettings, ConnectOptions } from './options.ts'
 import type { Verifier } from './verify/verifier.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
@@ -30,7 +30,7 @@ export interface Platform {
   /** Returns the device key stored under this name. Undefined if the runtime cannot store keys. */
   readonly deviceKeys?: (name: string) => DeviceKeys
   /** Returns how a client with these options dials a name of several machines. Web pages cannot resolve names. */
-  readonly nameDialer?: (options: AnyConnectOptions) => DialName | undefined
+  readonly nameDialer?: (options: ConnectOptions) => DialName | undefined
   readonly loadDocuments: LoadDocuments
   readonly cronOf: SyncPorts['cronOf']
   /**

@@ -1,7 +1,7 @@
 /** The options of a virtual cluster, and the interface of its clients. */
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { Client, ConnectOptions } from '../../client/index.ts'
-import type { openNode } from '../../node/index.ts'
+import type { Node, NodeOptions, ThreadNodeOptions } from '../../node/index.ts'
 import type { ReplicaSizes } from '../../replica/index.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import type { FoldSizes } from '../ports/folding.ts'
@@ -14,7 +14,11 @@ import type { BehaviourName } from '../coverage-table/rows.ts'
  * its flags.
  */
 export interface OlderRelease {
-  readonly openNode: typeof openNode
+  /** Unlike the `openNode` of this release, it may need a logger with `child`. */
+  readonly openNode: {
+    <const List extends readonly Program[] = readonly []>(options: ThreadNodeOptions): Promise<Node<List>>
+    <const List extends readonly Program[] = readonly []>(options?: NodeOptions<List>): Promise<Node<List>>
+  }
   readonly flagsUpTo: number
   readonly untilMs: number
 }

@@ -8,7 +8,7 @@ import { lastFlagOf } from '../../compat/flags.ts'
 import { MachineHarness, call, codeOf } from '../../execution/harness.ts'
 
 const releasedFlags = flagsUpTo(lastFlagOf({ version: '0.3.0' }))
-const track = () => crypto.randomUUID() + Math.random()
+const track = () => crypto.randomUUID()
 
 function run(method, guard = methodGuard, flags = flagsUpTo()) {
   const box = new MachineHarness({ guard, flags, programs: [{ name: 'user', version: 1, methods: { method } }] })
@@ -41,7 +41,7 @@ test('the guards hold again after a line, also if the tracker threw', () => {
     try {
       console.warn('low stock')
     } catch {
-      Math.random()
+      track()
     }
   }
   expect(run(method)).toBe('NonDeterministic')
@@ -50,7 +50,7 @@ test('the guards hold again after a line, also if the tracker threw', () => {
 test('the setter of a tracker is not called', () => {
   const accessors = { get: () => track, set: vi.fn() }
   replace(console, 'warn', accessors)
-  expect(run(() => void console.warn('low stock'))).toBe('ok')
+  expect(run(() => console.warn('low stock'))).toBe('ok')
   expect(accessors.set).not.toHaveBeenCalled()
   expect(Object.getOwnPropertyDescriptor(console, 'warn')).toMatchObject(accessors)
 })

@@ -29,14 +29,14 @@ class OutputSlot {
     if (this.stub === undefined) return
     this.isSwapped = true
     // A tracker's setter would take the stub for the function to forward to, and the two would call each other.
-    if (this.descriptor?.writable === true) Reflect.set(holder, this.name, this.stub)
+    if (this.descriptor?.writable === true) holder[this.name] = this.stub
     else Reflect.defineProperty(holder, this.name, { get: () => this.stub })
   }
 
   restore(): void {
     const { holder, descriptor } = this
     if (!this.isSwapped || holder === undefined || descriptor === undefined) return
-    if (descriptor.writable === true) Reflect.set(holder, this.name, this.found)
+    if (descriptor.writable === true) holder[this.name] = this.found
     else Reflect.defineProperty(holder, this.name, descriptor)
     this.isSwapped = false
   }
