@@ -403,6 +403,9 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
    * Makes the process of an app. It does not run yet: `start()` connects it to the cluster, and `setUp` gives it its handlers.
    * Apps listen on ports of 127.0.0.1; the network can be cut between any two of them, and between an app and the nodes.
    */
+  app(name: string, options?: SimulatedAppOptions): AppProcess
+  /** Makes the process of an app whose logger may lack `child`, such as `console`. */
+  app(name: string, options: SimulatedAppOptions<BasicLogger>): AppProcess
   app(name: string, options: SimulatedAppOptions<BasicLogger> = {}): AppProcess {
     return this.guests.app(name, options, {})
   }
