@@ -265,7 +265,10 @@ export class Member {
   }
 
   /** The release of the next life, and the flags that it may offer. */
-  private release(life: number): { readonly open: OlderRelease['openNode']; readonly flags: { readonly flagsUpTo?: number } } {
+  private release(life: number): {
+    readonly open: OlderRelease['openNode']
+    readonly flags: { readonly flagsUpTo?: number }
+  } {
     const { older, time } = this.world
     if (this.flagsUpTo !== undefined) {
       this.isHeldBack = true
