@@ -26,6 +26,7 @@ export const flagNumbers = {
   expiry: 19,
   queues: 20,
   streamSettings: 21,
+  lenientMethods: 22,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -73,6 +73,9 @@ export const queuesFlag = flagNumbers.queues
 /** Settings in appends, inherited retention of dead letters, and fencing the consumers of a removed group. */
 export const streamSettingsFlag = flagNumbers.streamSettings
 
+/** Methods log without guards, and their results may have fields that are `undefined`. */
+export const lenientMethodsFlag = flagNumbers.lenientMethods
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -147,6 +150,11 @@ export const knownFlags: readonly Flag[] = [
     number: streamSettingsFlag,
     summary:
       'An append can carry the settings of its stream, dead letters inherit the retention of their stream, and a group that is created again refuses the offsets of its earlier consumers.',
+  },
+  {
+    number: lenientMethodsFlag,
+    summary:
+      'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors.',
   },
 ]
 

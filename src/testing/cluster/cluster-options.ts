@@ -1,7 +1,7 @@
 /** The options of a virtual cluster, and the interface of its clients. */
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { Client, ConnectOptions } from '../../client/index.ts'
-import type { openNode } from '../../node/index.ts'
+import type { Node, NodeOptions, ThreadNodeOptions } from '../../node/index.ts'
 import type { ReplicaSizes } from '../../replica/index.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import type { FoldSizes } from '../ports/folding.ts'
@@ -14,15 +14,20 @@ import type { BehaviourName } from '../coverage-table/rows.ts'
  * its flags.
  */
 export interface OlderRelease {
-  readonly openNode: typeof openNode
+  /** Unlike the `openNode` of this release, it may need a logger with `child`. */
+  readonly openNode: {
+    <const List extends readonly Program[] = readonly []>(options: ThreadNodeOptions): Promise<Node<List>>
+    <const List extends readonly Program[] = readonly []>(options?: NodeOptions<List>): Promise<Node<List>>
+  }
   readonly flagsUpTo: number
   readonly untilMs: number
 }
 
 /** Options of {@link cluster}. */
-export interface ClusterOptions {
+export interface ClusterOptions<List extends readonly Program[] = readonly Program[]> {
   readonly seed: string | number
-  readonly programs?: readonly Program[]
+  /** The programs that the nodes run. Clients get typed calls for them. */
+  readonly programs?: List
   /** Limits of the state machine. Default: the limits of the product. */
   readonly limits?: Partial<MachineLimits>
   /** Bounds of memory and disk. Default: {@link smallSizes}. */
@@ -75,9 +80,9 @@ export const smallSizes: Partial<ReplicaSizes> = {
 export type Login = Pick<ConnectOptions, 'user' | 'password'>
 
 /** A client that runs in a process of its own. */
-export interface ClusterClient {
+export interface ClusterClient<List extends readonly Program[] = readonly []> {
   readonly name: string
   readonly life: Life
   /** Connects with all nodes as endpoints, without a login or as a user. Rejects as `connect` does. */
-  connect(login?: Login): Promise<Client>
+  connect(login?: Login): Promise<Client<List>>
 }
