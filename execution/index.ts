@@ -99,7 +99,7 @@ export type { CommandRow } from './dispatch/row.ts'
 export { memberMethods } from './dispatch/trust.ts'
 export type { Builtin } from './format/command.ts'
 export { manifestOf } from './machine/manifest.ts'
-export { metadataKey, wallTimeIn } from './machine/metadata.ts'
+export { configurationIn, metadataKey, wallTimeIn } from './machine/metadata.ts'
 export type { Manifest } from './machine/manifest.ts'
 export {
   decodeProgramSet,

@@ -175,6 +175,11 @@ export const metricTable = {
   nitrostate_backup_failures_total: ['counter', 'Scheduled backups that have failed on this member.'],
   nitrostate_backup_scheduled: ['gauge', '1 if this member has a schedule of backups, and a state to save.'],
   nitrostate_backup_overdue: ['gauge', '1 if a scheduled backup has been due for longer than its time limit.'],
+  nitrostate_backup_shipped_age_seconds: [
+    'gauge',
+    'Age of the newest point that continuous backup has shipped; -1 if there is none.',
+  ],
+  nitrostate_backup_behind: ['gauge', '1 if continuous backup is more than two intervals and 30 s behind.'],
   nitrostate_sync_jobs: ['gauge', 'Scheduled jobs that have a record in the cluster.'],
   nitrostate_sync_jobs_failing: ['gauge', 'Scheduled jobs whose last run has failed or was interrupted.'],
   nitrostate_sync_jobs_overdue: ['gauge', 'Scheduled jobs whose next run has been due for more than a minute.'],

@@ -320,3 +320,8 @@ function readHash(reader: ByteReader): Hash128 {
 export function wallTimeIn(key: Uint8Array, value: Uint8Array): number {
   return equalBytes(key, metadataKey) ? decodeMetadata(value).wallTime : 0
 }
+
+/** The driver's configuration in the stored metadata. Throws `StateDamaged` or `UnsupportedFormat`. */
+export function configurationIn(metadata: Uint8Array): Uint8Array {
+  return decodeMetadata(metadata).configuration
+}

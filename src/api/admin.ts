@@ -179,7 +179,7 @@ export interface Admin extends Deployments, SettingsAdmin {
    * `UnknownMethod`.
    */
   watches(options?: RequestOptions): Promise<WatchList>
-  /** The answering node's state as a stream of snapshot chunks. */
+  /** The answering node's state as a stream of snapshot chunks. `saveSnapshot` writes them to a verified file. */
   snapshot(options?: SnapshotOptions): AsyncIterable<Uint8Array>
 }
 

@@ -246,6 +246,8 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
       last: optional(record({ timeMs: number, ageMs: number, member: name, file: name })),
       failure: optional(record({ timeMs: number, member: name, reason: name })),
       isOverdue: optional(boolean),
+      shipped: optional(record({ timeMs: number, ageMs: number, member: name })),
+      isBehind: optional(boolean),
     }),
     methods: optional(
       list(record({ program: name, method: name, calls: number, failures: number, timeMs: number, longestMs: number })),

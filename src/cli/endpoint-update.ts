@@ -1,6 +1,7 @@
 /** Updates the endpoints in an identity file when its cluster has new addresses, as after a restore or a replacement. */
 import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
+import { isLoopback, parseAddress } from '../../net/index.ts'
 import type { MemberInfo } from '../api/index.ts'
 import { addressOf, isAbsentLearner } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
@@ -114,7 +115,9 @@ async function newAddresses(
   const joined = (await verifiedMembers(client, identity)).filter(({ incarnation }) => incarnation !== '')
   const members = joined.map(({ address }) => address)
   if (members.length === 0 || members.some((one) => old.includes(one))) return undefined
-  // A backup may be restored as a trial, while the real cluster goes on.
+  // A backup may be restored as a trial, while the real cluster goes on or is out of reach.
+  const isLocal = (address: string): boolean => isLoopback(parseAddress(address).host)
+  if (members.every(isLocal) && !old.some(isLocal)) return undefined
   try {
     await (
       await context.connect({ endpoints: old, identity, connectTimeoutMs, failFast: true, followLeader: false })

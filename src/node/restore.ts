@@ -17,6 +17,7 @@ import {
   writeIdentity,
 } from '../storage/index.ts'
 import type { EtcdSnapshotInfo } from '../storage/index.ts'
+import { withReadProgress } from './backups/read-progress.ts'
 import { BackupTrust, saveSecret, secretOf } from './trust/restoring.ts'
 
 const restoreRules = new OptionRules<RestoreOptions>({
@@ -29,6 +30,7 @@ const restoreRules = new OptionRules<RestoreOptions>({
   keyFile: 'string!',
   minRevision: 'number!',
   skipHashCheck: 'boolean!',
+  trial: 'boolean!',
   onProgress: 'function',
   files: 'object',
   crypto: 'object',
@@ -61,7 +63,9 @@ export interface RestoreOptions {
   readonly minRevision?: number | undefined
   /** Accepts a database of etcd that has no checksum, such as the file `member/snap/db` of a stopped member. */
   readonly skipHashCheck?: boolean | undefined
-  /** Gets the share of a snapshot of etcd that has been converted, from 0 to 1. */
+  /** Leaves the cluster secret out. The copy then gets an authority of its own, and no identity takes it for the original. */
+  readonly trial?: boolean | undefined
+  /** Gets the share of the work that is done, from 0 to 1. */
   readonly onProgress?: ((share: number) => void) | undefined
   /** Ports, for tests. */
   readonly files?: Files | undefined
@@ -161,7 +165,9 @@ function checkNewMember({ name, listen, peers }: NewMember): void {
 }
 
 async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
-  const { file, keyFile, dataDir, keys, random } = options
+  const { file, keyFile, dataDir, keys, random, trial = false } = options
+  if (trial && keys !== undefined) throw new NitroError('InvalidArgument', 'give trial or keys, not both')
+  const source = await withReadProgress(files, [file, file], options.onProgress)
   let hadDrawKey = false
   let lastWriteMs = 0
   const trust = new BackupTrust()
@@ -170,19 +176,25 @@ async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Prom
     lastWriteMs ||= wallTimeIn(key, value)
     hadDrawKey ||= holdsDrawKey(key, value)
   }
-  const { revision, records, encryptedSecret } = await verifyBackup(files, file, { keyFile, crypto, visit })
+  const { revision, records, encryptedSecret, minRevision } = await verifyBackup(source, file, {
+    keyFile,
+    crypto,
+    visit,
+  })
   await checkEmpty(files, dataDir)
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
   let secret: Uint8Array | undefined
   if (keys !== undefined) secret = await secretOf(trust, keys, files)
-  else if (encryptedSecret && keyFile !== undefined) secret = await decryptSecret(files, encryptedSecret, keyFile)
+  else if (encryptedSecret && keyFile !== undefined && !trial)
+    secret = await decryptSecret(files, encryptedSecret, keyFile)
   await files.makeDirectory(dataDir)
-  await saveMinRevision(files, dataDir, options.minRevision, { revision, lastWriteMs })
+  const least = minRevision === undefined ? options.minRevision : Math.max(minRevision, options.minRevision ?? 0)
+  await saveMinRevision(files, dataDir, least, { revision, lastWriteMs })
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
   if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
-  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(files, file, keyFile), crypto)
+  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readBackup(source, file, keyFile), crypto)
   const inviteAnew = secret === undefined ? trust.holders : []
-  const hasUnusedSecret = secret === undefined && encryptedSecret !== undefined
+  const hasUnusedSecret = secret === undefined && encryptedSecret !== undefined && !trial
   const isRotating = secret !== undefined && trust.isRotating
   const remarks = { ...(hasUnusedSecret && { hasUnusedSecret }), ...(isRotating && { isRotating }) }
   return { revision, records, inviteAnew, hadDrawKey, ...remarks }

@@ -11,6 +11,8 @@ type Schedule = Pick<BackupOptions, 'everyMs' | 'cron'>
 export interface ServerBackupOptions {
   readonly backupDir?: string | undefined
   readonly backupSchedule?: Schedule | undefined
+  readonly backupContinuous?: number | undefined
+  readonly backupEnvironment?: string | undefined
   readonly backupKeep?: number | undefined
   readonly backupEncryptTo?: readonly string[] | undefined
   readonly backupCommand?: string | undefined
@@ -22,7 +24,13 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
   const dir = readText(given.backupDir)
   if (dir === undefined) {
     const stray =
-      given.backupSchedule ?? given.backupKeep ?? given.backupEncryptTo ?? given.backupCommand ?? given.backupTimeoutMs
+      given.backupSchedule ??
+      given.backupContinuous ??
+      given.backupEnvironment ??
+      given.backupKeep ??
+      given.backupEncryptTo ??
+      given.backupCommand ??
+      given.backupTimeoutMs
     if (stray !== undefined) throw invalid(stray, 'scheduled backups need --backup-dir, the folder for the files')
     return {}
   }
@@ -31,6 +39,8 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
   return {
     backupDir: homePath(dir),
     backupSchedule: readSchedule(given.backupSchedule),
+    backupContinuous: readInterval(given.backupContinuous),
+    backupEnvironment: readText(given.backupEnvironment),
     backupKeep,
     backupEncryptTo: readList(given.backupEncryptTo),
     backupCommand: readText(given.backupCommand),
@@ -42,7 +52,16 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
 export function backupOf(options: ServerBackupOptions): BackupOptions | undefined {
   const { backupDir: dir, backupKeep: keep, backupEncryptTo: encryptTo, backupCommand: command } = options
   if (dir === undefined) return undefined
-  return { dir, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }
+  const continuous = { continuousMs: options.backupContinuous, environment: options.backupEnvironment }
+  return { dir, ...continuous, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }
+}
+
+function readInterval(given: SettingValue | undefined): number | undefined {
+  const text = readText(given)
+  if (text === undefined) return undefined
+  const ms = millisecondsOf(text)
+  if (ms >= 1000 && ms <= 3_600_000) return ms
+  throw invalid(given, `expected an interval from 1s to 1h, such as 10s, not "${text}"`)
 }
 
 function readSchedule(given: SettingValue | undefined): Schedule | undefined {

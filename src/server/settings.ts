@@ -304,6 +304,16 @@ export const settings = {
     '--backup-schedule <when>',
     'an interval such as 30m or 6h, or a cron expression in UTC such as "0 3 * * *" (default: 1h)',
   ),
+  backupContinuous: setting(
+    withGroup,
+    '--backup-continuous <interval>',
+    'also save and ship the changes at this interval, such as 10s (default: only full backups)',
+  ),
+  backupEnvironment: setting(
+    withGroup,
+    '--backup-environment <name>',
+    'name of this installation in its continuous backup, such as production (default: default)',
+  ),
   backupKeep: setting(
     withGroup,
     '--backup-keep <n>',

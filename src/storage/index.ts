@@ -3,6 +3,7 @@
  * state database and snapshots, with real and in-memory implementations of the disk ports.
  */
 export { copyDirectory, holdDirectory, isWithin } from './adapters/directory-copy.ts'
+export { scratchCipher } from './adapters/scratch-cipher.ts'
 export { temporaryFolder } from './adapters/temporary-folder.ts'
 export { levelFactory } from './adapters/level.ts'
 export { nodeCrypto } from './adapters/node-crypto.ts'
@@ -28,12 +29,22 @@ export { DiskSpace } from './space/disk-space.ts'
 export { meteredFiles, meteredKv } from './space/metered.ts'
 export { discardState, openTemporaryState, openState } from './state/state.ts'
 export type { Replacement, StateDirectory, StateOptions } from './state/state.ts'
-export { checkPublicKeys, generateBackupKey } from './snapshot/age.ts'
-export { decryptSecret, encryptSecret, readBackup, saveBackup, verifyBackup } from './snapshot/backup.ts'
+export { checkPublicKeys, generateBackupKey, isEncrypted, publicKeysOf } from './snapshot/age.ts'
+export type { DecryptionKeys } from './snapshot/age.ts'
+export {
+  decryptSecret,
+  encryptSecret,
+  keysIn,
+  openBackup,
+  readBackup,
+  saveBackup,
+  saveChunks,
+  verifyBackup,
+} from './snapshot/backup.ts'
 export type { BackupInfo } from './snapshot/backup.ts'
-export { readSnapshotFile, saveSnapshotFile, verifySnapshotFile } from './snapshot/file.ts'
+export { SnapshotCheck, readSnapshotFile, saveSnapshotFile, verifySnapshotFile } from './snapshot/file.ts'
 export type { SnapshotFileInfo } from './snapshot/file.ts'
-export { chunkBytesMax } from './snapshot/format.ts'
+export { changesFormat, chunkBytesMax, decodeChunk, encodeChunk, payloadBytesMax } from './snapshot/format.ts'
 export type { SnapshotHead } from './snapshot/format.ts'
 export { SnapshotReceiver } from './snapshot/receiver.ts'
 export type { SnapshotTarget } from './snapshot/receiver.ts'

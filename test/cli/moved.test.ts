@@ -6,6 +6,7 @@ import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { NitroError } from '../../base/index.ts'
 import { runCli } from '../../src/cli/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts'
@@ -129,4 +130,17 @@ test('with --data-dir of a node that is down, the hint is to start that node', a
     const { err } = await run(...words, '--data-dir', at('old'), '--timeout', '200ms')
     expect(err).toContain('hint: the node of --data-dir does not answer: start its server')
   }
+})
+
+test('an identity of another machine does not follow a copy on loopback', async () => {
+  const copy = await world.node()
+  const { content } = await world.identity(copy, { user: 'ada', role: 'root' })
+  await writeIdentityFile(at('far.json'), { ...content, endpoints: ['far.invalid:7401'] })
+  const offline: typeof connect = (options) =>
+    options.failFast === true && !options.endpoints.includes(copy.address)
+      ? Promise.reject(new NitroError('Unavailable', ''))
+      : connect(options)
+  const args = ['put', 'a', '1', '--identity', at('far.json'), '--endpoints', copy.address]
+  expect(await runCli(args, { ...cliHarness().context, connect: offline })).toBe(0)
+  expect((await readIdentityFile(at('far.json')))?.endpoints).toEqual(['far.invalid:7401'])
 })

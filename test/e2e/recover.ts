@@ -8,6 +8,7 @@ import { main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { chosenParts } from './harness/parts.ts'
 import { addresses } from './recover/addresses.ts'
+import { archive } from './recover/archive.ts'
 import { backups } from './recover/backups.ts'
 import { clients } from './recover/clients.ts'
 import { identities } from './recover/identities.ts'
@@ -25,6 +26,7 @@ const parts: Readonly<Record<string, Part>> = {
   addresses,
   clients,
   backups,
+  archive,
   mistake,
   scrubbing,
   rotation,

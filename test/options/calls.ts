@@ -222,6 +222,7 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
       plainSync: [],
       openNode: [],
       restoreSnapshot: [],
+      saveSnapshot: [node, 'no-such-folder/backup.snap'],
       recoverCluster: [],
     }),
     connect: needing({ endpoints: ['nowhere:1'], ports }, nitro.connect),

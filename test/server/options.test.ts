@@ -129,6 +129,8 @@ test('every setting can be given in each of its three ways, and reaches the opti
     historyBytes: '64M',
     backupDir: 'b',
     backupSchedule: '6h',
+    backupContinuous: '10s',
+    backupEnvironment: 'production',
     backupKeep: '3',
     backupEncryptTo: 'age1a,age1b',
     backupCommand: 'cp "$1" /mnt',
@@ -282,5 +284,7 @@ test('the schedule of backups is an interval or a cron expression, and their set
   expect(read({ backupDir: 'b', backupSchedule: '6h' })).toEqual({ dir: 'b', everyMs: 21_600_000 })
   expect(read({ backupDir: 'b', backupSchedule: '0 3 * * *' })).toEqual({ dir: 'b', cron: '0 3 * * *' })
   expect(() => read({ backupDir: 'b', backupSchedule: '60' })).toThrow('--backup-schedule: expected an interval')
+  expect(read({ backupDir: 'b', backupContinuous: '10s' })).toEqual({ dir: 'b', continuousMs: 10_000 })
+  expect(() => read({ backupDir: 'b', backupContinuous: '10' })).toThrow('--backup-continuous: expected an interval')
   expect(() => read({ backupKeep: '3' })).toThrow('--backup-keep: scheduled backups need --backup-dir')
 })

@@ -63,6 +63,7 @@ const makers = {
   }),
   evidence: ofRelease,
   secret: ofRelease,
+  origin: planted((files) => replaceFile(files, 'data', 'origin', utf8(`${'ab'.repeat(32)} 7 0`))),
   'set-aside': planted(async (files) => {
     await files.makeDirectory('data/set-aside/1')
     await replaceFile(files, 'data/set-aside/1', 'identity', await files.readFile('data/identity'))

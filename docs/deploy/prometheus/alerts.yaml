@@ -194,6 +194,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'A backup of the cluster {{ $labels.cluster }} is overdue.'
+      - alert: NitroStateBackupBehind
+        expr: max by (cluster) (nitrostate_backup_behind{job="nitrostate-node"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The continuous backup of the cluster {{ $labels.cluster }} is behind.'
       - alert: NitroStateBackupsStopped
         expr: |
           max by (cluster) (nitrostate_backup_scheduled{job="nitrostate-node"})

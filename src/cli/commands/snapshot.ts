@@ -12,7 +12,6 @@ import {
   isEtcdSnapshot,
   nodeCrypto,
   nodeFiles,
-  saveBackup,
   verifyBackup,
   withEtcdSnapshot,
 } from '../../storage/index.ts'
@@ -26,6 +25,7 @@ import { printRecord, type Row } from '../output.ts'
 import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
 import { copyToEtcdCommand } from './copy-to-etcd.ts'
+import { listCommand, mergeCommand } from './snapshot-archive.ts'
 import { snapshotKeyCommand } from './snapshot-key.ts'
 import { revertCommand } from './snapshot-revert.ts'
 
@@ -42,6 +42,7 @@ interface RestoreFlags {
   readonly peers?: Readonly<Record<string, string>>
   readonly keys?: string
   readonly keyFile?: string
+  readonly trial?: boolean
   readonly minRevision?: number
   readonly skipHashCheck?: boolean
 }
@@ -76,6 +77,8 @@ export function snapshotCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .addCommand(saveCommand(context))
     .addCommand(verifyCommand(context))
+    .addCommand(listCommand(context))
+    .addCommand(mergeCommand(context))
     .addCommand(restoreCommand(context))
     .addCommand(revertCommand(context))
     .addCommand(snapshotKeyCommand(context))
@@ -97,22 +100,27 @@ function saveCommand(context: CliContext): Command {
       const { encryptTo, secret, timeout: timeoutMs } = command.optsWithGlobals<SaveFlags>()
       refuseDirectory(file)
       if (encryptTo !== undefined) await checkPublicKeys(encryptTo, '--encrypt-to')
-      const secretFor = secret ? encryptTo : undefined
-      const save = async ({ admin }: Client, { output }: SharedOptions): Promise<void> => {
+      const { saveSnapshot } = await import('../../node/index.ts')
+      const save = async (client: Client, { output }: SharedOptions): Promise<void> => {
         let received = 0
         const progress = showProgress(context, 'bytes saved', () => received)
-        const chunks = countBytes(admin.snapshot({ timeoutMs, secretFor }), (bytes) => (received += bytes))
-        let info: BackupInfo
-        try {
-          info = await saveBackup(nodeFiles, file, chunks, { encryptTo }).catch(
-            explainFileError(file, `the directory of ${file}`),
-          )
-        } finally {
-          await progress.stop()
-        }
-        await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
-        if (secretFor === undefined) return
-        await note(context, info.encryptedSecret === undefined ? noSecretNote : secretNote)
+        const onProgress = (bytes: number): void => void (received = bytes)
+        const { warning, holdsSecret, ...info } = await saveSnapshot(client, file, {
+          encryptTo,
+          secret,
+          timeoutMs,
+          onProgress,
+        })
+          .catch(explainFileError(file, `the directory of ${file}`))
+          .finally(() => progress.stop())
+        await printRecord(
+          context,
+          output ?? 'table',
+          { file, ...info, ...(encryptTo && { encrypted: true, holdsSecret }) },
+          'file',
+        )
+        if (warning !== undefined) await note(context, `Warning: ${escapeText(warning)}.`)
+        if (encryptTo !== undefined && secret) await note(context, holdsSecret ? secretNote : noSecretNote)
       }
       await withClient(context, command, save, { silenceMs: timeoutMs ?? silenceMs })
     })
@@ -165,20 +173,21 @@ function restoreCommand(context: CliContext): Command {
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
     .addOption(keyFileOption())
+    .option('--trial', 'leave the cluster secret out, so that no identity takes the copy for the original')
     .option('--min-revision <n>', 'continue at this revision at least, if the file was restored before', integer(1))
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const { restoreSnapshot } = await import('../../node/index.ts')
       const { inviteAnew, hadDrawKey, hasUnusedSecret, isRotating, etcd, ...own } = await withPercentage(
         context,
-        'converting',
+        'restoring',
         (onProgress) => restoreSnapshot({ file, ...flags, onProgress }),
       ).catch(explainFileError(file))
       const result = etcd === undefined ? own : { clusterId: own.clusterId, ...etcd }
       const format = sharedOptions(context, command).output ?? 'table'
       const clusterId = format === 'table' && own.clusterId === '' ? 'chosen at the first start' : own.clusterId
       await printRecord(context, format, { ...result, clusterId }, 'clusterId')
-      if (inviteAnew.length > 0) {
+      if (inviteAnew.length > 0 && flags.trial !== true) {
         const names = inviteAnew.map(escapeText).join(', ')
         const condition =
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
@@ -275,14 +284,4 @@ function withKeys(value: string, before: readonly string[] | undefined): readonl
 
 function peerList(value: string): Readonly<Record<string, string>> {
   return readPeers({ value, origin: '--peers' }) ?? {}
-}
-
-async function* countBytes(
-  chunks: AsyncIterable<Uint8Array>,
-  count: (bytes: number) => void,
-): AsyncIterable<Uint8Array> {
-  for await (const chunk of chunks) {
-    count(chunk.length)
-    yield chunk
-  }
 }

@@ -20,7 +20,7 @@ import {
   newKeyOrderText,
   signChoice,
 } from '../../replica/index.ts'
-import type { Group, Replica } from '../../replica/index.ts'
+import type { FlushSubscriber, Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { withSecret } from '../backups/with-secret.ts'
@@ -347,8 +347,8 @@ export class AdminService {
    * Everything that this node has applied, as snapshot chunks, with the cluster secret if there are checked public keys for
    * it. Throws `Unavailable` while the node can't provide it.
    */
-  async *snapshot(secretFor?: readonly string[]): AsyncGenerator<Uint8Array> {
-    const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.group.damage)
+  async *snapshot(secretFor?: readonly string[], subscriber?: FlushSubscriber): AsyncGenerator<Uint8Array> {
+    const chunks = backup(this.replica.ports.crypto, this.group.flusher, this.group.damage, subscriber)
     yield* secretFor === undefined ? chunks : withSecret(chunks, this.options.authority, secretFor)
   }
 }

@@ -5,8 +5,6 @@ import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import type { AdminService } from '../admin/admin-service.ts'
 import { runShellCommand } from './command.ts'
-import { BackupFolder } from './folder.ts'
-import { makeBackup } from './maker.ts'
 import type { MakerParts } from './maker.ts'
 import type { BackupPlan } from './options.ts'
 import type { BackupRecords } from './records.ts'
@@ -46,16 +44,10 @@ export function startBackups({
     logger: ports.logger,
     runCommand: runShellCommand,
     dataDisk: replica.dataDirectory.space,
-    snapshot: (secretFor) => service.snapshot(secretFor),
+    snapshot: (secretFor, subscriber) => service.snapshot(secretFor, subscriber),
   }
-  return new BackupSchedule({
-    plan,
-    replica,
-    store,
-    session,
-    records,
-    newestFile: () => new BackupFolder(files, plan.dir, records.clusterId).newest(),
-    isReady: () => service.waitingFor === '',
-    make: (...args) => makeBackup(maker, ...args),
-  })
+  const parts = { plan, replica, store, session, records, maker, isReady: () => service.waitingFor === '' }
+  return plan.continuous === undefined
+    ? new BackupSchedule(parts)
+    : new plan.continuous.Schedule(parts, plan.continuous)
 }

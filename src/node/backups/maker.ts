@@ -1,9 +1,10 @@
 /** Makes one scheduled backup on this member: saves and verifies the file, ships it, and prunes the folder. */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Crypto, Files, Logger } from '../../../base/index.ts'
+import type { FlushSubscriber } from '../../replica/index.ts'
 import { saveBackup } from '../../storage/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
-import { onAbort } from '../../waiting/index.ts'
+import { onAbort, unlessAborted } from '../../waiting/index.ts'
 import type { RunCommand } from './command.ts'
 import { BackupFolder } from './folder.ts'
 import type { BackupPlan } from './options.ts'
@@ -17,10 +18,21 @@ export interface MakerParts {
   /** The disk of the member's data directory. */
   readonly dataDisk: Pick<DiskSpace, 'totalBytes' | 'spareBytes' | 'refresh'>
   /** The member's state, with the cluster secret if there are public keys. */
-  readonly snapshot: (secretFor: readonly string[] | undefined) => AsyncGenerator<Uint8Array>
+  readonly snapshot: (
+    secretFor: readonly string[] | undefined,
+    subscriber?: FlushSubscriber,
+  ) => AsyncGenerator<Uint8Array>
 }
 
-/** The shipping command has failed. The message has none of its output, which may hold credentials. */
+/** A chain of changes, as the maker of its base sees it. */
+export interface NewChain {
+  readonly id: string
+  readonly subscriber: FlushSubscriber
+  /** Ships the base, in its place among the chain's files. */
+  readonly ship: (base: string) => Promise<void>
+}
+
+/** The shipping command or function has failed. The message has none of its output, which may hold credentials. */
 export class CommandFailed extends Error {}
 
 /** The free room is measured again after this many bytes. */
@@ -32,28 +44,38 @@ export async function makeBackup(
   clusterId: string,
   timeMs: number,
   signal: AbortSignal,
+  chain?: NewChain,
 ): Promise<string> {
   const { plan, files, crypto, logger } = parts
   const { encryptTo } = plan
   const folder = new BackupFolder(files, plan.dir, clusterId)
-  const name = folder.nameFor(timeMs, encryptTo !== undefined)
+  const name = folder.nameFor(timeMs, encryptTo !== undefined, chain?.id)
   const file = folder.pathOf(name)
   const warn = (error: unknown): void => logger.warn({ reason: messageOf(error) }, 'old backups were not removed')
   await folder.prepare()
-  const { revision, bytes } = await saveBackup(files, file, chunksOf(parts, signal), { encryptTo, crypto, signal })
+  const chunks = chunksOf(parts, signal, chain?.subscriber)
+  const { revision, bytes } = await saveBackup(files, file, chunks, { encryptTo, crypto, signal })
   try {
-    await ship(parts, file, signal)
+    await (chain === undefined ? ship(parts, file, signal) : chain.ship(file))
   } catch (error) {
     await folder.markUnshipped(name).catch(warn)
     throw error
   }
   logger.info({ file, revision, bytes }, 'a backup was made')
-  await folder.prune(name, plan.keep).catch(warn)
+  await folder.prune(name, plan).catch(warn)
   return name
 }
 
-async function ship({ plan, runCommand, logger }: MakerParts, file: string, signal: AbortSignal): Promise<void> {
+/** Throws {@link CommandFailed} and `signal.reason`. */
+export async function ship({ plan, runCommand, logger }: MakerParts, file: string, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted()
+  try {
+    if (plan.ship !== undefined) await unlessAborted(Promise.resolve(plan.ship(file, signal)), signal)
+  } catch (error) {
+    signal.throwIfAborted()
+    logger.warn({ file, reason: messageOf(error) }, 'the function that ships backups has failed')
+    throw new CommandFailed('the function ship has failed')
+  }
   if (plan.command === undefined) return
   const { failure, output } = await runCommand(plan.command, file, signal)
   if (failure === undefined) return
@@ -61,8 +83,12 @@ async function ship({ plan, runCommand, logger }: MakerParts, file: string, sign
   throw new CommandFailed(`the command ended with ${failure}`)
 }
 
-async function* chunksOf(parts: MakerParts, signal: AbortSignal): AsyncIterable<Uint8Array> {
-  const chunks = parts.snapshot(parts.plan.encryptTo)
+async function* chunksOf(
+  parts: MakerParts,
+  signal: AbortSignal,
+  subscriber?: FlushSubscriber,
+): AsyncIterable<Uint8Array> {
+  const chunks = parts.snapshot(parts.plan.encryptTo, subscriber)
   // A write that hangs must not keep the frozen state, which holds room on the member's disk.
   const detach = onAbort(signal, () => void chunks.return(undefined).catch(() => undefined))
   try {
@@ -83,11 +109,11 @@ async function* chunksOf(parts: MakerParts, signal: AbortSignal): AsyncIterable<
 }
 
 /** Throws `DiskFull` before a backup makes the member short of space. A disk of the same size is taken for the same disk. */
-async function checkRoom({ files, plan, dataDisk }: MakerParts): Promise<void> {
+export async function checkRoom({ files, plan, dataDisk }: MakerParts, bytes: number = roomStepBytes): Promise<void> {
   const space = await files.space?.(plan.dir)
   if (space?.totalBytes !== dataDisk.totalBytes) return
   await dataDisk.refresh()
-  if (dataDisk.spareBytes >= 2 * roomStepBytes) return
+  if (dataDisk.spareBytes >= bytes + roomStepBytes) return
   throw new NitroError(
     'DiskFull',
     `${plan.dir} is on the disk of the data directory, which needs the room that is left`,

@@ -1,7 +1,8 @@
 /** The option `backup` of `openNode`, and its validation. */
-import { NitroError, OptionRules, checkList, checkObject } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkList, checkObject, loadOnDemand } from '../../../base/index.ts'
 import { checkPublicKeys } from '../../storage/index.ts'
 import { cronOf } from '../../sync/cron.ts'
+import type { ContinuousSchedule } from './continuous.ts'
 
 /** Scheduled backups. Of all members that have this option, one makes each backup. */
 export interface BackupOptions {
@@ -17,17 +18,33 @@ export interface BackupOptions {
   readonly encryptTo?: readonly string[] | undefined
   /** A shell command that ships each verified file elsewhere. It gets the path as `$1` and `$NITROSTATE_BACKUP_FILE`. */
   readonly command?: string | undefined
+  /** Ships each verified file, in place of `command`. It gets the path, and resolves once the file is stored elsewhere. */
+  readonly ship?: ((file: string, signal: AbortSignal) => Promise<unknown>) | undefined
+  /** Switches continuous backup on: the changes since each backup are saved and shipped at this interval, from 1,000 on. */
+  readonly continuousMs?: number | undefined
+  /** A name for this installation, such as `production`. Archives with different names are never mixed. Default: `default`. */
+  readonly environment?: string | undefined
   /** The time limit for one backup, including the command. Default: one hour. */
   readonly timeoutMs?: number | undefined
 }
 
 /** Checked options with their defaults. */
-export interface BackupPlan extends Pick<BackupOptions, 'dir' | 'encryptTo' | 'command'> {
+export interface BackupPlan extends Pick<BackupOptions, 'dir' | 'encryptTo' | 'command' | 'ship'> {
   /** The first scheduled time after `afterMs`, in milliseconds since 1970; `Infinity` after the last one. */
   readonly next: (afterMs: number) => number
   readonly keep: number
   readonly timeoutMs: number
+  readonly continuous?: ContinuousPlan | undefined
 }
+
+export interface ContinuousPlan {
+  readonly intervalMs: number
+  readonly environment: string
+  readonly Schedule: typeof ContinuousSchedule
+}
+
+/** Kept, so that only the first node of a process waits for an import. Virtual time would not wait with it. */
+let Schedule: typeof ContinuousSchedule | undefined
 
 const hourMs = 3_600_000
 const backupTimeoutMsMax = 7 * 24 * hourMs
@@ -40,6 +57,9 @@ const rules = new OptionRules<BackupOptions>(
     keep: 'number',
     encryptTo: 'any',
     command: 'string',
+    ship: 'function',
+    continuousMs: 'number',
+    environment: 'string',
     timeoutMs: 'number',
   },
   { strict: true, critical: true },
@@ -49,16 +69,30 @@ const rules = new OptionRules<BackupOptions>(
 export async function backupPlanOf(options: BackupOptions, nowMs: number): Promise<BackupPlan> {
   checkObject(options, 'backup', "{ dir: 'backups' }")
   rules.check(options, 'backup')
-  const { dir, encryptTo, command, keep = 24, timeoutMs = hourMs } = options
+  const { dir, encryptTo, command, ship, keep = 24, timeoutMs = hourMs } = options
   if (!dir) throw invalid('dir is missing, the folder for the files')
   if (command?.trim() === '') throw invalid('command is empty; leave it out to keep the files only in dir')
+  if (command !== undefined && ship !== undefined) throw invalid('give command or ship, not both')
   checkWhole('keep', keep, 1)
   checkWhole('timeoutMs', timeoutMs, 1000, backupTimeoutMsMax)
   if (encryptTo !== undefined) {
     checkList(encryptTo, 'backup.encryptTo', "['age1...']")
     await checkPublicKeys(encryptTo, 'backup.encryptTo (--backup-encrypt-to)')
   }
-  return { dir, encryptTo, command, keep, timeoutMs, next: scheduleOf(options, nowMs) }
+  const next = scheduleOf(options, nowMs)
+  return { dir, encryptTo, command, ship, keep, timeoutMs, next, continuous: await continuousPlanOf(options) }
+}
+
+async function continuousPlanOf({
+  continuousMs,
+  environment = 'default',
+}: BackupOptions): Promise<ContinuousPlan | undefined> {
+  if (!/^[\w.-]{1,64}$/.test(environment))
+    throw invalid('environment must have 1 to 64 letters, digits, dots, hyphens or underscores')
+  if (continuousMs === undefined) return undefined
+  checkWhole('continuousMs', continuousMs, 1000, hourMs)
+  Schedule ??= (await loadOnDemand('continuous backup', () => import('./continuous.ts'))).ContinuousSchedule
+  return { intervalMs: continuousMs, environment, Schedule }
 }
 
 function scheduleOf({ everyMs, cron }: BackupOptions, nowMs: number): BackupPlan['next'] {

@@ -3,18 +3,22 @@
  * while a quota or a full disk refuses data.
  */
 import { keyTags, text } from '../../../base/index.ts'
-import type { BackupFailure, GoodBackup } from '../../api/index.ts'
+import type { BackupFailure, GoodBackup, ShippedPoint } from '../../api/index.ts'
+import type { Origin } from '../../replica/index.ts'
 
 const prefix = `\0${keyTags.product}_backups/progress/`
 /** Holds a {@link BackupRecord} as JSON. */
 export const recordKey: string = `${prefix}record`
-/** Exists, on a lease, while a member makes a backup. */
+/** Exists, on a lease, while a member makes a backup or continues one. */
 export const makerKey: string = `${prefix}maker`
 
 /** What has happened so far. A failure is cleared by the next good backup. */
 export interface BackupRecord {
   readonly last?: Omit<GoodBackup, 'ageMs'> | undefined
   readonly failure?: BackupFailure | undefined
+  readonly shipped?: Omit<ShippedPoint, 'ageMs'> | undefined
+  /** What this cluster was restored from. A founder records it for the members that have joined. */
+  readonly origin?: Origin | undefined
 }
 
 /** The latest time that a `Date` can format with four digits for the year. */
@@ -30,9 +34,13 @@ export function decodeRecord(clusterId: string, value: Uint8Array | undefined): 
   if (fields['clusterId'] !== clusterId) return {}
   const last = fieldsOf(fields['last'])
   const failure = fieldsOf(fields['failure'])
+  const shipped = fieldsOf(fields['shipped'])
+  const { clusterId: parent, index } = fieldsOf(fields['origin'])
   return {
     ...(isEvent(last) && { last: { ...eventOf(last), file: textOf(last['file']) } }),
     ...(isEvent(failure) && { failure: { ...eventOf(failure), reason: textOf(failure['reason']) } }),
+    ...(isEvent(shipped) && { shipped: eventOf(shipped) }),
+    ...(typeof index === 'number' && { origin: { clusterId: textOf(parent), index } }),
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { hex, utf8 } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/codec.ts'
+import type { Entry } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { entryOfGet } from '../../store/index.ts'
 import { decodeRecord, recordKey } from './record.ts'
@@ -30,8 +31,14 @@ export class BackupRecords {
   /** A shared record is that of the applied log, and undefined while this member has no usable state. */
   get current(): BackupRecord | undefined {
     if (!this.isShared) return this.own ?? {}
-    const bytes = this.replica.group?.machine?.query('kv', 'get', utf8(recordKey))
+    const found = this.read(recordKey)
+    return found && decodeRecord(this.clusterId, found.entry?.value)
+  }
+
+  /** A key as this member has applied it. Undefined while it has no usable state. */
+  read(key: string): { readonly entry: Entry | undefined } | undefined {
+    const bytes = this.replica.group?.machine?.query('kv', 'get', utf8(key))
     const result = bytes && decodeResult(bytes)
-    return result?.ok === true ? decodeRecord(this.clusterId, entryOfGet(result.payload)?.value) : undefined
+    return result?.ok === true ? { entry: entryOfGet(result.payload) } : undefined
   }
 }

@@ -10,8 +10,9 @@ import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { TaskLoop, atMost, pause, unlessAborted } from '../../waiting/index.ts'
-import type { BackupFolder } from './folder.ts'
-import { CommandFailed } from './maker.ts'
+import { BackupFolder } from './folder.ts'
+import { CommandFailed, makeBackup } from './maker.ts'
+import type { MakerParts } from './maker.ts'
 import type { BackupPlan } from './options.ts'
 import { decodeRecord, encodeRecord, makerKey, recordKey } from './record.ts'
 import type { BackupRecord } from './record.ts'
@@ -23,18 +24,16 @@ export interface ScheduleParts {
   readonly store: Store
   readonly session: OpenSession
   readonly records: BackupRecords
-  readonly newestFile: BackupFolder['newest']
+  readonly maker: MakerParts
   readonly isReady: () => boolean
-  /** Makes a backup, and returns the name of its file. */
-  readonly make: (clusterId: string, timeMs: number, signal: AbortSignal) => Promise<string>
 }
 
-const pollMs = 500
+export const pollMs = 500
 /** The maker of the last backup has this head start, so that the backups gather in one folder. */
 const headStartMs = 2_000
 /** How long a member leaves a claimed backup alone before it looks whether the maker has ended. */
 const claimedMs = 5_000
-const claimTtlMs = 10_000
+export const claimTtlMs = 10_000
 /** A member that has failed leaves the backup to the others for this long. The time doubles with each failure in a row. */
 const retryMs = { first: 10_000, max: 900_000 }
 /** A recorded time that is further ahead was written by a wrong clock. */
@@ -42,13 +41,13 @@ const aheadMsMax = 60_000
 const closingMs = 2_000
 
 export class BackupSchedule {
-  private readonly parts: ScheduleParts
-  private readonly loop: TaskLoop
+  protected readonly parts: ScheduleParts
+  protected readonly loop: TaskLoop
   /** The time of the last good backup that this member has seen, and the monotonic time before which it makes no other. */
   private seen: { readonly timeMs: number | undefined; readonly notBeforeMs: number } | undefined
   private failures = 0
   /** The work of the latest attempt. It outlasts the attempt if the disk hangs. */
-  private work: Promise<unknown> = Promise.resolve()
+  protected work: Promise<unknown> = Promise.resolve()
 
   constructor(parts: ScheduleParts) {
     this.parts = parts
@@ -70,8 +69,18 @@ export class BackupSchedule {
     await atMost(this.parts.replica.ports.scheduler, closingMs, Promise.all([this.loop.idle, this.work]))
   }
 
+  protected get folder(): BackupFolder {
+    const { maker, plan, records } = this.parts
+    return new BackupFolder(maker.files, plan.dir, records.clusterId)
+  }
+
+  /** Makes a backup, and returns the name of its file. */
+  protected make(timeMs: number, signal: AbortSignal): Promise<string> {
+    return makeBackup(this.parts.maker, this.parts.records.clusterId, timeMs, signal)
+  }
+
   /** Returns how long to wait before the next step. */
-  private async step(): Promise<number> {
+  protected async step(): Promise<number> {
     const { records, replica, store, session } = this.parts
     if (!records.isShared) return this.stepAlone()
     const { name } = replica.options
@@ -94,18 +103,18 @@ export class BackupSchedule {
   }
 
   private async stepAlone(): Promise<number> {
-    const { newestFile, records, replica } = this.parts
+    const { records, replica } = this.parts
     await unlessAborted(this.work, this.loop.signal)
     if (records.own === undefined) {
       // Otherwise each start would make a backup, and restarts could push all older ones out.
-      const reading = newestFile().catch(() => undefined)
+      const reading = this.folder.newest().catch(() => undefined)
       const newest = await unlessAborted(reading, this.loop.signal)
       records.own = { last: newest && { ...newest, member: replica.options.name } }
     }
     return this.isDue(records.own) ? this.attempt() : pollMs
   }
 
-  private isDue(record: BackupRecord | undefined): boolean {
+  protected isDue(record: BackupRecord | undefined): boolean {
     const { plan, replica, isReady } = this.parts
     if (record === undefined || !isReady()) return false
     const { clock } = replica.ports
@@ -128,33 +137,42 @@ export class BackupSchedule {
   }
 
   /** Makes a backup and records the outcome. Returns how long to wait afterwards. */
-  private async attempt(): Promise<number> {
+  protected async attempt(): Promise<number> {
     const { replica } = this.parts
-    const { clock, logger, metrics } = replica.ports
+    const { clock } = replica.ports
     const event = { timeMs: Math.floor(clock.wallMs()), member: replica.options.name }
     let file: string
     try {
       file = await this.makeInTime(event.timeMs)
     } catch (error) {
       this.loop.signal.throwIfAborted()
-      logger.error({ reason: messageOf(error) }, 'a backup has failed')
-      metrics.add('nitrostate_backup_failures_total')
-      await this.record(({ last }) => ({ last, failure: { ...event, reason: publicReason(error) } }))
-      return Math.min(retryMs.max, retryMs.first * 2 ** this.failures++)
+      return this.fail(error, event.timeMs)
     }
     this.failures = 0
-    await this.record(() => ({ last: { ...event, file } }))
+    await this.record((before) => ({ ...before, last: { ...event, file }, failure: undefined }))
     return pollMs
   }
 
+  /** Reports a failure. Returns how long to wait afterwards. */
+  protected async fail(error: unknown, timeMs: number): Promise<number> {
+    const { options, ports } = this.parts.replica
+    ports.logger.error({ reason: messageOf(error) }, 'a backup has failed')
+    ports.metrics.add('nitrostate_backup_failures_total')
+    await this.record((before) => ({
+      ...before,
+      failure: { timeMs, member: options.name, reason: publicReason(error) },
+    }))
+    return Math.min(retryMs.max, retryMs.first * 2 ** this.failures++)
+  }
+
   private async makeInTime(timeMs: number): Promise<string> {
-    const { plan, replica, make } = this.parts
+    const { plan, replica } = this.parts
     const late = new AbortController()
     const timer = replica.ports.scheduler.after(plan.timeoutMs, () =>
       late.abort(new NitroError('Timeout', `the backup has taken more than ${plan.timeoutMs} ms`)),
     )
     const signal = AbortSignal.any([late.signal, this.loop.signal])
-    const work = make(this.parts.records.clusterId, timeMs, signal)
+    const work = this.make(timeMs, signal)
     this.work = work.catch(() => undefined)
     try {
       return await unlessAborted(work, signal)
@@ -163,7 +181,7 @@ export class BackupSchedule {
     }
   }
 
-  private async record(change: (before: BackupRecord) => BackupRecord): Promise<void> {
+  protected async record(change: (before: BackupRecord) => BackupRecord): Promise<void> {
     const { records, store } = this.parts
     const { clusterId } = records
     records.own = records.isShared ? undefined : change(records.own ?? {})

@@ -14,6 +14,7 @@ import { workerOptions } from './options.ts'
 import { receiveOutput } from './output.ts'
 import { slots } from './protocol.ts'
 import type { ApplicationEnd, Opened, WorkerData } from './protocol.ts'
+import { serveShipping } from './shipping.ts'
 
 const reportMs = 100
 
@@ -53,6 +54,7 @@ export class NodeThread {
         this.isAuthEnabled = isAuthEnabled
       },
     })
+    serveShipping(this.channel, options.backup)
     receiveOutput(this.channel, shared, options)
     this.ended = this.end(options.logger)
   }

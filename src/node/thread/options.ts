@@ -24,6 +24,8 @@ export function workerOptions(
     if (options[name] !== undefined)
       throw invalid(`${name} cannot be used with thread, because functions cannot cross threads: leave one of them out`)
   }
+  const ship = typeof given.backup?.ship === 'function'
+  if (ship) options['backup'] = { ...given.backup, ship: undefined }
   for (const [name, value] of Object.entries(options)) {
     try {
       structuredClone(value)
@@ -31,7 +33,7 @@ export function workerOptions(
       throw invalid(`${name}: with thread, it must be plain data: ${messageOf(error)}`)
     }
   }
-  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print) }
+  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print), ship }
   return { options, programsModule: moduleOf(programs), forwards }
 }
 

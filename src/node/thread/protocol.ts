@@ -22,7 +22,7 @@ export interface WorkerData {
   /** Only plain options. */
   readonly options: NodeOptions
   readonly programsModule: string | undefined
-  readonly forwards: Readonly<Record<'logger' | 'metrics' | 'print', boolean>>
+  readonly forwards: Readonly<Record<'logger' | 'metrics' | 'print' | 'ship', boolean>>
 }
 
 export const slots = { unreadOutputBytes: 0, unreadRelayBytes: 1, blockingAnswers: 2 } as const
@@ -99,6 +99,8 @@ export interface ToApplication {
   status(status: NodeStatus): void
   metrics(calls: MetricCalls): void
   output(output: Output, sizeBytes: number): void
+  ship(file: string): Promise<void>
+  abortShipping(file: string): void
   lock(path: string, create: boolean): Promise<void>
   unlock(path: string): Promise<void>
   stopped(reason: ErrorCopy | undefined): void

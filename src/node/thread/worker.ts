@@ -9,6 +9,7 @@ import { delegatingLocks } from './locks.ts'
 import { serveMethods } from './method-server.ts'
 import { OutputSender } from './output.ts'
 import type { NodeEnd, Opened, WorkerData } from './protocol.ts'
+import { delegatingShipping } from './shipping.ts'
 
 const data = workerData as WorkerData
 const channel: NodeEnd = new Channel(data.port)
@@ -20,7 +21,9 @@ async function open(): Promise<Opened> {
   const { options, programsModule, forwards, shared } = data
   const programs = await loadPrograms(programsModule === undefined ? [] : [programsModule], 'programs')
   const ports = options.dataDir === undefined ? undefined : { kv: delegatingLocks(channel) }
-  const node = await openLocalNode({ ...options, ...output.options(forwards), programs, ports })
+  const backup =
+    forwards.ship && options.backup ? { ...options.backup, ship: delegatingShipping(channel) } : options.backup
+  const node = await openLocalNode({ ...options, ...output.options(forwards), programs, ports, backup })
   let isReportDue = true
   const report = (): void => void (isReportDue = true)
   const flushResults = serveEngine(channel, node, shared)

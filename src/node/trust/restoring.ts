@@ -32,15 +32,23 @@ export class BackupTrust {
   }
 }
 
-/** The cluster secret. `oldDir` is the data directory of any member of the old cluster. Throws `InvalidArgument`. */
-export async function secretOf({ seals }: BackupTrust, oldDir: string, files: Files): Promise<Uint8Array> {
+/** The cluster secret; undefined if the backup has no authority, and so needs none. `oldDir` is the data directory of any member of the old cluster. Throws `InvalidArgument`. */
+export async function secretOf(
+  { seals, isFounded }: BackupTrust,
+  oldDir: string,
+  files: Files,
+): Promise<Uint8Array | undefined> {
   const old = await MemberKeys.read(files, oldDir)
   if (old === undefined)
     throw new NitroError('InvalidArgument', `${oldDir} has no keys: it is not a member's data directory`)
+  if (!isFounded) return undefined
   const sealed = seals.get(latin1(old.pair.publicKeys))
   const secret = sealed && old.pair.open(sealed)
   if (secret === undefined) {
-    throw new NitroError('InvalidArgument', `${oldDir} is not the data directory of a member that the backup knows`)
+    throw new NitroError(
+      'InvalidArgument',
+      `${oldDir} is not the data directory of a member that the backup knows: give that of one which had been a member for some seconds by then`,
+    )
   }
   return secret
 }

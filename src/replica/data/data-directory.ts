@@ -49,6 +49,7 @@ import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from './call-journal.ts'
+import { saveOrigin } from './origin.ts'
 import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { revisionGapOf, warnIfAheadOfClock } from './seed-revision.ts'
@@ -198,6 +199,7 @@ export class DataDirectory {
     const data = await this.create(raftId, async (machine, state, log) => {
       const isRestored = machine.appliedIndex > 0
       if (isRestored) {
+        await saveOrigin(this.ports, this.options.dataDir, machine)
         machine.raiseRevision(await revisionGapOf(this.ports.files, this.options.dataDir, machine.revision))
         warnIfAheadOfClock(this.ports.logger, machine.revision, this.ports.clock.wallMs())
       }

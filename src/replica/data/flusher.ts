@@ -6,7 +6,7 @@
  * only between two flushes, when the database is exactly at `durable`.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
-import type { Clock, Kv, KvSnapshot, Metrics, Scheduler, Timer } from '../../../base/index.ts'
+import type { Clock, Kv, KvChange, KvSnapshot, Metrics, Scheduler, Timer } from '../../../base/index.ts'
 import type { Snapshot } from '../../../consensus/index.ts'
 import type { Flush, Machine, Rewrite } from '../../../execution/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
@@ -35,6 +35,16 @@ export interface FlusherEvents {
   rewrite?(): Rewrite | undefined
 }
 
+/** Gets every batch that follows a snapshot. Its methods must not throw. */
+export interface FlushSubscriber {
+  /** The view has just been taken, and the database is still at this position. */
+  begin(position: DurablePosition): void
+  /** A batch is durable. Its memory is reused after the call. Returns whether further batches are wanted. */
+  flushed(changes: readonly KvChange[], position: DurablePosition): boolean
+  /** The database was replaced, so no batch follows. */
+  end(): void
+}
+
 interface SealedFlush {
   readonly machine: Machine
   readonly flush: Flush
@@ -56,6 +66,7 @@ export class Flusher {
   /** The flush that found no room. */
   private unwritten: SealedFlush | undefined
   private paused = false
+  private readonly subscribers = new Set<FlushSubscriber>()
   private readonly idleCallbacks: ((written: boolean) => void)[] = []
   private decoded: { readonly bytes: Uint8Array; readonly configuration: DurablePosition['configuration'] } | undefined
 
@@ -156,6 +167,7 @@ export class Flusher {
         this.running = undefined
         this.unwritten = undefined
         this.metrics.observe('nitrostate_disk_flush_duration_seconds', (this.clock.monotonicMs() - startedMs) / 1000)
+        for (const one of this.subscribers) if (!one.flushed(flush.changes, position)) this.subscribers.delete(one)
         machine.flushed(flush)
         this.durable = position
         this.runIdleCallbacks(true)
@@ -196,11 +208,13 @@ export class Flusher {
    * Returns a view of the database exactly at `durable`, once no flush is in flight. Throws `Unavailable` if the flush
    * in flight fails.
    */
-  snapshot(): Promise<{ readonly position: DurablePosition; readonly view: KvSnapshot }> {
+  snapshot(subscriber?: FlushSubscriber): Promise<{ readonly position: DurablePosition; readonly view: KvSnapshot }> {
     return new Promise((resolve, reject) => {
       const take = (written: boolean): void => {
-        if (written) resolve({ position: this.durable, view: this.state.snapshot() })
-        else reject(new NitroError('Unavailable', 'this node could not write its state'))
+        if (!written) return reject(new NitroError('Unavailable', 'this node could not write its state'))
+        resolve({ position: this.durable, view: this.state.snapshot() })
+        if (subscriber !== undefined) this.subscribers.add(subscriber)
+        subscriber?.begin(this.durable)
       }
       if (this.running === undefined) take(this.unwritten === undefined)
       else this.idleCallbacks.push(take)
@@ -242,6 +256,8 @@ export class Flusher {
 
   /** Resumes with another machine, whose state is already durable in the database. */
   replace(machine: Machine): void {
+    for (const subscriber of this.subscribers) subscriber.end()
+    this.subscribers.clear()
     this.machine = machine
     this.durable = this.positionOf(machine)
     this.unwritten = undefined

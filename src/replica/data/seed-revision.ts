@@ -11,7 +11,7 @@ import type { Files, Logger } from '../../../base/index.ts'
 /** The name of the file that holds the least revision, in decimal digits, until the cluster has formed. An exact one follows `=`. */
 export const minRevisionName = 'seed-revision'
 
-const revisionGap = 1_000_000_000
+export const revisionGap = 1_000_000_000
 
 /** The revision of a backup, and the wall time of its last entry. */
 export interface BackupEnd {

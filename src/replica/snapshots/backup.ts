@@ -3,7 +3,7 @@ import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Crypto, KvSnapshot } from '../../../base/index.ts'
 import { SnapshotSender } from '../../storage/index.ts'
 import { encodeConfiguration } from '../members/configuration.ts'
-import type { DurablePosition, Flusher } from '../data/flusher.ts'
+import type { DurablePosition, FlushSubscriber, Flusher } from '../data/flusher.ts'
 import type { StateDamage } from './state-damage.ts'
 
 /** A view of the database, taken at `position`, as chunks. The caller has to close the view. */
@@ -23,13 +23,18 @@ export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnap
  * Everything that a node has applied so far, as chunks for a file. Throws `Unavailable` when the node can't give its state: because it
  * repairs the state, has just joined and waits for the state, or can't go on. Throws `StateDamaged`, and has the state repaired.
  */
-export async function* backup(crypto: Crypto, flusher: Flusher, damage: StateDamage): AsyncGenerator<Uint8Array> {
+export async function* backup(
+  crypto: Crypto,
+  flusher: Flusher,
+  damage: StateDamage,
+  subscriber?: FlushSubscriber,
+): AsyncGenerator<Uint8Array> {
   if (damage.readError !== undefined) throw damage.readError
   if (!(await flusher.flushAll()))
     throw noState(
       'this node is repairing its state, waiting for room on its disk or at an interrupted call, or stopping',
     )
-  const { position, view } = await flusher.snapshot()
+  const { position, view } = await flusher.snapshot(subscriber)
   const { kv } = flusher
   try {
     if (position.index === 0) throw noState('this node has no state yet')

@@ -48,7 +48,7 @@ export async function checkPublicKeys(keys: readonly string[], origin: string): 
 }
 
 /** Reads a key file as `age-keygen` writes it. Throws `InvalidArgument`, whose message never repeats a line of the file. */
-export async function readKeyFile(files: Files, path: string): Promise<DecryptionKeys> {
+export async function readKeyFile(files: Files, path: string): Promise<Extract<DecryptionKeys, { path: string }>> {
   const refusal = (why: string): NitroError => new NitroError('InvalidArgument', `the key file ${path} ${why}`)
   if (/^AGE-SECRET-KEY/i.test(path))
     throw new NitroError('InvalidArgument', 'give the name of the key file, not the key')
@@ -70,6 +70,12 @@ export async function readKeyFile(files: Files, path: string): Promise<Decryptio
   }
   if (privateKeys.length === 0) throw refusal('holds no key')
   return { path, privateKeys }
+}
+
+/** The public keys of a key file. Throws as {@link readKeyFile} does. */
+export async function publicKeysOf(files: Files, path: string): Promise<readonly string[]> {
+  const { privateKeys } = await readKeyFile(files, path)
+  return Promise.all(privateKeys.map((await import('age-encryption')).identityToRecipient))
 }
 
 /** Encrypts a stream to checked public keys. `keys` decrypts just this stream, so that its writer can verify it. */

@@ -4,14 +4,14 @@
  * The secret follows the snapshot's last chunk as one more chunk, which is itself a small file of age. So the result of
  * `age -d` is a backup that restores, in which the secret is still encrypted.
  */
-import { NitroError } from '../../../base/index.ts'
+import { ByteReader, NitroError } from '../../../base/index.ts'
 import type { Crypto, Files } from '../../../base/index.ts'
 import { nodeCrypto } from '../adapters/node-crypto.ts'
 import { decrypt, encrypt, isEncrypted, joined, readKeyFile } from './age.ts'
 import type { DecryptionKeys } from './age.ts'
 import { SnapshotCheck, chunksIn, framed, piecesOf, writeWhole } from './file.ts'
 import type { RecordVisitor, SnapshotFileInfo } from './file.ts'
-import { invalid } from './format.ts'
+import { decodeChunk, invalid, isMinRevisionChunk } from './format.ts'
 
 /** Each read is followed by about a millisecond of work, so a member that verifies a backup goes on serving. */
 const readBytes = 64 << 10
@@ -21,6 +21,8 @@ export interface BackupInfo extends SnapshotFileInfo {
   readonly isEncrypted: boolean
   /** The cluster secret, encrypted to the backup's public keys; undefined if the backup does not hold it. */
   readonly encryptedSecret: Uint8Array | undefined
+  /** Only in a merged backup: the least revision at which a restored cluster continues. */
+  readonly minRevision?: number
 }
 
 export interface VerifyBackupOptions {
@@ -44,31 +46,40 @@ export interface SaveBackupOptions {
  */
 export async function* readBackup(files: Files, path: string, keyFile?: string): AsyncIterable<Uint8Array> {
   const { chunks } = await openBackup(files, path, await keysIn(files, keyFile))
-  for await (const chunk of chunks) if (!isEncrypted(chunk)) yield chunk
+  for await (const chunk of chunks) if (!isEncrypted(chunk) && !isMinRevisionChunk(chunk)) yield chunk
 }
 
 /** Reads a whole backup and checks everything. Throws as {@link readBackup} does, and `UnsupportedFormat`. */
 export async function verifyBackup(files: Files, path: string, options: VerifyBackupOptions = {}): Promise<BackupInfo> {
   const { keyFile, crypto = nodeCrypto, visit } = options
-  return verifyWith(files, path, await keysIn(files, keyFile), new SnapshotCheck(crypto, visit))
+  return verifyOpened(await openBackup(files, path, await keysIn(files, keyFile)), { crypto, visit })
 }
 
 /**
  * Writes a backup, and reads it again. The file appears only when it is complete, valid and durable, and no plain text of an
  * encrypted backup reaches the disk. Throws `SnapshotInvalid`, and the errors of the disk and of the source.
  */
-export async function saveBackup(
+export function saveBackup(
   files: Files,
   path: string,
   chunks: AsyncIterable<Uint8Array>,
   { encryptTo, crypto = nodeCrypto, signal }: SaveBackupOptions = {},
 ): Promise<BackupInfo> {
+  return saveChunks(files, path, chunks, encryptTo, (written) => verifyOpened(written, { crypto, signal }))
+}
+
+/** As {@link saveBackup}, for any file of chunks. `verify` gets what is on the disk. */
+export async function saveChunks<T>(
+  files: Files,
+  path: string,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  encryptTo: readonly string[] | undefined,
+  verify: (written: OpenedBackup) => Promise<T>,
+): Promise<T> {
   const plain = framedAll(chunks)
   try {
     const { pieces, keys } = encryptTo ? await encrypt(plain, encryptTo) : { pieces: plain, keys: undefined }
-    const verify = (temporary: string): Promise<BackupInfo> =>
-      verifyWith(files, temporary, keys, new SnapshotCheck(crypto), signal)
-    return await writeWhole(files, path, pieces, verify)
+    return await writeWhole(files, path, pieces, async (temporary) => verify(await openBackup(files, temporary, keys)))
   } finally {
     // Encryption reads ahead, so the source is open even if the file could not be made.
     await plain.return()
@@ -85,15 +96,17 @@ export async function decryptSecret(files: Files, encrypted: Uint8Array, keyFile
   return joined(decrypt([encrypted], await readKeyFile(files, keyFile), 'the cluster secret in the backup'))
 }
 
-async function keysIn(files: Files, keyFile: string | undefined): Promise<DecryptionKeys | undefined> {
+export async function keysIn(files: Files, keyFile: string | undefined): Promise<DecryptionKeys | undefined> {
   return keyFile === undefined ? undefined : readKeyFile(files, keyFile)
 }
 
-async function openBackup(
-  files: Files,
-  path: string,
-  keys: DecryptionKeys | undefined,
-): Promise<{ readonly chunks: AsyncIterable<Uint8Array>; readonly isEncrypted: boolean }> {
+interface OpenedBackup {
+  readonly chunks: AsyncIterable<Uint8Array>
+  readonly isEncrypted: boolean
+}
+
+/** All chunks of a plain or encrypted file, not yet verified. */
+export async function openBackup(files: Files, path: string, keys: DecryptionKeys | undefined): Promise<OpenedBackup> {
   const pieces = (): AsyncIterable<Uint8Array> => piecesOf(files, path, readBytes)
   for await (const start of pieces()) {
     if (!isEncrypted(start)) return { chunks: chunksIn(pieces()), isEncrypted: false }
@@ -103,23 +116,28 @@ async function openBackup(
   throw invalid('the file is empty')
 }
 
-async function verifyWith(
-  files: Files,
-  path: string,
-  keys: DecryptionKeys | undefined,
-  check: SnapshotCheck,
-  signal?: AbortSignal,
+async function verifyOpened(
+  backup: OpenedBackup,
+  { crypto = nodeCrypto, visit, signal }: VerifyBackupOptions & SaveBackupOptions,
 ): Promise<BackupInfo> {
-  const backup = await openBackup(files, path, keys)
+  const check = new SnapshotCheck(crypto, visit)
+  let minRevision: number | undefined
   let encryptedSecret: Uint8Array | undefined
   for await (const chunk of backup.chunks) {
     signal?.throwIfAborted()
     if (check.isDone && encryptedSecret === undefined && isEncrypted(chunk)) encryptedSecret = chunk.slice()
+    else if (check.isDone && minRevision === undefined && isMinRevisionChunk(chunk))
+      minRevision = new ByteReader(decodeChunk(crypto, chunk).payload).u64()
     else await check.accept(chunk)
   }
-  return { ...check.finish(), isEncrypted: backup.isEncrypted, encryptedSecret }
+  return {
+    ...check.finish(),
+    isEncrypted: backup.isEncrypted,
+    encryptedSecret,
+    ...(minRevision !== undefined && { minRevision }),
+  }
 }
 
-async function* framedAll(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+async function* framedAll(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   for await (const chunk of chunks) yield framed(chunk)
 }

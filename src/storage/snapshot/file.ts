@@ -2,11 +2,13 @@
  * Saves, reads and verifies plain snapshot files, and has the parts that encrypted backups share with them. A file
  * consists of the snapshot's chunks, each preceded by its u32 length. A file saved by an etcd client continues after the
  * chunks with a length of 0, zeros up to a multiple of 512 bytes, and the SHA-256 of all preceding bytes.
+ * A file that was piped from `admin.snapshot()` has the chunks without their lengths.
  */
 import type { Crypto, Files } from '../../../base/index.ts'
 import { ByteReader, ByteWriter, concatBytes } from '../../../base/index.ts'
 import { nodeCrypto } from '../adapters/node-crypto.ts'
-import { chunkBytesMax, invalid } from './format.ts'
+import { isEncrypted } from './age.ts'
+import { chunkBytesMax, chunkLengthAt, invalid } from './format.ts'
 import type { SnapshotHead } from './format.ts'
 import { SnapshotReceiver } from './receiver.ts'
 
@@ -142,18 +144,22 @@ export async function* piecesOf(files: Files, path: string, readBytes: number): 
 export async function* chunksIn(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   let rest: Uint8Array = new Uint8Array(0)
   let size = 0
+  let isPiped: boolean | undefined
   for await (const piece of pieces) {
     size += piece.length
     rest = concatBytes([rest, piece])
-    while (rest.length >= 4) {
-      const length = new ByteReader(rest).u32()
-      if (mayBeTrailer(rest)) break
-      if (length > chunkBytesMax) throw invalid('a chunk is too long')
-      if (rest.length < 4 + length) break
-      yield rest.subarray(4, 4 + length)
-      rest = rest.subarray(4 + length)
+    while (rest.length >= 4 && !mayBeTrailer(rest)) {
+      isPiped ??= chunkLengthAt(rest) !== undefined
+      const start = isPiped ? 0 : 4
+      const length = isPiped ? (chunkLengthAt(rest) ?? Infinity) : new ByteReader(rest).u32()
+      if ((length === Infinity ? rest.length : length) > chunkBytesMax) throw invalid('a chunk is too long')
+      if (rest.length < start + length) break
+      yield rest.subarray(start, start + length)
+      rest = rest.subarray(start + length)
     }
   }
+  // The cluster secret has no length of its own, and reaches to the end of the file.
+  if (isPiped === true && isEncrypted(rest)) return yield rest
   const hasTrailer = mayBeTrailer(rest) && size % sectorBytes === trailerHashBytes
   if (rest.length > 0 && !hasTrailer) throw invalid('the file is cut')
 }

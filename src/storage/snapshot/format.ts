@@ -2,7 +2,7 @@
  * The format in which snapshots of the state are transferred and saved: numbered, checksummed chunks of at most 64 KiB.
  *
  *   chunk:  u32 magic, u8 kind, 3 zero bytes, u32 number, u32 payload length, payload, u32 CRC-32 of all before it
- *   kinds:  1 head (first chunks), 2 records, 3 trailer (last chunk)
+ *   kinds:  1 head (first chunks), 2 records, 3 trailer (last chunk), 4 minRevision (a u64 after the trailer of a merged backup)
  *
  * The payloads of one kind, joined, are
  *   head:     u8 format, 32 bytes cluster id, u64 index, u64 term, u64 revision, blob configuration
@@ -14,6 +14,8 @@ import { ByteReader, ByteWriter, NitroError, assert, isNitroError } from '../../
 
 const magic = 0x3143534e
 const format = 1
+/** The first byte of the head in a file of changes, which is made of the same chunks. */
+export const changesFormat = 0x81
 
 export const chunkBytesMax: number = 64 << 10
 const chunkHeaderBytes = 16
@@ -22,8 +24,8 @@ export const payloadBytesMax: number = chunkBytesMax - chunkHeaderBytes - 4
 export const recordBytesMax: number = 256 << 20
 
 /** The part of a snapshot that a chunk carries. */
-export type ChunkKind = 'head' | 'records' | 'trailer'
-const kinds: readonly (ChunkKind | undefined)[] = [undefined, 'head', 'records', 'trailer']
+export type ChunkKind = 'head' | 'records' | 'trailer' | 'minRevision'
+const kinds: readonly (ChunkKind | undefined)[] = [undefined, 'head', 'records', 'trailer', 'minRevision']
 
 /** Identifies the state that a snapshot contains. */
 export interface SnapshotHead {
@@ -60,6 +62,18 @@ export function encodeChunk(crypto: Crypto, kind: ChunkKind, number: number, pay
   return chunk
 }
 
+/** The length of the chunk that begins these bytes. Undefined if none does, and `Infinity` if its header is incomplete. */
+export function chunkLengthAt(bytes: Uint8Array): number | undefined {
+  if (bytes.length < 4 || new ByteReader(bytes).u32() !== magic) return undefined
+  if (bytes.length < chunkHeaderBytes) return Infinity
+  return chunkHeaderBytes + new ByteReader(bytes, chunkHeaderBytes - 4).u32() + 4
+}
+
+/** Does not verify the chunk. */
+export function isMinRevisionChunk(chunk: Uint8Array): boolean {
+  return kinds[chunk[4] ?? 0] === 'minRevision'
+}
+
 /** The inverse of {@link encodeChunk}; the payload is a view. Throws `SnapshotInvalid`. */
 export function decodeChunk(
   crypto: Crypto,
@@ -94,6 +108,8 @@ export function decodeHead(bytes: Uint8Array): SnapshotHead {
   return decodePart(() => {
     const reader = new ByteReader(bytes)
     const found = reader.u8()
+    if (found === changesFormat)
+      throw invalid('it holds only changes; make a backup of its folder with "snapshot merge"')
     if (found !== format) throw new NitroError('UnsupportedFormat', `the snapshot has format ${found}`)
     const clusterId = reader.raw(32).slice()
     const index = reader.u64()

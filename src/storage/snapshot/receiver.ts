@@ -61,6 +61,7 @@ export class SnapshotReceiver {
   private async take(chunk: Uint8Array): Promise<boolean> {
     const { kind, number, payload } = decodeChunk(this.crypto, chunk)
     if (number !== this.wanted) return false
+    if (kind === 'minRevision') throw invalid('chunks are not in order')
     if (kind === 'head') {
       if (this.head !== undefined) throw invalid('a head chunk after the head')
       this.headParts.push(payload.slice())

@@ -7,7 +7,7 @@ import type { Files, Logger, Signatures } from '../../../base/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
-import type { Node } from '../../node/index.ts'
+import type { BackupOptions, Node } from '../../node/index.ts'
 import type { ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
 import { nodeCrypto, nodeSignatures } from '../../storage/index.ts'
 import type { SentFrame } from '../checkers/trust/frames.ts'
@@ -128,6 +128,8 @@ export class Member {
   callTimeoutMs: number | undefined
   /** The lifetime of the tokens that the node issues after its next start; undefined for the default. */
   tokenTtlMs: number | undefined
+  /** The backups that the node makes after its next start. */
+  backup: BackupOptions | undefined
   /** Whether the node's next start accepts a replay with other results. */
   acceptChangedResults = false
   /** If set, `ReplayRefused` is reported here instead of as a violation, and the node stays down. */
@@ -194,6 +196,7 @@ export class Member {
       ...flags,
       ...(this.callTimeoutMs === undefined ? {} : { callTimeoutMs: this.callTimeoutMs }),
       ...(this.tokenTtlMs === undefined ? {} : { authTokenTtlMs: this.tokenTtlMs }),
+      ...(this.backup === undefined ? {} : { backup: this.backup }),
       ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
       ...(open === openNode ? { watchMemory: 'dedicated', scrubIntervalMs: world.scrubIntervalMs } : {}),
       programs,

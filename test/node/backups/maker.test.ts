@@ -8,7 +8,9 @@ import fc from 'fast-check'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { silentLogger, utf8 } from '../../../base/index.ts'
 import { runShellCommand } from '../../../src/node/backups/command.ts'
+import { BackupFolder } from '../../../src/node/backups/folder.ts'
 import { makeBackup } from '../../../src/node/backups/maker.ts'
+import { changesName } from '../../../src/node/backups/names.ts'
 import { decodeRecord, encodeRecord } from '../../../src/node/backups/record.ts'
 import { MemoryFiles, SnapshotSender, nodeCrypto } from '../../../src/storage/index.ts'
 
@@ -51,7 +53,22 @@ test('pruning keeps the newest files, and touches none that are not backups of t
 test('the new backup stays although the clock has gone back', async () => {
   await touch(nameAt(7), nameAt(8))
   await make(1)
-  expect(await files.list('b')).toEqual([nameAt(1), nameAt(8)])
+  expect(await files.list('b')).toEqual(['.order-abababababababab', nameAt(1), nameAt(8)])
+})
+
+test('backups are pruned in the order in which they were made, whatever the clock said', async () => {
+  for (const hour of [1, 9, 2, 3]) await make(hour)
+  expect(await files.list('b')).toEqual([nameAt(2), nameAt(3)])
+})
+
+test('restarts neither push the chains of earlier times out, nor gather without a bound', async () => {
+  const folder = new BackupFolder(files, 'b', clusterId)
+  const times = [1, 100, ...Array.from({ length: 12 }, (_, at) => 200 + at)]
+  const bases = times.map((seconds) => folder.nameFor(seconds * 1000, false, String(seconds).padStart(12, '0')))
+  const withChanges = (base) => [base, changesName(base, 0)]
+  await touch(...bases.flatMap(withChanges))
+  await folder.prune(bases.at(-1), { keep: 2, next: (ms) => Math.floor(ms / 100_000) })
+  expect(await files.list('b')).toEqual([bases[1], bases[2], ...bases.slice(-8)].flatMap(withChanges).toSorted())
 })
 
 test('while the command fails, the good backups and the newest unshipped one stay', async () => {

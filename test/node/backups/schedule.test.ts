@@ -35,7 +35,11 @@ async function alone(options: NodeOptions = {}): Promise<Node> {
 }
 
 const lastOf = (node: Node) => node.status().backup?.last
-const filesOf = (name: string) => world.disk(name).list('backups')
+const filesOf = (name: string) =>
+  world
+    .disk(name)
+    .list('backups')
+    .then((names) => names.filter((one) => !one.startsWith('.order-')))
 const allFiles = async () => (await Promise.all([...world.disks.keys()].map(filesOf))).flat()
 
 /** Waits for a good backup after the present one; fails after three intervals. */
@@ -162,6 +166,8 @@ test.each([
   [{ dir: 'b', everyMs: 1000, cron: '* * * * *' }, 'not both'],
   [{ dir: 'b', cron: '61 * * * *' }, 'cron "61 * * * *"'],
   [{ dir: 'b', cron: '0 0 31 2 *' }, 'no time in the future'],
+  [{ dir: 'b', continuousMs: 10 }, 'continuousMs is 10'],
+  [{ dir: 'b', command: 'true', ship() {} }, 'command or ship'],
   [{ dir: 'b', encryptTo: [] }, 'give 1 to 16 public keys'],
   [{ dir: 'b', encryptTo: ['age1nope'] }, 'is not a public key'],
 ])('the option %j is refused', async (options, message) => {

@@ -8,20 +8,29 @@ import type { Finding } from './problem.ts'
 export function backupFigure(statuses: readonly NodeStatus[]): string | undefined {
   const status = latestBackupStatus(statuses)
   if (status === undefined) return undefined
+  if (status.shipped !== undefined) return `backed up until ${durationText(status.shipped.ageMs)} ago`
   return status.last === undefined ? 'no backup yet' : `last backup ${durationText(status.last.ageMs)} ago`
 }
 
 export function backupProblems(statuses: readonly NodeStatus[]): readonly Finding[] {
-  const { last, failure, isOverdue = false }: BackupStatus = latestBackupStatus(statuses) ?? {}
-  if (failure === undefined && !isOverdue) return []
+  const {
+    last,
+    failure,
+    shipped,
+    isOverdue = false,
+    isBehind = false,
+  }: BackupStatus = latestBackupStatus(statuses) ?? {}
+  if (failure === undefined && !isOverdue && !isBehind) return []
   const age = last === undefined ? 'There is no good one yet.' : `The last good one is ${durationText(last.ageMs)} old.`
+  const point = shipped === undefined ? '' : ` The newest shipped point is ${durationText(shipped.ageMs)} old.`
+  const late = isBehind ? 'The continuous backup is behind' : 'A backup is overdue'
   const cause = failure === undefined ? '' : ` The latest attempt failed on ${failure.member}: ${failure.reason}.`
   return [
     {
       id: 'backups',
-      tone: isOverdue ? 'bad' : 'warn',
-      what: failure === undefined ? 'A backup is overdue' : 'Backups are failing',
-      follows: age + cause,
+      tone: isOverdue || isBehind ? 'bad' : 'warn',
+      what: failure === undefined ? late : 'Backups are failing',
+      follows: age + point + cause,
       helps:
         failure === undefined
           ? 'Only a member that has --backup-dir and is ready makes backups. Look at the logs of those members.'

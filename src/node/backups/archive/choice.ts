@@ -1,0 +1,111 @@
+/**
+ * Chooses the chain that a merge reads.
+ *
+ * The clusters of an archive must form one line, in which each was restored from the last point of the one before, or from a later
+ * one. A restored cluster continues the log indexes of its backup, so the newest point of that line has the highest index.
+ */
+import { NitroError } from '../../../../base/index.ts'
+import type { ChangesHead, Point } from '../changes-file.ts'
+import { timeText } from '../names.ts'
+import { invalid } from './archive.ts'
+import type { StoredChain } from './archive.ts'
+
+/** Without `atMs` and `beforeRevision`, the target is the newest point. */
+export interface Target {
+  /** The last point up to this time, in milliseconds since 1970. */
+  readonly atMs?: number | undefined
+  /** The last point that does not have this revision. */
+  readonly beforeRevision?: number | undefined
+  /** Only the chains of the cluster whose id begins with these digits are used. */
+  readonly cluster?: string | undefined
+  /** The environment that all chains must have. Default: any, if it is the same. */
+  readonly environment?: string | undefined
+}
+
+export type UsableChain = StoredChain & { readonly head: ChangesHead; readonly end: Point }
+
+/** Negative for a point before the target, 0 for the target itself, and positive beyond it. */
+export function compareToTarget({ timeMs, revision }: Point, { atMs, beforeRevision }: Target): number {
+  if (atMs !== undefined) return timeMs - atMs
+  return beforeRevision === undefined ? -1 : revision - (beforeRevision - 1)
+}
+
+export function pointText({ timeMs, revision }: Point): string {
+  return `${timeText(timeMs)} (revision ${revision})`
+}
+
+/** Throws `NotFound`, `WrongCluster`, `SnapshotInvalid`. */
+export function chooseChain(all: readonly StoredChain[], target: Target): { chain: UsableChain; warnings: string[] } {
+  const wanted = all.filter(({ cluster }) => cluster.startsWith(target.cluster?.slice(0, cluster.length) ?? ''))
+  checkEnvironment(wanted, target)
+  const chains = wanted.filter(({ isAbandoned }) => !isAbandoned)
+  const warnings = wanted.flatMap(({ problems }) => problems.slice(0, 1))
+  const usable = chains.filter((one): one is UsableChain => one.end !== undefined)
+  if (usable.length === 0 && warnings.length > 0) throw invalid(`nothing can be restored: ${warnings[0]}`)
+  if (usable.length === 0) {
+    const whose = target.cluster === undefined ? '' : ` of the cluster ${target.cluster}`
+    throw new NitroError('NotFound', `the folder has no continuous backup${whose}; a full backup needs no merge`)
+  }
+  const ancestors = checkAncestry(chains)
+  if ((target.atMs ?? target.beforeRevision) !== undefined)
+    return { chain: covering(usable, target, warnings), warnings }
+  const chain = usable.toSorted(
+    (a, b) => b.end.index - a.end.index || b.head.base.index - a.head.base.index,
+  )[0] as UsableChain
+  const newer = chains.find((one) => mayBeNewer(one, chain, ancestors))
+  if (newer === undefined) return { chain, warnings }
+  const why = newer.problems[0] ?? `${newer.name} is a full backup without changes`
+  throw invalid(`the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}`)
+}
+
+export function wayOut(end: Point): string {
+  return `For the state of ${pointText(end)}, give --before ${end.revision + 1}`
+}
+
+function checkEnvironment(chains: readonly StoredChain[], { environment }: Target): void {
+  const found = [...new Set(chains.flatMap(({ head }) => head?.environment ?? []))]
+  if (found.every((one) => one === (environment ?? found[0]))) return
+  const advice = environment === undefined ? 'choose one cluster with --cluster' : `expected only ${environment}`
+  throw new NitroError('WrongCluster', `the archive has files of the environment ${found.join(' and of ')}: ${advice}`)
+}
+
+/** Returns the clusters from which another was restored. */
+function checkAncestry(chains: readonly StoredChain[]): ReadonlySet<string> {
+  const fork = (what: string): NitroError =>
+    new NitroError('WrongCluster', `the archive has more than one history: ${what}. Choose one with --cluster`)
+  const ancestors = new Set<string>()
+  for (const { head, cluster } of chains) {
+    if (head?.origin === undefined) continue
+    const { clusterId, index } = head.origin
+    const parent = clusterId.slice(0, cluster.length)
+    ancestors.add(parent)
+    if (chains.some((one) => one.cluster === parent && (one.knownIndex ?? 0) > index))
+      throw fork(`the cluster ${parent} went on after the point from which ${cluster} was restored`)
+  }
+  const last = new Set(
+    chains.filter(({ head, cluster }) => head && !ancestors.has(cluster)).map(({ cluster }) => cluster),
+  )
+  if (last.size > 1) throw fork(`of the clusters ${[...last].join(' and ')}, none was restored from another`)
+  return ancestors
+}
+
+/** An unreadable end does not count if the best chain began after it, as when a maker died while it shipped. */
+function mayBeNewer(other: StoredChain, best: UsableChain, ancestors: ReadonlySet<string>): boolean {
+  if (other.cluster !== best.cluster) return !ancestors.has(other.cluster)
+  const { knownIndex = Infinity, mayGoFurther } = other
+  return knownIndex > best.end.index || (mayGoFurther && knownIndex >= best.head.base.index)
+}
+
+function covering(chains: readonly UsableChain[], target: Target, problems: readonly string[]): UsableChain {
+  const distance = (point: Point): number => compareToTarget(point, target)
+  const latestFirst = chains.toSorted((a, b) => b.head.base.index - a.head.base.index)
+  const found = latestFirst.find(({ head, end }) => distance(head.base) <= 0 && distance(end) >= 0)
+  if (found !== undefined) return found
+  const points = chains.flatMap(({ head, end }) => [head.base, end]).toSorted((a, b) => distance(a) - distance(b))
+  const nearest = [points.findLast((one) => distance(one) < 0), points.find((one) => distance(one) > 0)]
+  const listed = nearest.flatMap((one) => (one ? pointText(one) : [])).join(' and ')
+  throw new NitroError(
+    'NotFound',
+    [`the archive does not have that point; nearest: ${listed}`, ...problems.slice(0, 3)].join('; '),
+  )
+}

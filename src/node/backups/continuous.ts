@@ -1,0 +1,201 @@
+/**
+ * The schedule of a member with continuous backup. The maker keeps its claim, and each of its backups begins a chain. The previous
+ * chain goes on until the new one is shipped, so a long backup leaves no time uncovered. Two makers at once do no harm,
+ * because chains are never mixed.
+ */
+import { hex, isNitroError, messageOf, present } from '../../../base/index.ts'
+import { readOrigin } from '../../replica/index.ts'
+import type { Origin } from '../../replica/index.ts'
+import { atMost, onAbort, pause, unlessAborted } from '../../waiting/index.ts'
+import { Chain } from './chain.ts'
+import { makeBackup } from './maker.ts'
+import { chainIdBytes, changesName } from './names.ts'
+import type { ContinuousPlan } from './options.ts'
+import { makerKey } from './record.ts'
+import { BackupSchedule, claimTtlMs, pollMs } from './schedule.ts'
+import type { ScheduleParts } from './schedule.ts'
+
+/** Encrypting takes time on the serving thread, so the leader lets the followers claim first. */
+const followersFirstMs = 2 * pollMs
+/** The longest pause after a failure, if no chain goes on meanwhile. */
+const retryMsMax = 120_000
+/** How long a member that stops waits for its last changes to be shipped. */
+const closingMs = 5_000
+
+export class ContinuousSchedule extends BackupSchedule {
+  private readonly settings: ContinuousPlan
+  /** The chain whose base is shipped. */
+  private chain: Chain | undefined
+  private ownOrigin: Promise<Origin | undefined> | undefined
+  private origin: Origin | undefined
+  private isRecording = false
+  private isClosing = false
+
+  constructor(parts: ScheduleParts, settings: ContinuousPlan) {
+    super(parts)
+    this.settings = settings
+    onAbort(this.loop.signal, () => this.chain?.abort(this.loop.signal.reason))
+  }
+
+  override async close(): Promise<void> {
+    const { group, ports, ended } = this.parts.replica
+    this.isClosing = true
+    if (this.chain !== undefined && group !== undefined && !ended) {
+      const shipping = group.flusher.flushAll().then(() => this.chain?.finish())
+      await atMost(ports.scheduler, closingMs, shipping)
+    }
+    await super.close()
+  }
+
+  protected override async step(): Promise<number> {
+    const { records, replica, store, session, isReady } = this.parts
+    const { signal } = this.loop
+    await unlessAborted(this.work, signal)
+    if (this.isClosing || !isReady() || !this.hasGoodState) return pollMs
+    await this.shareOrigin()
+    if (!records.isShared) return this.serve(() => !records.isShared)
+    if (this.isClaimed) return pollMs
+    if (replica.group?.isLeader === true && replica.group.configuration.members.length > 1)
+      await pause(replica.ports.scheduler, followersFirstMs, signal)
+    if (this.isClaimed) return pollMs
+    const claim = await session({ ttlMs: claimTtlMs })
+    try {
+      const isMine = (): boolean => records.read(makerKey)?.entry?.lease === claim.lease
+      if (this.isClaimed) return pollMs
+      if (records.read(makerKey)?.entry !== undefined) await store.delete(makerKey, { signal })
+      if (!(await store.putIfAbsent(makerKey, this.claimant, { lease: claim.lease, signal })).succeeded) return pollMs
+      // After a linearizable read, this member has applied its claim.
+      await store.get(makerKey, { signal })
+      return await this.serve(() => records.isShared && !claim.signal.aborted && isMine())
+    } finally {
+      await claim[Symbol.asyncDispose]()
+    }
+  }
+
+  private get claimant(): string {
+    return `${this.parts.replica.options.name} ${this.parts.records.clusterId}`
+  }
+
+  /** The claim of this member's earlier process does not count, nor does one that a restore has brought along. */
+  private get isClaimed(): boolean {
+    const { records } = this.parts
+    const holder = records.read(makerKey)?.entry?.text()
+    if (holder === undefined || holder === this.claimant) return false
+    return (holder.split(' ')[1] ?? records.clusterId) === records.clusterId
+  }
+
+  private get hasGoodState(): boolean {
+    const { group } = this.parts.replica
+    return group !== undefined && group.flusher.isIntact && !group.parts.divergence.isInDoubt
+  }
+
+  /** Only founders have the file. Every member remembers the origin, since a member of an older release drops it from the record. */
+  private async shareOrigin(): Promise<void> {
+    const { records, replica } = this.parts
+    this.ownOrigin ??= readOrigin(replica.ports, replica.options.dataDir).catch(() => undefined)
+    this.origin ??= (await this.ownOrigin) ?? records.current?.origin
+    if (this.origin !== undefined && records.current?.origin === undefined)
+      await this.record((before) => ({ ...before, origin: this.origin }))
+  }
+
+  /** Keeps a chain going while this member is the maker. Returns how long to wait afterwards. */
+  private async serve(isMaker: () => boolean): Promise<number> {
+    const { records, replica } = this.parts
+    const { clock, scheduler } = replica.ports
+    const { signal } = this.loop
+    let notBeforeMs = 0
+    let last: Chain | undefined
+    try {
+      while (isMaker() && !signal.aborted && this.chain?.isOpen !== false) {
+        if (this.chain === undefined || (clock.monotonicMs() >= notBeforeMs && this.isDue(records.current))) {
+          const waitMs = await this.attempt()
+          if (this.chain === undefined) return Math.min(waitMs, retryMsMax)
+          notBeforeMs = clock.monotonicMs() + waitMs
+        }
+        // Without a claim to renew, an idle cluster has no flushes.
+        const isIdle = !records.isShared && this.chain.shipped?.index === replica.group?.machine?.appliedIndex
+        if (isIdle && this.parts.isReady()) this.recordShipped(Math.floor(clock.wallMs()))
+        await pause(scheduler, pollMs, signal)
+      }
+    } finally {
+      last = this.chain
+      await last?.finish()
+      this.work = Promise.all([this.work, last?.diskWork])
+      this.chain = undefined
+    }
+    if (last?.failure === undefined || signal.aborted) return 0
+    return Math.min(await this.fail(last.failure, Math.floor(clock.wallMs())), retryMsMax)
+  }
+
+  protected override async make(timeMs: number, signal: AbortSignal): Promise<string> {
+    const { maker, records, plan } = this.parts
+    // A disk that hangs gets no second backup.
+    await this.work
+    signal.throwIfAborted()
+    const chain = this.newChain(timeMs)
+    const { id } = chain.parts
+    const detach = onAbort(signal, () => chain.abort(signal.reason))
+    const ship = async (base: string): Promise<void> => {
+      await chain.shipBase(base, signal)
+      signal.throwIfAborted()
+      const previous = this.chain
+      this.chain = chain
+      const release = onAbort(signal, () => previous?.abort(signal.reason))
+      await previous?.finish()
+      release()
+    }
+    try {
+      return await makeBackup(maker, records.clusterId, timeMs, signal, { id, subscriber: chain, ship })
+    } catch (error) {
+      chain.abort(error)
+      await chain.diskWork
+      // Pruning follows only a good backup, so old changes that fill the disk would prevent it for ever. They were shipped.
+      const needsRoom = isNitroError(error, 'DiskFull') && (plan.command ?? plan.ship) !== undefined
+      await this.folder.removeChanges((one) => one === id || (needsRoom && one !== this.chain?.parts.id))
+      throw error
+    } finally {
+      detach()
+    }
+  }
+
+  private newChain(timeMs: number): Chain {
+    const { maker, plan, records, replica } = this.parts
+    const { environment, intervalMs } = this.settings
+    const { folder } = this
+    const { clusterId } = records
+    const group = present(replica.group, 'the member')
+    const id = hex(replica.ports.random.bytes(chainIdBytes))
+    const base = folder.nameFor(timeMs, plan.encryptTo !== undefined, id)
+    // The base holds the cluster secret, which changes with this epoch.
+    const epoch = group.machine?.trust.authority?.epoch
+    return new Chain({
+      id,
+      maker,
+      intervalMs,
+      scheduler: replica.ports.scheduler,
+      describe: () => ({
+        environment,
+        clusterId,
+        member: replica.options.name,
+        origin: (this.origin ??= records.current?.origin),
+      }),
+      pathOf: (number) => folder.pathOf(changesName(base, number)),
+      read: (key) => group.flusher.kv.getSync(key),
+      mayContinue: () =>
+        replica.group === group && this.hasGoodState && group.machine?.trust.authority?.epoch === epoch,
+      onShipped: (point) => {
+        if (point.index >= (this.chain?.shipped?.index ?? 0)) this.recordShipped(point.timeMs)
+      },
+    })
+  }
+
+  /** Shipping does not wait for this, because it must go on without a majority. */
+  private recordShipped(timeMs: number): void {
+    if (this.isRecording || this.isClosing) return
+    const { options, ports } = this.parts.replica
+    this.isRecording = true
+    void this.record((before) => ({ ...before, shipped: { timeMs, member: options.name } }))
+      .catch((error: unknown) => ports.logger.debug({ reason: messageOf(error) }, 'a shipped point was not recorded'))
+      .finally(() => (this.isRecording = false))
+  }
+}
