@@ -51,7 +51,7 @@ export class Chain implements FlushSubscriber {
   private queuedBytes = 0
   private unshippedBytes = 0
   private number = 0
-  private previous = ''
+  private link = { previous: '', previousIndex: 0 }
   private firstFile: Promise<unknown> = Promise.resolve()
   private writing: Promise<void> = Promise.resolve()
   private startShipping: () => void = () => undefined
@@ -160,7 +160,7 @@ export class Chain implements FlushSubscriber {
     const { id, maker, describe, pathOf } = this.parts
     const { files, crypto, plan } = maker
     const batches = taken.map(({ point, bytes }) => ({ point, bytes: bytes.length }))
-    const head = { ...describe(), chain: id, base, number: this.number++, previous: this.previous, batches }
+    const head = { ...describe(), chain: id, base, number: this.number++, ...this.link, batches }
     const chunks = encodeChanges(
       crypto,
       head,
@@ -170,7 +170,7 @@ export class Chain implements FlushSubscriber {
       saveChunks(files, pathOf(head.number), chunks, plan.encryptTo, (saved) => decodeChanges(crypto, saved.chunks)),
     )
     this.diskWork = saving.catch(() => undefined)
-    this.previous = (await this.inTime('written', saving)).hash
+    this.link = { previous: (await this.inTime('written', saving)).hash, previousIndex: endOf(head).index }
     return endOf(head)
   }
 

@@ -64,7 +64,7 @@ export async function archive(report: Report, directory: string, isShort: boolea
     until(
       'a newer point is shipped',
       async () => (await cluster.status('n1'))?.backup?.shipped?.timeMs > timeMs,
-      180_000,
+      { timeoutMs: 180_000 },
     )
   const merge = async (...target: string[]): Promise<void> => {
     await s3.fetch()
@@ -105,8 +105,6 @@ export async function archive(report: Report, directory: string, isShort: boolea
         const { writes, killedMs } = await killUnderLoad(cluster, `orders/${round}/`, 3.5 * intervalMs)
         for (const name of names) cluster.wipe(name)
         rmSync(at('backups'), { recursive: true })
-        // A command outlives its killed server. A file that arrived after the fetch would make a fork.
-        await sleep(intervalMs)
         await merge()
         for (const name of names) {
           const { dataDir, address } = cluster.at(name)

@@ -126,11 +126,25 @@ test('the newest point follows from ancestry although the clocks go back, and re
 
 test('a fork is refused until a cluster is chosen, whose restore passes the revisions of both', async () => {
   await using world = new ArchiveWorld()
-  const { clusterId } = await world.merge({ beforeRevision: await writeAndClose(world, await world.start('a')) })
+  await writeAndClose(world, await world.start('a'))
+  const { clusterId } = await world.merge({ atMs: world.time.wallMs() - 2_500 })
   const last = await writeAndClose(world, await world.restore('b'))
   await expect(world.merge()).rejects.toThrow('went on after the point')
   await world.merge({ cluster: clusterId })
   expect((await world.restore('c')).status().revision).toBeGreaterThan(last)
+})
+
+test('a last file that arrives after the restore is no fork', async () => {
+  await using world = new ArchiveWorld()
+  const node = await world.start('a')
+  for (let count = 0; count < 30; count++) await node.store.put('k', 'v')
+  await node.close()
+  const path = `archive/${(await world.files.list('archive')).at(-1)}`
+  await world.files.rename(path, 'archive/under-way')
+  await world.merge()
+  const { clusterId } = (await world.restore('b')).status()
+  await world.files.rename('archive/under-way', path)
+  expect(await world.merge()).toMatchObject({ clusterId, warnings: [expect.stringContaining('without the last')] })
 })
 
 test('unrelated clusters and other environments are refused', async () => {

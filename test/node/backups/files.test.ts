@@ -4,9 +4,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
-import { mergeArchive, openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
+import { listArchive, mergeArchive, openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
 import { decryptSecret, generateBackupKey, nodeFiles, verifyBackup } from '../../../src/storage/index.ts'
 import { TrustWorld } from '../trust/world.ts'
 
@@ -58,20 +58,12 @@ test.each([
   await verifyBackup(nodeFiles, at('stale'))
 })
 
-/** `nextBase` resolves when another base is shipped. */
-function shipping() {
-  let arrive
-  const ship = async (file: string) => file.includes('.snap') && arrive?.(file)
-  return {
-    backup: { dir: at('b'), continuousMs: 1_000, encryptTo, ship },
-    nextBase: () => new Promise((resolve) => (arrive = resolve)),
-  }
-}
-
 test('after a rotation of the authority, a merge has the new secret', async () => {
-  const { backup, nextBase } = shipping()
-  const [, node] = await Promise.all([nextBase(), world.node({ backup })])
-  await Promise.all([nextBase(), node.trust.rotate()])
+  const node = await world.node({ backup: { dir: at('b'), continuousMs: 1_000, encryptTo } })
+  const archived = (revision) => vi.waitUntil(async () => (await listArchive({ folder: at('b'), keyFile: at('key') })).some(({ end }) => end?.revision >= revision), { timeout: 25_000, interval: 200 })
+  await archived(0)
+  await node.trust.rotate()
+  await archived((await node.store.put('k', 'v')).revision)
   await saveSnapshot(node, at('saved'), { encryptTo })
   await node.close()
   await mergeArchive({ folder: at('b'), out: at('merged'), keyFile: at('key') })
@@ -87,8 +79,9 @@ test('after a rotation of the authority, a merge has the new secret', async () =
 }, 30_000)
 
 test("a node in a thread ships through the application's function", async () => {
-  const { backup, nextBase } = shipping()
-  const base = nextBase()
+  let ship
+  const base = new Promise((resolve) => (ship = async (file) => file.endsWith('.snap') && resolve(file)))
+  const backup = { dir: at('b'), continuousMs: 1_000, ship }
   await using node = await openNode({ thread: true, backup })
   await node.ready()
   expect(existsSync(await base)).toBe(true)

@@ -11,6 +11,7 @@ export async function checkArchive({
   hashes,
   promisedRevision,
   consensus,
+  flags,
 }: Awaited<ReturnType<typeof runWithFaults>>) {
   const source = { files, folder: 'archive', out: 'archive/merged' }
   const chains = (await listArchive(source)).filter(({ isAbandoned }) => !isAbandoned)
@@ -21,7 +22,7 @@ export async function checkArchive({
   for (const wanted of [undefined, ...revisions]) {
     try {
       const { index, revision } = await mergeArchive({ ...source, beforeRevision: wanted && wanted + 1 })
-      const machine = newMachine({ consensus, sizes: {} }, {}, () => undefined)
+      const machine = newMachine({ consensus, flags, sizes: {} }, {}, () => undefined)
       await verifyBackup(files, source.out, { visit: (key, value) => machine.load(key, value) })
       machine.finishLoad()
       if (hashText(machine.stateHash()) !== hashes.get(index)) violations.push(`another state at index ${index}`)

@@ -33,10 +33,11 @@ export async function runWithFaults(seed: number, consensus: 'raft' | 'bft') {
   await world.until(() => world.converged() && world.watched.inForce.whole, 10_000)
   const { store, streams, leases } = await world.answer(world.client('c').connect())
   const acknowledged: { readonly atMs: number; readonly revision: number }[] = []
+  let events = 0
   const key = () => random.pick([...'abcdefgh'])
   const others = [
     () => store.delete(key()),
-    () => streams.append('default/s', [{ value: 'event' }]),
+    () => streams.append('default/s', [{ value: String(++events) }]),
     async () => store.put(key(), 'leased', { ttlMs: 1_000 }),
     () => leases.grant(1_000),
     () => store.compact(acknowledged.at(-1)?.revision ?? 1),
@@ -65,7 +66,8 @@ export async function runWithFaults(seed: number, consensus: 'raft' | 'bft') {
   failing = 0
   await load(30_000)
   const promised = acknowledged.filter(({ atMs }) => atMs <= world.time.nowMs - 2 * intervalMs)
+  const { flags } = world.node('n1').replica.options
   for (const name of world.names) world.crash(name)
   const promisedRevision = Math.max(...promised.map(({ revision }) => revision))
-  return { archive, hashes, promisedRevision, consensus, random, lines, violations: world.violations.found }
+  return { archive, hashes, promisedRevision, consensus, flags, lines, violations: world.violations.found }
 }

@@ -31,6 +31,7 @@ import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
+import { backups } from './backups.ts'
 import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
@@ -88,4 +89,5 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...restoredCredentials,
+  ...backups,
 ]

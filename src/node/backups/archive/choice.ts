@@ -2,7 +2,7 @@
  * Chooses the chain that a merge reads.
  *
  * The clusters of an archive must form one line, in which each was restored from the last point of the one before, or from a later
- * one. A restored cluster continues the log indexes of its backup, so the newest point of that line has the highest index.
+ * one. The newest point is that of the last cluster with the highest log index.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { ChangesHead, Point } from '../changes-file.ts'
@@ -46,16 +46,17 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
     const whose = target.cluster === undefined ? '' : ` of the cluster ${target.cluster}`
     throw new NitroError('NotFound', `the folder has no continuous backup${whose}; a full backup needs no merge`)
   }
-  const ancestors = checkAncestry(chains)
+  const ancestors = checkAncestry(chains, warnings)
   if ((target.atMs ?? target.beforeRevision) !== undefined)
     return { chain: covering(usable, target, warnings), warnings }
+  const age = ({ cluster }: StoredChain): number => Number(ancestors.has(cluster))
   const chain = usable.toSorted(
-    (a, b) => b.end.index - a.end.index || b.head.base.index - a.head.base.index,
+    (a, b) => age(a) - age(b) || b.end.index - a.end.index || b.head.base.index - a.head.base.index,
   )[0] as UsableChain
   const newer = chains.find((one) => mayBeNewer(one, chain, ancestors))
   if (newer === undefined) return { chain, warnings }
   const why = newer.problems[0] ?? `${newer.name} is a full backup without changes`
-  throw invalid(`the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}`)
+  throw invalid(`the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}, or move those files away`)
 }
 
 export function wayOut(end: Point): string {
@@ -70,7 +71,7 @@ function checkEnvironment(chains: readonly StoredChain[], { environment }: Targe
 }
 
 /** Returns the clusters from which another was restored. */
-function checkAncestry(chains: readonly StoredChain[]): ReadonlySet<string> {
+function checkAncestry(chains: readonly StoredChain[], warnings: string[]): ReadonlySet<string> {
   const fork = (what: string): NitroError =>
     new NitroError('WrongCluster', `the archive has more than one history: ${what}. Choose one with --cluster`)
   const ancestors = new Set<string>()
@@ -79,8 +80,12 @@ function checkAncestry(chains: readonly StoredChain[]): ReadonlySet<string> {
     const { clusterId, index } = head.origin
     const parent = clusterId.slice(0, cluster.length)
     ancestors.add(parent)
-    if (chains.some((one) => one.cluster === parent && (one.knownIndex ?? 0) > index))
+    const later = chains.filter((one) => one.cluster === parent && (one.knownIndex ?? 0) > index)
+    // A command can outlive its server, so the last file of a chain may arrive after the restore.
+    if (later.some((one) => (one.head?.previousIndex ?? Infinity) > index))
       throw fork(`the cluster ${parent} went on after the point from which ${cluster} was restored`)
+    const late = `the cluster ${cluster} was restored without the last changes of ${parent}`
+    if (later.length > 0 && !warnings.includes(late)) warnings.push(late)
   }
   const last = new Set(
     chains.filter(({ head, cluster }) => head && !ancestors.has(cluster)).map(({ cluster }) => cluster),
