@@ -105,20 +105,12 @@ function saveCommand(context: CliContext): Command {
         let received = 0
         const progress = showProgress(context, 'bytes saved', () => received)
         const onProgress = (bytes: number): void => void (received = bytes)
-        const { warning, holdsSecret, ...info } = await saveSnapshot(client, file, {
-          encryptTo,
-          secret,
-          timeoutMs,
-          onProgress,
-        })
-          .catch(explainFileError(file, `the directory of ${file}`))
-          .finally(() => progress.stop())
-        await printRecord(
-          context,
-          output ?? 'table',
-          { file, ...info, ...(encryptTo && { encrypted: true, holdsSecret }) },
-          'file',
-        )
+        const saving = saveSnapshot(client, file, { encryptTo, secret, timeoutMs, onProgress })
+        await Promise.allSettled([saving])
+        await progress.stop()
+        const { warning, holdsSecret, ...info } = await saving.catch(explainFileError(file, `the directory of ${file}`))
+        const row = { file, ...info, ...(encryptTo && { encrypted: true, holdsSecret }) }
+        await printRecord(context, output ?? 'table', row, 'file')
         if (warning !== undefined) await note(context, `Warning: ${escapeText(warning)}.`)
         if (encryptTo !== undefined && secret) await note(context, holdsSecret ? secretNote : noSecretNote)
       }

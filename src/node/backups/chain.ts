@@ -70,7 +70,7 @@ export class Chain implements FlushSubscriber {
 
   /** Why the chain was given up, if it was. */
   get failure(): unknown {
-    return this.stopping.signal.reason
+    return this.stopping.signal.reason as unknown
   }
 
   begin(position: DurablePosition): void {

@@ -12,7 +12,11 @@ export async function withReadProgress(
   let doneBytes = 0
   for (const path of paths) {
     const file = await files.open(path, { readOnly: true })
-    totalBytes += await file.size().finally(() => file.close())
+    try {
+      totalBytes += await file.size()
+    } finally {
+      await file.close()
+    }
   }
   const open: Files['open'] = async (path, options) => {
     const file = await files.open(path, options)

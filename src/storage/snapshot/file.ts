@@ -159,7 +159,10 @@ export async function* chunksIn(pieces: AsyncIterable<Uint8Array>): AsyncIterabl
     }
   }
   // The cluster secret has no length of its own, and reaches to the end of the file.
-  if (isPiped === true && isEncrypted(rest)) return yield rest
+  if (isPiped === true && isEncrypted(rest)) {
+    yield rest
+    return
+  }
   const hasTrailer = mayBeTrailer(rest) && size % sectorBytes === trailerHashBytes
   if (rest.length > 0 && !hasTrailer) throw invalid('the file is cut')
 }

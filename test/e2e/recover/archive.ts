@@ -58,14 +58,14 @@ export async function archive(report: Report, directory: string, isShort: boolea
     s3.command,
   ]
   const args = ['--backup-dir', at('backups'), '--backup-schedule', '3650d', ...backup]
-  const cluster = await Cluster.make({ directory: at('cluster'), founders: names, hasLiar: false, args })
+  const make = (round: number) =>
+    Cluster.make({ directory: at(`cluster-${round}`), founders: names, hasLiar: false, args })
+  let cluster = await make(0)
   const endpoints = ['--endpoints', cluster.endpoints().join(',')]
   const shipped = (timeMs = Date.now()) =>
-    until(
-      'a newer point is shipped',
-      async () => (await cluster.status('n1'))?.backup?.shipped?.timeMs > timeMs,
-      { timeoutMs: 180_000 },
-    )
+    until('a newer point is shipped', async () => (await cluster.status('n1'))?.backup?.shipped?.timeMs > timeMs, {
+      timeoutMs: 180_000,
+    })
   const merge = async (...target: string[]): Promise<void> => {
     await s3.fetch()
     await ok('snapshot', 'merge', at('archive'), at('merged'), ...key, ...target)
@@ -104,6 +104,8 @@ export async function archive(report: Report, directory: string, isShort: boolea
         await shipped(0)
         const { writes, killedMs } = await killUnderLoad(cluster, `orders/${round}/`, 3.5 * intervalMs)
         for (const name of names) cluster.wipe(name)
+        await cluster.close()
+        cluster = await make(round)
         rmSync(at('backups'), { recursive: true })
         await merge()
         for (const name of names) {

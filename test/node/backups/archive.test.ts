@@ -20,7 +20,7 @@ async function writeAndClose(world, node): Promise<number> {
 
 test('deleted keys, documents and streams come back by the time, without the programs', async () => {
   await using world = new ArchiveWorld()
-  const programs = [defineProgram({ name: 'p', version: 1, methods: { fill: (view) => void view.put('k', 'made') } })]
+  const programs = [defineProgram({ name: 'p', version: 1, methods: { fill: (view) => view.put('k', 'made') } })]
   const node = await world.start('a', {}, { programs })
   await node.programs.p.fill()
   await node.streams.append('default/s', [{ value: 'event' }])
@@ -52,7 +52,7 @@ test('a missing, cut, altered or foreign file never gives a shorter restore', as
   expect(names.length).toBeGreaterThan(4)
   for (const [at, name] of names.entries()) {
     const bytes = await files.readFile(`archive/${name}`)
-    const altered = bytes.with(-70, bytes.at(-70) ^ 1)
+    const altered = bytes.with(bytes.length - 70, bytes.at(-70) ^ 1)
     const strangers = [
       await other.files.readFile(`archive/${foreign[at]}`),
       await files.readFile(`archive/${names.at(at - 1)}`),

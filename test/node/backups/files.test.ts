@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
+import { RotationCalls } from '../../../src/client/index.ts'
 import { listArchive, mergeArchive, openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
 import { decryptSecret, generateBackupKey, nodeFiles, verifyBackup } from '../../../src/storage/index.ts'
 import { TrustWorld } from '../trust/world.ts'
@@ -60,9 +61,15 @@ test.each([
 
 test('after a rotation of the authority, a merge has the new secret', async () => {
   const node = await world.node({ backup: { dir: at('b'), continuousMs: 1_000, encryptTo } })
-  const archived = (revision) => vi.waitUntil(async () => (await listArchive({ folder: at('b'), keyFile: at('key') })).some(({ end }) => end?.revision >= revision), { timeout: 25_000, interval: 200 })
+  const archived = (revision) =>
+    vi.waitUntil(
+      async () =>
+        (await listArchive({ folder: at('b'), keyFile: at('key') })).some(({ end }) => end?.revision >= revision),
+      { timeout: 25_000, interval: 200 },
+    )
   await archived(0)
-  await node.trust.rotate()
+  const root = await world.client(node, await world.identity(node, { user: 'ada', role: 'root' }))
+  await new RotationCalls(root, {}).begin()
   await archived((await node.store.put('k', 'v')).revision)
   await saveSnapshot(node, at('saved'), { encryptTo })
   await node.close()

@@ -34,10 +34,10 @@ export async function runWithFaults(seed: number, consensus: 'raft' | 'bft') {
   const { store, streams, leases } = await world.answer(world.client('c').connect())
   const acknowledged: { readonly atMs: number; readonly revision: number }[] = []
   let events = 0
-  const key = () => random.pick([...'abcdefgh'])
+  const key = () => random.pick('abcdefgh'.split(''))
   const others = [
     () => store.delete(key()),
-    () => streams.append('default/s', [{ value: String(++events) }]),
+    () => streams.append('default/s', [{ value: `#${++events}` }]),
     async () => store.put(key(), 'leased', { ttlMs: 1_000 }),
     () => leases.grant(1_000),
     () => store.compact(acknowledged.at(-1)?.revision ?? 1),

@@ -2,9 +2,13 @@
 import type { TestedMutant, Tests } from './mutant.ts'
 
 const flusher = 'src/replica/data/flusher.ts'
-const [chain, continuous, choice, merge, overlay] = ['chain', 'continuous', 'archive/choice', 'archive/merge', 'archive/overlay'].map(
-  (name) => `src/node/backups/${name}.ts`,
-)
+const [chain, continuous, choice, merge, overlay] = [
+  'chain',
+  'continuous',
+  'archive/choice',
+  'archive/merge',
+  'archive/overlay',
+].map((name) => `src/node/backups/${name}.ts`)
 const simulation = { file: 'test/sim/backup/backup.test.ts', only: 'on raft' }
 const testOf = (name: string, only: string): Tests => ({ file: `test/node/backups/${name}.test.ts`, only })
 
@@ -18,7 +22,9 @@ export const backups: readonly TestedMutant[] = [
   {
     name: 'merge-keeps-deleted-records',
     why: 'the merged state is not that of the cluster',
-    patches: [{ file: overlay, find: 'last.set(latin1(key), value)', replace: 'if (value) last.set(latin1(key), value)' }],
+    patches: [
+      { file: overlay, find: 'last.set(latin1(key), value)', replace: 'if (value) last.set(latin1(key), value)' },
+    ],
     tests: simulation,
   },
   {
@@ -63,7 +69,9 @@ export const backups: readonly TestedMutant[] = [
   {
     name: 'idle-chain-ships-bases',
     why: 'an idle cluster ships its whole state again and again',
-    patches: [{ file: continuous, find: 'this.isDue(records.current)', replace: 'clock.monotonicMs() > notBeforeMs + 30_000' }],
+    patches: [
+      { file: continuous, find: 'this.isDue(records.current)', replace: 'clock.monotonicMs() > notBeforeMs + 30_000' },
+    ],
     tests: testOf('continuous', 'an idle minute'),
   },
 ]

@@ -56,7 +56,9 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
   const newer = chains.find((one) => mayBeNewer(one, chain, ancestors))
   if (newer === undefined) return { chain, warnings }
   const why = newer.problems[0] ?? `${newer.name} is a full backup without changes`
-  throw invalid(`the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}, or move those files away`)
+  throw invalid(
+    `the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}, or move those files away`,
+  )
 }
 
 export function wayOut(end: Point): string {

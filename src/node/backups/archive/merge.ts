@@ -140,7 +140,10 @@ async function* mergedChunks(
 ): AsyncIterable<Uint8Array> {
   const { crypto } = archive
   const metadata = overlay.get(latin1(metadataKey))
-  if (metadata === undefined) return yield* archive.chunksOf(chain.name)
+  if (metadata === undefined) {
+    yield* archive.chunksOf(chain.name)
+    return
+  }
   let secret: Uint8Array | undefined
   async function* base(): AsyncIterable<KvRecord> {
     const records: KvRecord[] = []
