@@ -23,7 +23,7 @@ const exempt = [
 
 /** The functions that refuse every unknown field. */
 const strict =
-  /^(openNode|openMesh|(session|keyv|rateLimit)Store|throttlerStorage|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
+  /^(openNode|openMesh|saveSnapshot|(session|keyv|rateLimit)Store|throttlerStorage|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
 
 /** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
 const critical = [
@@ -35,7 +35,7 @@ const critical = [
   /^(\w*Sync\.\w+|plainSync) (namespace|session)$/,
   /^Trust.invite (user|service|role|uses|ttl)/,
   /^EventStreams.(remove group|read partitions)/,
-  /^(PlainSync.unlock token|Admin.chooseState signed|restoreSnapshot (key|skipHashCheck))/,
+  /^(PlainSync.unlock token|Admin.chooseState signed|restoreSnapshot (key|skipHashCheck|trial))/,
 ]
 
 function reactionTo(name: string, option: string): string {

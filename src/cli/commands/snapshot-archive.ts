@@ -9,7 +9,8 @@ import { escapeText } from '../bytes-text.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { keyFileOption } from '../key-file.ts'
-import { printRecord, printRows } from '../output.ts'
+import { printList } from '../listing.ts'
+import { printRecord } from '../output.ts'
 import { withPercentage } from '../progress.ts'
 import { addSharedOptions, sharedOptions } from '../shared-options.ts'
 
@@ -21,7 +22,8 @@ interface Flags {
 }
 
 const examples = `
-Without --at and --before, the backup has the newest point. With --key-file, it is encrypted to that key.
+Without --at and --before, the backup has the newest point.
+With --key-file, it is encrypted to that key.
 
 Examples:
   nitrostate snapshot merge archive newest.snap
@@ -40,14 +42,13 @@ export function listCommand(context: CliContext): Command {
       const chains = await withPercentage(context, 'verifying', (onProgress) =>
         listArchive({ folder, keyFile, onProgress }),
       )
-      if (chains.length === 0) throw new NitroError('NotFound', `${folder} has no scheduled backups`)
       const rows = chains.flatMap(({ head, end, cluster }) => {
         if (head === undefined || end === undefined) return []
         const { base, environment, member } = head
         const times = { from: new Date(base.timeMs).toJSON(), to: new Date(end.timeMs).toJSON() }
         return { ...times, firstRevision: base.revision, lastRevision: end.revision, cluster, environment, member }
       })
-      await printRows(context, sharedOptions(context, command).output ?? 'table', rows, 'to')
+      await printList(context, sharedOptions(context, command).output ?? 'table', rows, { main: 'to', what: 'spans of time' })
       for (const { name, head, problems } of chains) {
         if (head === undefined && problems.length === 0)
           await note(context, `${name} is a full backup without changes.`)

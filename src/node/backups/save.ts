@@ -1,5 +1,6 @@
 /** Saves a backup of a node, or of a client's cluster, to a file. */
 import { NitroError, OptionRules, checkList, hex, isNitroError } from '../../../base/index.ts'
+import { requestRules } from '../../api/codec.ts'
 import type { Admin, RequestOptions, Store } from '../../api/index.ts'
 import { checkPublicKeys, nodeFiles, saveBackup } from '../../storage/index.ts'
 
@@ -31,7 +32,7 @@ export interface SaveSnapshotResult {
 }
 
 const rules = new OptionRules<SaveSnapshotOptions>(
-  { encryptTo: 'any', secret: 'boolean', onProgress: 'function', timeoutMs: 'number', signal: 'object' },
+  { encryptTo: 'any', secret: 'boolean', onProgress: 'function', ...requestRules.types },
   { strict: true, critical: true },
 )
 const freshnessMs = 3_000

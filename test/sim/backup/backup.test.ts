@@ -6,6 +6,7 @@ import { runWithFaults } from './scenario.ts'
 const seeds = Array.from({ length: Number(process.env['BACKUP_SEEDS'] ?? 1) }, (_, at) => at + 1)
 
 describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
+  let snapshots = 0
   test.each(seeds)(
     "each merge has the cluster's state, and the newest lacks at most two intervals: seed %i",
     async (seed) => {
@@ -14,22 +15,10 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
       expect([...run.violations, ...violations]).toEqual([])
       expect(chains).toBeGreaterThan(4)
       expect(run.promisedRevision).toBeGreaterThan(100)
-      console.log(
-        chains,
-        [
-          ...new Set(
-            run.lines
-              .filter((l) => /snapshot|backup/.test(l))
-              .map((l) =>
-                l
-                  .replace(/\d+|\{.*/g, '')
-                  .trim()
-                  .slice(0, 90),
-              ),
-          ),
-        ].slice(0, 14),
-      )
+      snapshots += run.lines.filter((line) => line.includes('state replaced by a snapshot')).length
     },
     120_000,
   )
+
+  test('in these runs, members have caught up by snapshots', () => expect(snapshots).toBeGreaterThan(0))
 })

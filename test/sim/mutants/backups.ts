@@ -9,7 +9,7 @@ const [chain, continuous, choice, merge, overlay] = [
   'archive/merge',
   'archive/overlay',
 ].map((name) => `src/node/backups/${name}.ts`)
-const simulation = { file: 'test/sim/backup/backup.test.ts', only: 'on raft' }
+const simulation = { file: 'test/sim/backup/backup.test.ts', only: 'each merge has' }
 const testOf = (name: string, only: string): Tests => ({ file: `test/node/backups/${name}.test.ts`, only })
 
 export const backups: readonly TestedMutant[] = [

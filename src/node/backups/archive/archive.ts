@@ -158,5 +158,5 @@ export function invalid(message: string): NitroError {
 
 function noteIn(problems: string[], name: string): (error: unknown) => undefined {
   return (error) =>
-    void problems.push(messageOf(error).includes(name) ? messageOf(error) : `${name}: ${messageOf(error)}`)
+    void problems.push(`${name}: ${messageOf(error)}`)
 }
