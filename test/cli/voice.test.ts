@@ -108,7 +108,9 @@ test('an empty list is a note in place of a table, and [] in JSON', async () => 
     'snapshot list .': 'spans of time',
   }
   const neverEmpty = ['member list', 'service namespace list', 'env list']
-  expect([...actions.keys()].filter((path) => path.endsWith(' list') && !(path in lists || `${path} .` in lists))).toEqual(neverEmpty)
+  expect(
+    [...actions.keys()].filter((path) => path.endsWith(' list') && !(path in lists || `${path} .` in lists)),
+  ).toEqual(neverEmpty)
   for (const [line, what] of Object.entries(lists)) {
     const { code, out, err } = await run(line)
     expect([code, out, err.split('\n')[0]]).toEqual([0, '', `No ${what}.`])

@@ -48,7 +48,10 @@ export function listCommand(context: CliContext): Command {
         const times = { from: new Date(base.timeMs).toJSON(), to: new Date(end.timeMs).toJSON() }
         return { ...times, firstRevision: base.revision, lastRevision: end.revision, cluster, environment, member }
       })
-      await printList(context, sharedOptions(context, command).output ?? 'table', rows, { main: 'to', what: 'spans of time' })
+      await printList(context, sharedOptions(context, command).output ?? 'table', rows, {
+        main: 'to',
+        what: 'spans of time',
+      })
       for (const { name, head, problems } of chains) {
         if (head === undefined && problems.length === 0)
           await note(context, `${name} is a full backup without changes.`)

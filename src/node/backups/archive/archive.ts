@@ -157,6 +157,5 @@ export function invalid(message: string): NitroError {
 }
 
 function noteIn(problems: string[], name: string): (error: unknown) => undefined {
-  return (error) =>
-    void problems.push(`${name}: ${messageOf(error)}`)
+  return (error) => void problems.push(`${name}: ${messageOf(error)}`)
 }
