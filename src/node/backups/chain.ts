@@ -34,6 +34,8 @@ type ChainSizes = Readonly<Record<'fileBytes' | 'queuedBytes' | 'unshippedBytes'
 const usualSizes: ChainSizes = { fileBytes: 16 << 20, queuedBytes: 128 << 20, unshippedBytes: 1 << 30 }
 /** The time in which a file must be written, and that in which it must be shipped, including repeated attempts. */
 const fileMs = 60_000
+/** Each step takes a turn of the event loop. Smaller steps would fall behind a member that applies a full entry in each turn. */
+const busyStepBytes = 4 << 20
 const retryMs = 1_000
 
 export class Chain implements FlushSubscriber {
@@ -166,8 +168,16 @@ export class Chain implements FlushSubscriber {
       head,
       taken.map(({ bytes }) => bytes),
     )
+    const stepBytes = this.queuedBytes + sizeBytes >= this.sizes.fileBytes ? busyStepBytes : undefined
     const saving = checkRoom(maker, sizeBytes).then(() =>
-      saveChunks(files, pathOf(head.number), chunks, plan.encryptTo, (saved) => decodeChanges(crypto, saved.chunks)),
+      saveChunks(
+        files,
+        pathOf(head.number),
+        chunks,
+        plan.encryptTo,
+        (saved) => decodeChanges(crypto, saved.chunks),
+        stepBytes,
+      ),
     )
     this.diskWork = saving.catch(() => undefined)
     this.link = { previous: (await this.inTime('written', saving)).hash, previousIndex: endOf(head).index }

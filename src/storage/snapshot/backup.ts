@@ -4,7 +4,7 @@
  * The secret follows the snapshot's last chunk as one more chunk, which is itself a small file of age. So the result of
  * `age -d` is a backup that restores, in which the secret is still encrypted.
  */
-import { ByteReader, NitroError } from '../../../base/index.ts'
+import { ByteReader, NitroError, concatBytes } from '../../../base/index.ts'
 import type { Crypto, Files } from '../../../base/index.ts'
 import { nodeCrypto } from '../adapters/node-crypto.ts'
 import { decrypt, encrypt, isEncrypted, joined, readKeyFile } from './age.ts'
@@ -68,18 +68,24 @@ export function saveBackup(
   return saveChunks(files, path, chunks, encryptTo, (written) => verifyOpened(written, { crypto, signal }))
 }
 
-/** As {@link saveBackup}, for any file of chunks. `verify` gets what is on the disk. */
+/** As {@link saveBackup}, for any file of chunks. `verify` gets what is on the disk. `stepBytes` are written or read at once. */
 export async function saveChunks<T>(
   files: Files,
   path: string,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   encryptTo: readonly string[] | undefined,
   verify: (written: OpenedBackup) => Promise<T>,
+  stepBytes?: number,
 ): Promise<T> {
   const plain = framedAll(chunks)
   try {
     const { pieces, keys } = encryptTo ? await encrypt(plain, encryptTo) : { pieces: plain, keys: undefined }
-    return await writeWhole(files, path, pieces, async (temporary) => verify(await openBackup(files, temporary, keys)))
+    return await writeWhole(
+      files,
+      path,
+      stepBytes === undefined ? pieces : gathered(pieces, stepBytes),
+      async (temporary) => verify(await openBackup(files, temporary, keys, stepBytes)),
+    )
   } finally {
     // Encryption reads ahead, so the source is open even if the file could not be made.
     await plain.return()
@@ -106,8 +112,13 @@ interface OpenedBackup {
 }
 
 /** All chunks of a plain or encrypted file, not yet verified. */
-export async function openBackup(files: Files, path: string, keys: DecryptionKeys | undefined): Promise<OpenedBackup> {
-  const pieces = (): AsyncIterable<Uint8Array> => piecesOf(files, path, readBytes)
+export async function openBackup(
+  files: Files,
+  path: string,
+  keys: DecryptionKeys | undefined,
+  stepBytes: number = readBytes,
+): Promise<OpenedBackup> {
+  const pieces = (): AsyncIterable<Uint8Array> => piecesOf(files, path, stepBytes)
   for await (const start of pieces()) {
     if (!isEncrypted(start)) return { chunks: chunksIn(pieces()), isEncrypted: false }
     if (keys !== undefined) return { chunks: chunksIn(decrypt(pieces(), keys, path)), isEncrypted: true }
@@ -140,4 +151,17 @@ async function verifyOpened(
 
 async function* framedAll(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   for await (const chunk of chunks) yield framed(chunk)
+}
+
+async function* gathered(pieces: AsyncIterable<Uint8Array>, bytesMin: number): AsyncIterable<Uint8Array> {
+  const waiting: Uint8Array[] = []
+  let bytes = 0
+  for await (const piece of pieces) {
+    waiting.push(piece)
+    bytes += piece.length
+    if (bytes < bytesMin) continue
+    yield concatBytes(waiting.splice(0))
+    bytes = 0
+  }
+  if (bytes > 0) yield concatBytes(waiting)
 }
