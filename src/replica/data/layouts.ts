@@ -2,8 +2,8 @@
  * Keeps a node from starting empty beside the data that it was meant to have. A worker, which is a replica without `listen`,
  * has its files in `dataDir/PORT`, and any other node in `dataDir` itself.
  *
- * A start is refused for an unused backup, and for the other layout of the same `dataDir`. Other data nearby may belong to
- * another node, and only causes a warning.
+ * A start is refused only for an unused backup. The files of a member cause a warning: they may be another node's, and a replica
+ * that changes its layout in a rolling deploy gets its data from the others.
  */
 import { NitroError, isNitroError, silentLogger, systemWarn } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
@@ -16,7 +16,6 @@ type Ports = Pick<ReplicaPorts, 'files' | 'logger'>
 /** The identity is the last, since it shows that all have been moved. */
 const restoredNames = memberFileNames(({ madeBy }) => madeBy === 'restore').toReversed()
 
-const isPort = (name: string): boolean => /^\d{4,5}$/.test(name)
 const holdsMember = (names: readonly string[]): boolean => names.includes('identity') && names.includes('log')
 const holdsBackup = (names: readonly string[]): boolean =>
   names.includes('identity') && names.includes(seedName) && !names.includes('log')
@@ -74,7 +73,8 @@ async function checkFirstWorker(
   own: string,
   listed: readonly number[],
 ): Promise<void> {
-  if (holdsMember(names)) throw refusal(own, root, `move its files into ${own}`)
+  if (holdsMember(names))
+    warn(ports, refusal(own, root, `stop the node and put those files in the place of ${own}`).message)
   if (!names.includes('identity')) await checkNotAwaitingRestore(ports.files, root, names)
   const unlisted = names.filter((name) => !listed.includes(Number(name)))
   for (const { path, isBackup } of await dataBelow(ports.files, root, unlisted)) {
@@ -88,9 +88,9 @@ async function checkFirstWorker(
 export async function checkEmptyStart(ports: Ports, directory: string, names: readonly string[]): Promise<void> {
   if (names.includes(seedName) || names.includes('set-aside')) return
   const advice = 'give that as the data directory'
-  for (const { name, path, isBackup } of await dataBelow(ports.files, directory, names)) {
+  for (const { path, isBackup } of await dataBelow(ports.files, directory, names)) {
     const error = refusal(directory, path, advice)
-    if (isBackup || isPort(name)) throw error
+    if (isBackup) throw error
     warn(ports, error.message)
   }
   const parent = /^(.+)[/\\][^/\\]+[/\\]*$/.exec(directory)?.[1]
@@ -99,7 +99,6 @@ export async function checkEmptyStart(ports: Ports, directory: string, names: re
 }
 
 interface Folder {
-  readonly name: string
   readonly path: string
   readonly isBackup: boolean
 }
@@ -109,7 +108,7 @@ async function dataBelow(files: Files, directory: string, names: readonly string
   for (const name of names.filter((one) => !Object.hasOwn(memberFiles, one.replace(/\.tmp$/, '')))) {
     const path = `${directory}/${name}`
     const inside = await namesIn(files, path)
-    if (holdsBackup(inside) || holdsMember(inside)) found.push({ name, path, isBackup: holdsBackup(inside) })
+    if (holdsBackup(inside) || holdsMember(inside)) found.push({ path, isBackup: holdsBackup(inside) })
   }
   return found
 }

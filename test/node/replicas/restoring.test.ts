@@ -68,16 +68,18 @@ describe('a restored backup', () => {
 })
 
 describe('a node that would start empty', () => {
-  it('refuses beside a backup in a folder that it does not use', async () => {
+  it('refuses beside a backup in a folder that it does not use, and frees its port', async () => {
     const world = await restored(workers, 'data/n1')
-    await expect(worker(world, 'x')).rejects.toThrow('data/n1 holds some')
+    for (const name of ['x', 'y'])
+      await expect(worker(world, name)).rejects.toThrow('data/7411, but data/n1 holds some')
     await expect(world.start('a', alone)).rejects.toThrow('data/n1 holds some')
   })
 
-  it('refuses as a worker beside the files of a single node, and frees its port', async () => {
+  it('warns as a worker beside the files of a single node', async () => {
     const world = new Replicas(workers)
     await useOnce(world, 'data')
-    for (const name of ['x', 'y']) await expect(worker(world, name)).rejects.toThrow('move its files into data/7411')
+    await worker(world, 'x')
+    expect(world.lines.join()).toContain('put those files in the place of data/7411')
   })
 
   it('refuses as a worker beside an unfinished recovery', async () => {
@@ -86,11 +88,10 @@ describe('a node that would start empty', () => {
     await expect(worker(world, 'x')).rejects.toThrow('has not finished')
   })
 
-  it('refuses beside the folder of a worker, and only warns if it is a worker of another list', async () => {
+  it.each(['single node', 'worker of another list'])('warns as a %s beside the folder of a worker', async (kind) => {
     const world = new Replicas(workers)
     await useOnce(world, 'data/7500')
-    await expect(world.start('a', alone)).rejects.toThrow('data/7500 holds some')
-    await worker(world, 'x')
+    await (kind === 'single node' ? world.start('a', alone) : worker(world, 'x'))
     expect(world.lines.join()).toContain('data/7500 holds some')
   })
 })
