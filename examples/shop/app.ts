@@ -6,7 +6,6 @@ import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import { isNitroError } from 'nitrostate'
 import type { Node, Store } from 'nitrostate'
-import { monitoringHandler } from 'nitrostate/monitoring'
 import { rateLimitStore, sessionStore } from 'nitrostate/stores'
 import type { Logger } from 'pino'
 import { authenticate, signUp } from './accounts.ts'
@@ -25,7 +24,8 @@ declare module 'express-session' {
   }
 }
 
-type ShopNode = Node<readonly [typeof checkout]>
+/** A client has these too, such as that of a virtual cluster in a test. */
+type ShopNode = Pick<Node<readonly [typeof checkout]>, 'store' | 'programs'>
 
 export async function createApp(node: ShopNode, mails: Mails, log: Logger): Promise<Express> {
   const { store } = node
@@ -34,7 +34,6 @@ export async function createApp(node: ShopNode, mails: Mails, log: Logger): Prom
   const catalogue = await productsOf(store).mirror()
 
   const app = express().set('trust proxy', settings.proxies)
-  app.use(monitoringHandler(node))
   app.get('/page.css', (_request, response) => response.sendFile('page.css', { root: import.meta.dirname }))
   app.use(
     rateLimit({

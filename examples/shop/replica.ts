@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import { isNitroError, openNode } from 'nitrostate'
 import type { OnceJob } from 'nitrostate'
-import { prometheusMetrics } from 'nitrostate/monitoring'
+import { monitoringHandler, prometheusMetrics } from 'nitrostate/monitoring'
 import { pino } from 'pino'
 import { createApp } from './app.ts'
 import { openMailer } from './mails.ts'
@@ -43,7 +43,9 @@ server.on('request', (_request, response) => {
 try {
   await node.ready()
   report = scheduleReport(node, log)
-  server.on('request', await createApp(node, mailer.start(), log))
+  const app = await createApp(node, mailer.start(), log)
+  const monitoring = monitoringHandler(node)
+  server.on('request', (request, response) => monitoring(request, response, () => app(request, response)))
   if (stopping === undefined) server.listen(settings.port, settings.host)
 } catch (error) {
   if (!isNitroError(error, 'Closed')) throw error

@@ -15,7 +15,10 @@ test('an order that is sent again after the leader has crashed is bought once', 
   three.startAll()
   await three.until(() => three.converged(), 10_000)
   const client = await three.answer(three.client('shop').connect())
-  const app = await three.answer(createApp(client, console))
+  const mailer = three.app('mailer', { namespace: 'shop' })
+  await three.answer(mailer.start())
+  const mails = mailer.app.queue('mails')
+  const app = await three.answer(createApp(client, mails, console))
   await using server = app.listen(0, '127.0.0.1')
   await once(server, 'listening')
 
@@ -41,5 +44,6 @@ test('an order that is sent again after the leader has crashed is bought once', 
   three.crash(three.leader())
   expect([await buyTwoPots('1'), await buyTwoPots('2')]).toEqual([303, 409])
   expect(await three.answer(productsOf(client.store).get('pot'))).toMatchObject({ value: { stock: 1 } })
+  expect(await three.answer(mails.status())).toMatchObject({ waiting: 1 })
   expect(three.violations.found).toEqual([])
 })
