@@ -67,6 +67,7 @@ class JobDeploys {
       const { process } = world.member(name)
       process.setWallClock(this.nowMs - process.begin().clock.wallMs())
     }
+    this.letDisksStall(false)
     world.startAll()
     await world.until(() => world.converged(), recoveryMs)
     for (let i = random.pick([1, 2, 3, 3]); i > 0; i--) {
@@ -114,6 +115,7 @@ class JobDeploys {
     const { world, random, slots } = this
     const fault = { fromMs: this.nowMs, toMs: Infinity }
     this.checker.faults.push(fault)
+    this.letDisksStall(true)
     const after = (delayMs: number, run: () => void): void => {
       this.pendingFaults++
       this.outside.scheduler.after(delayMs, () => {
@@ -137,8 +139,14 @@ class JobDeploys {
     await world.run(random.between(0, random.pick([1_000, 6_000])))
     await this.deploy()
     await world.until(() => this.pendingFaults === 0, 60_000)
+    this.letDisksStall(false)
     await world.run(recoveryMs)
     fault.toMs = this.nowMs
+  }
+
+  /** A stall is a fault, since one sync can then take longer than a whole hand-over may. */
+  private letDisksStall(stalls: boolean): void {
+    for (const name of this.world.names) this.world.member(name).disk.stalls = stalls
   }
 
   private ended(slot: Slot): void {
