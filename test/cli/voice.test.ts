@@ -88,7 +88,7 @@ test('times and sizes are shown as flags take them', () => {
 test('every command has --output, unless it is a process or prints no data', () => {
   const without = [...actions].filter(([, one]) => !one.options.some(({ long }) => long === '--output'))
   expect(without.map(([path]) => path).join(', ')).toBe(
-    'dev, server, new, service runner, service manifest, service build, gateway http, gateway yjs, mesh run, login, env add, env use, env remove, completion, help',
+    'dev, server, new, service runner, service manifest, service build, gateway http, gateway yjs, gateway dashboard, mesh run, login, env add, env use, env remove, completion, help',
   )
 })
 

@@ -122,7 +122,9 @@ function nextSteps({ invocation }: CliContext, result: RecoverResult, flags: Rec
   const command = (...words: string[]): string => `  ${invocation} ${shellLine(words)}`
   const isBft = best.consensus === 'bft'
   if (dataDir === undefined && save === undefined) {
-    const missing = isBft ? '--save FILE, and restore its founders from the file' : '--data-dir, --name and --listen'
+    const missing = isBft
+      ? '--save FILE, and restore its founders from the file'
+      : '--data-dir, --name and --listen; for replicas with discover, only --data-dir'
     return [`Nothing was written. To make a new cluster, add ${missing}.`]
   }
   const steps = [
