@@ -188,6 +188,7 @@ export const listCommands: Readonly<Record<string, string>> = {
   'service config rollback': 'service config versions SERVICE',
   'service host': 'service host list',
   'service namespace': 'service namespace list',
+  'service queue': 'service queue list',
   'service stream': 'service stream list',
   'service stream retry': 'service stream groups STREAM',
   'service stream rewind': 'service stream groups STREAM',

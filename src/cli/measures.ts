@@ -51,6 +51,11 @@ export class Measure {
     return new Measure(ms, exactTime(ms))
   }
 
+  /** Like {@link time}, but rounded down in tables. */
+  static elapsed(ms: number): Measure {
+    return new Measure(ms, shortTime(ms))
+  }
+
   /** A point in time: ISO 8601 in UTC, or how long ago it was. */
   static moment(atMs: number, nowMs: number): Measure {
     // The date may be invalid, because any user who can write a service's keys can store any number there.

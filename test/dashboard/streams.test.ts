@@ -5,6 +5,7 @@ import { readUsedNamespaces } from '../../src/platform/dashboard/frame/used-name
 import { readEventPage } from '../../src/platform/dashboard/streams/event-pages.ts'
 import { readStream, readStreams } from '../../src/platform/dashboard/streams/progress.ts'
 import { retryDeadLetters } from '../../src/platform/service/codec.ts'
+import { createApp } from '../../src/platform/service/index.ts'
 import { openShop } from './fixture.ts'
 
 const firstPage = { from: '', rowsMax: 3 }
@@ -65,7 +66,9 @@ describe('the list of streams', () => {
     const { node, app } = await openShop()
     await app.records('users').put('ada', 1)
     await node.streams.set('depot/parcels', {})
-    expect(await readUsedNamespaces(node)).toEqual(['shop', 'depot'])
+    await using post = createApp({ cluster: node, namespace: 'post' })
+    await post.queue('mails').add(1)
+    expect(await readUsedNamespaces(node)).toEqual(['shop', 'depot', 'post'])
   })
 })
 

@@ -19,6 +19,7 @@ import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
+import { queues } from './dashboard/queues.ts'
 import { records } from './dashboard/records.ts'
 import { revoked, rough } from './dashboard/rough.ts'
 import { returning } from './dashboard/returning.ts'
@@ -36,6 +37,7 @@ await runWithFixture({
   documents,
   held,
   streams,
+  queues,
   records,
   incident,
   services,

@@ -233,6 +233,27 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A scheduled job of the cluster {{ $labels.cluster }} is overdue.'
+      # A member that is cut off still has jobs that are long done, so these two leave it out.
+      - alert: NitroStateQueueJobsFailed
+        expr: |
+          max by (cluster) (
+            nitrostate_queue_jobs_failed{job="nitrostate-node"}
+            and max_over_time(nitrostate_server_has_leader{job="nitrostate-node"}[2m]) == 1
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A queue of the cluster {{ $labels.cluster }} has failed jobs.'
+      - alert: NitroStateQueueJobOld
+        expr: |
+          max by (cluster) (
+            nitrostate_queue_oldest_job_age_seconds{job="nitrostate-node"}
+            and max_over_time(nitrostate_server_has_leader{job="nitrostate-node"}[2m]) == 1
+          ) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A queue of the cluster {{ $labels.cluster }} has a job that was due over 15 minutes ago.'
   - name: nitrostate-services
     rules:
       - alert: NitroStateServicesNotReady

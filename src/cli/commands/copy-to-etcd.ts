@@ -95,10 +95,14 @@ async function targetOf(typed: string, flags: Flags): Promise<Pick<CopyOptions, 
   }
 }
 
-async function whatStays({ admin, auth, streams }: Client): Promise<string> {
+export async function whatStays({ admin, auth, engine, streams }: Client): Promise<string> {
   const users = (await auth.userList()).length
   const { kinds } = (await admin.usage().catch(() => undefined)) ?? {}
-  const counts = { users, documents: kinds?.documents.count, streams: 0 }
+  const { listQueues } = await import('../../platform/service/codec.ts')
+  const queues = await listQueues(engine, '').catch((error: unknown) =>
+    isNitroError(error, 'UnknownProgram') ? [] : Promise.reject(error),
+  )
+  const counts = { users, documents: kinds?.documents.count, streams: 0, queues: queues.length }
   if (kinds?.streams.count) for await (const { name } of streams.list()) if (name !== auditStream) counts.streams++
   return Object.entries(counts)
     .flatMap(([kind, count]) => (count ? `${kind} (${count})` : []))

@@ -1,6 +1,6 @@
 /**
  * Exports for code that manages services without running an app: call permissions, registry entries, the fields of
- * input schemas, streams and records. All of them also run in a browser.
+ * input schemas, streams, queues and records. All of them also run in a browser.
  */
 export { allowCalls, forbidCalls, withoutDiscoveryPermissions } from './auth/grants.ts'
 export { callPermission, callTargetOf } from './auth/permission.ts'
@@ -10,6 +10,8 @@ export type { Field, Shape } from './definition/shape.ts'
 export type { Description, EndpointDescription } from './definition/describe.ts'
 export { isDate, newDate } from './codecs/dates.ts'
 export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
+export type { JobState, QueueStatus, StoredJob } from './queues/api.ts'
+export { QueueInspector, fromStored, jobStates, listQueues, toStored } from './queues/inspector.ts'
 export type { Found, RecordQuery, Stored } from './records/api.ts'
 export { tablePrefix, tablesPrefix } from './records/engine.ts'
 export { TableInspector } from './records/inspector.ts'

@@ -20,10 +20,20 @@ export async function createDeadLetters(app: App, name: string, count: number, r
   await consumer.close()
 }
 
-/** Creates the stream `PREFIX-orders` with two dead letters, and the table `PREFIX-users` with the record ada. */
+/** Adds jobs, and lets all waiting jobs fail. The queue then has no worker. */
+export async function createFailedJobs(app: App, name: string, ids: readonly string[], reason: string): Promise<void> {
+  const queue = app.queue(name)
+  await queue.addMany(ids.map((id) => ({ id, data: { to: id } })))
+  const worker = queue.work(() => Promise.reject(new Error(reason)), { attempts: 1 })
+  await until('no job waits', async () => (await queue.status()).waiting === 0, { timeoutMs: 120_000 })
+  await worker.close()
+}
+
+/** Creates the stream `PREFIX-orders` with two dead letters, a queue of that name with a failed job, and the table `PREFIX-users` with the record ada. */
 export async function createAppData(client: Client, prefix: string): Promise<void> {
   await using app = appOn(client)
   await createDeadLetters(app, `${prefix}-orders`, 2, 'no such account')
+  await createFailedJobs(app, `${prefix}-orders`, ['first'], 'no mailbox')
   await app.records(`${prefix}-users`).put('ada', { city: 'Bern' })
 }
 
@@ -31,6 +41,8 @@ export async function createAppData(client: Client, prefix: string): Promise<voi
 export function appDataPlaces(prefix: string): Readonly<Record<string, RegExp>> {
   return {
     '#/streams': new RegExp(String.raw`${prefix}-orders\s+2\s+0\s+\d+ B\s+1\s+0\s+2`),
+    '#/queues': new RegExp(String.raw`${prefix}-orders\s+0\s+0\s+0\s+1`),
+    [`#/queues?queue=${prefix}-orders&state=failed&job=first`]: /no mailbox[^]*Failed attempts\s+1/,
     '#/records': new RegExp(String.raw`${prefix}-users\s+none\s+1`),
     [`#/records?table=${prefix}-users&id=ada`]: /ada\s+\{"city": "Bern"\}[^]*Expires\s+never/,
     [`#/streams?stream=${prefix}-orders&dead=billing&event=1`]: /2 dead letters[^]*no such account[^]*Attempts\s+1/,

@@ -101,6 +101,9 @@ export const healthy: HourOfMetrics = {
   [n1('backup_failures_total')]: '2x60',
   [n1('sync_jobs_failing')]: dips(0, 1, 2),
   [n1('sync_jobs_overdue')]: dips(0, 1, 2),
+  [n1('queue_jobs_failed')]: dips(0, 1, 2),
+  // A job that has waited an hour for its next attempt runs for a moment.
+  [n1('queue_oldest_job_age_seconds')]: dips(800, 3600, 2),
   // Nodes show the metrics of runners, too.
   [n1('runner_is_planner')]: '0x60',
   [m1('runner_instances')]: dips(3, 4, 4),
@@ -117,6 +120,15 @@ export const healthy: HourOfMetrics = {
 /** The second cause of each alert that has two. */
 export const otherCauses: readonly (readonly [alert: string, cause: string, series: HourOfMetrics])[] = [
   ['MemberAway', 'a voter that is lost during a scale-down', { [n2('network_peers_connected')]: '4x29 1x4 2x25' }],
+  [
+    'NoLeader',
+    'a member that is cut off, whose outdated queues raise no alert',
+    {
+      [n2('server_has_leader')]: '0x60',
+      [n2('queue_jobs_failed')]: '1x60',
+      [n2('queue_oldest_job_age_seconds')]: '0+60x60',
+    },
+  ],
   ['FewHolders', 'a key that is lost', { [of('node', 'n4')('draws_holders')]: stepChange(2, 1) }],
   ['Memory', 'memory outside the heap', { [n1('memory_used_bytes')]: stepChange(1_300_000_000, 1_500_000_000) }],
   ['NearQuota', 'the quota of keys', { [n1('store_quota_keys')]: stepChange(0, 1000) }],
@@ -159,6 +171,8 @@ export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
   BackupsFail: { [n1('backup_failures_total')]: stepChange(2, 3) },
   JobFails: { [n1('sync_jobs_failing')]: stepChange(0, 1) },
   JobOverdue: { [n1('sync_jobs_overdue')]: stepChange(0, 1) },
+  QueueJobsFailed: { [n1('queue_jobs_failed')]: stepChange(0, 1) },
+  QueueJobOld: { [n1('queue_oldest_job_age_seconds')]: '0+60x60' },
   ServicesNotReady: { [m1('runner_instances_ready')]: stepChange(3, 2) },
   ServicesCrash: { [m1('runner_crashes_total')]: stepChange(9, 13) },
   ServicesFailed: { [m1('runner_services_failed')]: stepChange(0, 1) },

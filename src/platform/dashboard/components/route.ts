@@ -1,7 +1,7 @@
 /** The dashboard's router. The route is in the URL's hash, as in `#/services/mailer?tab=log`. */
 import { useEffect, useState } from 'preact/hooks'
 
-export const pages = ['overview', 'data', 'streams', 'records', 'services', 'access'] as const
+export const pages = ['overview', 'data', 'streams', 'queues', 'records', 'services', 'access'] as const
 export type Page = (typeof pages)[number]
 
 export interface Route {

@@ -11,6 +11,8 @@ import { Field } from '../components/layout.tsx'
 import { pause, useLive } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
 import { go, hrefOf, pages } from '../components/route.ts'
+import { readQueueNames } from '../queues/listing.ts'
+import { queueHref } from '../queues/location.ts'
 import { readTableNames } from '../records/model.ts'
 import { tableHref } from '../records/table.tsx'
 import { useFleet } from '../services/fleet.tsx'
@@ -22,7 +24,7 @@ import { readNames, withDeadLetters } from '../streams/listing.ts'
 import { streamHref } from '../streams/location.ts'
 
 interface SearchResult {
-  readonly kind: 'page' | 'service' | 'key' | 'document' | 'stream' | 'table' | 'user' | 'role'
+  readonly kind: 'page' | 'service' | 'key' | 'document' | 'stream' | 'queue' | 'table' | 'user' | 'role'
   readonly name: string
   readonly href: string
 }
@@ -73,11 +75,12 @@ async function readKeys(session: Session, typed: string, signal: AbortSignal): P
 
 async function search(session: Session, typed: string, signal: AbortSignal): Promise<readonly SearchResult[]> {
   const { users, isRoot } = session
-  const [keys, documents, streams, tables, people, roles] = await Promise.all([
+  const [keys, documents, streams, queues, tables, people, roles] = await Promise.all([
     readKeys(session, typed, signal),
     // Documents and streams are unavailable until all members are upgraded. That error must not hide the other results.
     readDocuments(session, typed, resultsPerKind, signal).catch(() => []),
     readNames(session, typed, signal).catch(() => []),
+    readQueueNames(session, typed, signal).catch(() => []),
     readTableNames(session, { prefix: typed, from: '', rowsMax: resultsPerKind }, signal),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],
@@ -92,6 +95,9 @@ async function search(session: Session, typed: string, signal: AbortSignal): Pro
     ...[...withDeadLetters(streams).keys()]
       .slice(0, resultsPerKind)
       .map((stream): SearchResult => ({ kind: 'stream', name: nameText(stream), href: streamHref({ stream }) })),
+    ...queues
+      .slice(0, resultsPerKind)
+      .map((queue): SearchResult => ({ kind: 'queue', name: nameText(queue), href: queueHref({ queue }) })),
     ...tables.names.map((table): SearchResult => ({ kind: 'table', name: table, href: tableHref({ table }) })),
     ...matching(people, typed).map((name): SearchResult => ({ kind: 'user', name, href: userHref(name) })),
     ...matching(roles, typed).map((name): SearchResult => ({ kind: 'role', name, href: roleHref(name) })),
@@ -139,7 +145,7 @@ function SearchDialog({ onClose }: { readonly onClose: () => void }): VNode {
     <Dialog title="Search" onClose={onClose}>
       <form class="stack" ref={form} onSubmit={submit} onKeyDown={move}>
         <Field
-          label="A service, a user, or the beginning of a key, document, stream or table"
+          label="A service, a user, or the beginning of a key, document, stream, queue or table"
           value={typed}
           onInput={setTyped}
         />

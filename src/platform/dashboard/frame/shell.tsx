@@ -14,6 +14,7 @@ import { useFollow, usePoll } from '../components/live.ts'
 import { Badge, Notice } from '../components/notice.tsx'
 import { hrefOf, pages, useRoute } from '../components/route.ts'
 import { counted } from '../components/format.ts'
+import { QueuesPage } from '../queues/page.tsx'
 import { RecordsPage } from '../records/page.tsx'
 import { FleetProvider } from '../services/fleet.tsx'
 import { ServicesPage } from '../services/page.tsx'
@@ -32,6 +33,7 @@ const views = {
   overview: OverviewPage,
   data: DataPage,
   streams: StreamsPage,
+  queues: QueuesPage,
   records: RecordsPage,
   services: ServicesPage,
   access: AccessPage,
@@ -40,6 +42,7 @@ const titles = {
   overview: 'Overview',
   data: 'Data',
   streams: 'Streams',
+  queues: 'Queues',
   records: 'Records',
   services: 'Services',
   access: 'Access',

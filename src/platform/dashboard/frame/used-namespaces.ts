@@ -1,6 +1,7 @@
 /** Finds the namespaces that have data. Without authentication an app can use a namespace that nobody has added. */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Client } from '../../../client/web.ts'
+import { listQueues } from '../../service/codec.ts'
 import { productPrefix, spanOf } from '../data/keys.ts'
 import { readListing } from '../data/listing.ts'
 import { committed } from '../session/current-user.ts'
@@ -9,15 +10,16 @@ const foldersMax = 200
 
 /** Requires root. */
 export async function readUsedNamespaces(
-  { store, streams }: Pick<Client, 'store' | 'streams'>,
+  { engine, store, streams }: Pick<Client, 'engine' | 'store' | 'streams'>,
   signal?: AbortSignal,
 ): Promise<readonly string[]> {
   const request = { prefix: productPrefix, spans: [spanOf(productPrefix)], from: '', rowsMax: foldersMax }
   const names = (await readListing(store, request, signal)).rows.map(({ key }) => key.slice(productPrefix.length))
   try {
     for await (const { name } of streams.list({ ...committed, signal })) names.push(name)
+    for (const name of await listQueues(engine, '', { ...committed, signal })) names.push(name)
   } catch (error) {
-    // There are no streams until all members are upgraded.
+    // There are no streams or queues until all members are upgraded.
     if (!isNitroError(error, 'UnknownProgram')) throw error
   }
   return [...new Set(names.flatMap((name) => /^[a-z][a-z\d-]*(?=\/)/.exec(name) ?? []))]

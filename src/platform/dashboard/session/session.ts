@@ -13,7 +13,7 @@ export interface Session extends Rights {
   readonly users: UserReader
   readonly readOnly: boolean
   readonly settings: DashboardSettings
-  /** Applies to services, streams and records. Keys are used exactly as typed. */
+  /** Applies to services, streams, queues and records. Keys are used exactly as typed. */
   readonly namespace: string
 }
 

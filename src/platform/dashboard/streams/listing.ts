@@ -19,20 +19,27 @@ export function mayUse(viewer: Viewer, operation: 'read' | 'write', name: string
   return viewer.may(operation, fromLatin1(permissionKey(viewer, name)))
 }
 
+/** What the user may read among the names with a prefix, with the namespace. The permission for a single name does not allow listing it. */
+export function readableNames(viewer: Viewer, prefix: string): Record<'prefixes' | 'singles', readonly string[]> {
+  const start = permissionKey(viewer, prefix)
+  const nameAt = (key: string): string => fullName(viewer, prefix + text(fromLatin1(key.slice(start.length))))
+  const singles = allowedSpans(viewer, 'read', start)
+    .filter((span) => span.end === `${span.start}\0` && span.start !== permissionKey(viewer, ''))
+    .map((span) => nameAt(span.start))
+  return { prefixes: readablePrefixes(viewer, start).map(nameAt), singles }
+}
+
 /** Returns the names with a prefix, sorted. A cluster has at most 10,000 streams. */
 export async function readNames(viewer: Viewer, prefix: string, signal?: AbortSignal): Promise<readonly string[]> {
   const { streams } = viewer.client
   const options = { ...committed, signal }
-  const start = permissionKey(viewer, prefix)
-  const streamAt = (key: string): string => fullName(viewer, prefix + text(fromLatin1(key.slice(start.length))))
+  const { prefixes, singles } = readableNames(viewer, prefix)
   const names: string[] = []
-  for (const readable of readablePrefixes(viewer, start)) {
-    for await (const { name } of streams.list({ ...options, prefix: streamAt(readable) })) names.push(name)
+  for (const readable of prefixes) {
+    for await (const { name } of streams.list({ ...options, prefix: readable })) names.push(name)
   }
-  // The permission for a single stream does not allow listing it.
-  for (const span of allowedSpans(viewer, 'read', start)) {
-    if (span.end !== `${span.start}\0` || span.start === permissionKey(viewer, '')) continue
-    const status = await streams.status(streamAt(span.start), options)
+  for (const single of singles) {
+    const status = await streams.status(single, options)
     if (status !== undefined) names.push(status.name)
   }
   return names.map((name) => name.slice(fullName(viewer, '').length)).sort()

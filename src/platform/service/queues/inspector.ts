@@ -16,7 +16,7 @@ export const queuesProgram = 'nitro queues'
 /** The jobs of one command that adds or changes many. Members apply nothing else meanwhile. */
 export const jobsPerStep = 250
 
-const states: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
+export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
 const pageRules = new OptionRules<JobPageOptions>(
   { limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' },
   { strict: true, critical: true },
@@ -62,7 +62,7 @@ export class QueueInspector {
 
   async jobs(state: JobState, options: JobPageOptions = {}): Promise<JobPage> {
     pageRules.check(options, 'jobs()')
-    if (!states.includes(state)) throw wrongOption('the state', state, `one of ${states.join(', ')}`)
+    if (!jobStates.includes(state)) throw wrongOption('the state', state, `one of ${jobStates.join(', ')}`)
     const { limit = 100, after = '', ...request } = options
     whole(limit, 'limit', 1, codec.queueLimits.jobs)
     const { queue, nowMs } = this

@@ -199,6 +199,9 @@ export class Worker implements QueueWorker {
     if (state === 'suspect') this.pausedUntilMs = clock.monotonicMs() + isolationMs
     const over = (this.latest.get(name) ?? Promise.resolve()).then(async () => {
       const outcome = await attempt.run()
+      if (outcome.kind === 'done') this.work.metrics?.add('nitrostate_queue_jobs_handled_total')
+      if (outcome.kind === 'retry' || outcome.kind === 'failed')
+        this.work.metrics?.add('nitrostate_queue_handlers_failed_total')
       if (this.latest.get(name) === over) this.latest.delete(name)
       if (state === 'suspect') this.pausedUntilMs = 0
       if (attempt.noSpace !== undefined) {

@@ -250,11 +250,11 @@ export class Appender {
 }
 
 export function tooManyAppends(count: number, bytes: number): NitroError {
-  return new NitroError('Overloaded', `${count} appends of ${bytes} bytes wait already: await some`)
+  return new NitroError('Overloaded', `${count} requests of ${bytes} bytes wait already: await some`)
 }
 
 function late(executed: Executed): NitroError {
-  return new NitroError('Timeout', 'the cluster has not answered the append before its deadline', { executed })
+  return new NitroError('Timeout', 'the cluster has not answered the request before its deadline', { executed })
 }
 
 function closed(executed: Executed): NitroError {

@@ -48,7 +48,7 @@ export function encodeEvents(
   for (const [at, one] of values.entries()) {
     const value = encodeMsgpack(one)
     if (value.length > streamLimits.eventBytes)
-      throw tooLarge('ValueTooLarge', 'the event', value.length, streamLimits.eventBytes)
+      throw tooLarge('ValueTooLarge', 'the value', value.length, streamLimits.eventBytes)
     // Each event of a list needs an id of its own, which no other append has.
     const id = first === undefined || at === 0 ? first : nameBytes(`${options.id}\0${at}`, 'id')
     bytes += value.length + (key?.length ?? 0) + (id?.length ?? 0) + framingBytes + (due === undefined ? 0 : dueBytes)
