@@ -129,6 +129,7 @@ function title(name: string, fields: readonly Field[]): string {
     ? name
         .replace(/^(size|memory)Bytes$/, '$1')
         .replace(/Bytes$/, 'Size')
+        .replace(/AgeMs$/, 'Age')
         .replace(/Ms$/, 'Time')
     : name
   return words.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
