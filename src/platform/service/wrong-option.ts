@@ -12,7 +12,7 @@ export function wrongOption(name: string, value: unknown, must: string): NitroEr
 /** A value in a message: short, on one line. */
 function shown(value: unknown): string {
   const kind = typeof value
-  if (typeof value === 'number' || value === null) return String(value)
+  if (typeof value === 'number' || value === null || value === undefined) return String(value)
   if (isDate(value)) return Number.isNaN(value.getTime()) ? 'an invalid Date' : 'a Date'
   const text = kind === 'string' ? JSON.stringify(value) : `${kind === 'object' ? 'an' : 'a'} ${kind}`
   return text.length > 80 ? `${text.slice(0, 80)}...` : text

@@ -214,3 +214,14 @@ test('while an older member remains, requests say so and workers wait', async ()
   await answer(worker.ready())
   expect(await answer(queue.add(1))).toMatchObject({ added: true })
 })
+
+test("BullMQ's add(name, data, options) is refused, even if the data looks like options", async () => {
+  const { queue, answer } = await begin()
+  await expect(answer(queue.add('welcome', { id: '7' }, { delay: 5_000 }))).rejects.toThrow('a job has no name')
+  expect(await answer(queue.status())).toEqual(empty)
+})
+
+test('jobs() without a state is refused, and names the states', async () => {
+  const { queue, answer } = await begin()
+  await expect(answer(queue.jobs())).rejects.toThrow('the state is undefined; it must be one of waiting')
+})

@@ -32,7 +32,10 @@ export class Queues {
       return new QueueInspector(engine, queue, ports.clock)
     }
     return {
-      add: (data, given = {}) => inSendSpan(name, undefined, (trace) => producer.add(spec, data, given, trace)),
+      add: (data, given = {}, third?: unknown) =>
+        third === undefined
+          ? inSendSpan(name, undefined, (trace) => producer.add(spec, data, given, trace))
+          : Promise.reject(new NitroError('InvalidArgument', 'add() takes the data and options; a job has no name')),
       addMany: (jobs, given = {}) => inSendSpan(name, jobs, (trace) => producer.addMany(spec, jobs, given, trace)),
       added: (data, given = {}) => inCreateSpan(name, (trace) => producer.added(spec, data, given, trace)),
       work: (handler, given = {}) => this.work(spec, handler, given),
