@@ -25,6 +25,11 @@ export interface MemberInfo {
   readonly zone?: string
   /** With `discover`: a learner that is not connected. The leader removes it after `removeAfterMs`, unless it returns. */
   readonly departed?: true
+  /**
+   * With `discover`: the answering node does not see the member at `address`. In a copy of a cluster, such an address may lead to
+   * the original, so clients do not adopt it.
+   */
+  readonly unconfirmed?: true
 }
 
 /** The term, leader and revisions that a node knows. */

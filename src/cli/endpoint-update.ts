@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
 import type { MemberInfo } from '../api/index.ts'
-import { addressOf, isAbsentLearner } from '../client/members.ts'
+import { addressOf, isAbsentLearner, mayAdopt } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
 import { nodeCertificates, readIdentityFile, updateIdentityFile } from '../identity/index.ts'
 import { escapeText } from './bytes-text.ts'
@@ -71,7 +71,7 @@ export async function followNewVoters(
   const known = identity.content.endpoints
   // Any other endpoint is a tunnel, a name of the whole cluster, or outdated.
   if (!known.every((one) => members.some(({ address }) => address === one))) return
-  const added = members.filter(({ role, address }) => role === 'voter' && !known.includes(address))
+  const added = members.filter((one) => one.role === 'voter' && !known.includes(one.address) && mayAdopt(one, known))
   if (added.length === 0) return
   const endpoints = [...known, ...added.map(({ address }) => address)]
   if (await saveEndpoints(context, command, identity, endpoints).catch(() => false))
@@ -98,7 +98,7 @@ async function saveEndpoints(
 async function verifiedMembers(client: Client, identity: Identity): Promise<readonly MemberInfo[]> {
   const { admin, trust } = client
   const endpoint = addressOf(client)
-  const members = await admin.members()
+  const members = (await admin.members()).filter((one) => mayAdopt(one, identity.content.endpoints))
   // Behind a tunnel, the addresses of the members may be unreachable from here.
   if (!members.some(({ address }) => address === endpoint)) return []
   // On loopback, an identity can also connect to an unencrypted cluster that did not issue it.

@@ -28,6 +28,11 @@ export function isAbsentLearner({ role, connected }: MemberInfo): boolean {
   return role === 'learner' && !connected
 }
 
+/** Whether a client that has the `known` addresses may use this member's. One that is unconfirmed is kept, but never added. */
+export function mayAdopt({ address, unconfirmed }: MemberInfo, known: readonly string[]): boolean {
+  return unconfirmed !== true || known.includes(address)
+}
+
 /**
  * Returns the `given` addresses plus those of the members. If no member's address is `known` or `inUse`, the client
  * connects through a tunnel or an alias, and the members' addresses may be unreachable from here. In that case it
@@ -40,7 +45,7 @@ export function withMembers(
   inUse: string,
 ): readonly string[] {
   const addresses = members
-    .filter((one) => one.incarnation !== '' && !isAbsentLearner(one))
+    .filter((one) => one.incarnation !== '' && !isAbsentLearner(one) && mayAdopt(one, known))
     .map(({ address }) => address)
   if (!addresses.some((address) => address === inUse || known.includes(address))) return known
   return [...new Set([...given, ...addresses])].slice(0, endpointsMax)

@@ -212,7 +212,7 @@ export class Replica {
     const { peers, join } = this.options
     if (identity.stage === 'member') {
       await this.alarmFile.load()
-      if (this.discovery === undefined) await this.moveFile.load()
+      await (this.discovery?.conflictFile ?? this.moveFile).load()
       if (this.options.programs.length > 0) await this.reportFile.read()
       const data = await this.dataDirectory.openMember()
       if (this.discovery !== undefined) void this.links.holdUntil(this.discovery.lookForOriginal())

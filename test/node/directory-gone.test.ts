@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openNode } from '../../src/node/index.ts'
+import { DirectoryWatch } from '../../src/replica/scrub/directory-watch.ts'
 import { nodeFiles } from '../../src/storage/index.ts'
 
 function newPath() {
@@ -29,6 +30,22 @@ test.each(Object.entries(mishaps))('a node stops when its directory is %s', asyn
   happen(dataDir)
   expect(await node.stopped).toMatchObject({ code: 'DirectoryUnusable', details: { path: dataDir } })
   await expect(node.store.put('a', '2')).rejects.toMatchObject({ code: 'Closed' })
+})
+
+test('a directory counts as gone only if two looks in a row miss it', async () => {
+  const looks = [false, true, false, true, false, false]
+  const failures = []
+  let at = 0
+  const watch = new DirectoryWatch({
+    ports: { clock: { monotonicMs: () => at * 1_000 }, files: { track: () => async () => looks[at] } },
+    settings: { dataDir: 'data' },
+    failed: () => failures.push(at),
+  })
+  for (; at < looks.length; at++) {
+    watch.tick()
+    await Promise.resolve()
+  }
+  expect(failures).toEqual([5])
 })
 
 test('neither a write nor an error of the system counts as the loss of a file', async () => {

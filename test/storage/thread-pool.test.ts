@@ -144,6 +144,36 @@ describe('with a full pool', () => {
     expect(readFileSync(`${root}/log`, 'utf8')).toBe('a...')
   })
 
+  test('writes go to the copy if its rename succeeds but reports a failure', async () => {
+    const file = await create('log')
+    async function call(name, ...args) {
+      const result = await thread.call(name, ...args)
+      if (name === 'renameSync') throw new Error('ENOENT')
+      return result
+    }
+    run.mockImplementationOnce(({ takeOver, inPool }) => takeOver({ call }, inPool()))
+    await file.write(0, utf8('a'))
+    await file.write(1, utf8('b'))
+    expect(onDisk()).toEqual(['log: ab..'])
+  })
+
+  test('a folder outside the data directory shares no thread with it', async () => {
+    for (const folder of ['data/log', 'data-backups']) mkdirSync(`${root}/${folder}`, { recursive: true })
+    await create('data/log/witness')
+    async function workloadsIn(folder) {
+      run.mockClear()
+      const file = await nodeFiles.open(`${folder}/a`, { create: true })
+      onTestFinished(() => file.close())
+      await file.sync()
+      await nodeFiles.rename(`${folder}/a`, `${folder}/b`)
+      for (const method of ['syncDirectory', 'space', 'list']) await nodeFiles[method](folder)
+      for (const method of ['readFile', 'readUncached', 'remove']) await nodeFiles[method](`${folder}/b`, 0, 1)
+      return [...new Set(run.mock.calls.map(([{ workload }]) => workload))]
+    }
+    expect(await workloadsIn(`${root}/data`)).toEqual(['commits', 'files'])
+    expect(await workloadsIn(`${root}/data-backups`)).toEqual(['elsewhere'])
+  })
+
   test('a file that has taken the name is left alone', async () => {
     const file = await create('log')
     rmSync(`${root}/log`)

@@ -321,6 +321,7 @@ export class AdminService {
       match: member.id === group.data.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
       ...(group.autopilot?.zoneOf(member.id) ? { zone: group.autopilot.zoneOf(member.id) } : {}),
       ...(hasDeparted(member.id) ? { departed: true as const } : {}),
+      ...(this.replica.discovery?.confirms(member) === false ? { unconfirmed: true as const } : {}),
     }))
   }
 

@@ -47,6 +47,7 @@ export const memberFiles = {
   'seed-deactivated': { atStart: 'fails', scrub: 'gone', setAside: 'move', recovery: false, madeBy: 'other' },
   secret: { atStart: 'ignores', scrub: 'skip', setAside: 'copy', recovery: false, madeBy: 'restore' },
   origin: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },
+  conflict: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },
   lock: { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   reserve: { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   'set-aside': { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },

@@ -13,6 +13,7 @@ import type { OwnOffer } from '../members/offers.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { admit } from './admission.ts'
+import { ConflictFile } from './conflict-file.ts'
 import type { DiscoveryContext } from './context.ts'
 import { isCopy } from './decisions.ts'
 import { Entry } from './entry.ts'
@@ -41,6 +42,7 @@ const firstSurveyMs = 1_000
 export class Discovery {
   readonly options: DiscoveryOptions
   readonly environment: Environment
+  readonly conflictFile: ConflictFile
   /** Whom this replica waits for; empty if discovery knows of nobody. */
   waitingFor = ''
   private readonly replica: DiscoveringReplica
@@ -93,11 +95,18 @@ export class Discovery {
         this.mustRun()
       },
     }
+    this.conflictFile = new ConflictFile(this.context)
   }
 
   /** Where others reach this replica; empty while that is unknown. */
   address(): string {
     return this.context.surveyor.address
+  }
+
+  /** Whether a member is seen at its address in the member table. On a copied disk, that is at first the original's. */
+  confirms({ id, address }: { readonly id: number; readonly address: string }): boolean {
+    const { group } = this.replica
+    return address === (id === group?.selfId ? this.address() : group?.peers.helloOf(id)?.address)
   }
 
   /** With a list, only listed replicas may vote. Undefined while it is unknown whether this one is listed. */
@@ -127,7 +136,7 @@ export class Discovery {
   /** Call when the replica runs as a member. */
   follow(group: Group, addressBook: AddressBook): void {
     this.waitingFor = ''
-    this.search = new PeerSearch(this.context, group, addressBook)
+    this.search = new PeerSearch(this.context, group, addressBook, this.conflictFile)
     this.search.run().catch(this.fatal)
   }
 
@@ -247,6 +256,7 @@ export class Discovery {
   async stop(reason: NitroError | undefined): Promise<void> {
     this.stopping.abort()
     await this.diskWork.catch(() => undefined)
+    await this.conflictFile.idle()
     const { dataDirectory, ports } = this.replica
     await dataDirectory.oldFiles.markAfter(reason).catch((error: unknown) => {
       ports.logger.error({ reason: messageOf(error) }, 'could not mark the data directory for a new start')

@@ -22,6 +22,11 @@ interface Sighting extends Pick<Greeting, 'clusterId'> {
   readonly members: readonly string[]
 }
 
+/** A listed address that last answered for another cluster, or for none. */
+export interface LostAddress extends Omit<Sighting, 'atMs'> {
+  readonly address: string
+}
+
 export class OtherClusters {
   private readonly clock: Clock
   /** Empty with DNS. */
@@ -29,10 +34,18 @@ export class OtherClusters {
   private readonly ownId: string
   private readonly sightings = new Map<string, Sighting>()
 
-  constructor(clock: Clock, list: readonly string[], ownId: string) {
+  constructor(clock: Clock, list: readonly string[], ownId: string, lost: readonly LostAddress[]) {
     this.clock = clock
     this.list = list
     this.ownId = ownId
+    for (const { address, ...seen } of lost) this.sightings.set(address, { ...seen, atMs: clock.monotonicMs() })
+  }
+
+  get lost(): readonly LostAddress[] {
+    return this.list.flatMap((address) => {
+      const seen = this.sightings.get(address)
+      return seen === undefined || seen.clusterId === this.ownId ? [] : { address, ...seen }
+    })
   }
 
   /** Records a greeting, whose sender has proved the join secret. */
@@ -72,4 +85,4 @@ export class OtherClusters {
 
 export const choosingAdvice: string =
   'Choose the cluster to keep: stop the replicas of the others, move their data directories aside, and start them again. ' +
-  'To keep several, give each its own discover and joinSecret'
+  'If they are gone for good, take their addresses out of discover. To keep several, give each its own discover and joinSecret'

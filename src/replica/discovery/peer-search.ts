@@ -9,6 +9,7 @@ import { decodeTable } from '../members/address-book.ts'
 import type { AddressBook } from '../members/address-book.ts'
 import { memberById, memberByName } from '../members/configuration.ts'
 import type { Founder, Member } from '../members/configuration.ts'
+import type { ConflictFile } from './conflict-file.ts'
 import { resetAfterMs } from './context.ts'
 import type { DiscoveryContext } from './context.ts'
 import { isComplete, missingQuorum, namesOf } from './decisions.ts'
@@ -36,10 +37,12 @@ export class PeerSearch {
   /** The addresses that answered the last counted survey, if it showed that the quorum is gone. */
   private answeredWithoutQuorum: readonly string[] = []
   private readonly otherClusters: OtherClusters
+  private readonly conflictFile: ConflictFile
   private conflict: Conflict | undefined
   private hasSurveyed = false
 
-  constructor(context: DiscoveryContext, group: Group, addressBook: AddressBook) {
+  constructor(context: DiscoveryContext, group: Group, addressBook: AddressBook, conflictFile: ConflictFile) {
+    this.conflictFile = conflictFile
     this.context = context
     this.group = group
     this.addressBook = addressBook
@@ -48,6 +51,7 @@ export class PeerSearch {
       context.ports.clock,
       context.options.list,
       hex(addressBook.configuration.clusterId),
+      conflictFile.loaded,
     )
   }
 
@@ -173,6 +177,7 @@ export class PeerSearch {
     this.conflict = conflict
     ports.metrics.set('nitrostate_replicas_other_cluster', conflict === undefined ? 0 : 1)
     const reason = conflict?.mayServe === false ? conflict.message : undefined
+    if (!this.group.halted) this.conflictFile.save(reason === undefined ? [] : this.otherClusters.lost)
     // A sole voter needs no link to elect itself, and would grant locks before the first greeting.
     const isLooking = this.isSmall && !this.hasSurveyed
     this.group.setConflict(reason ?? (isLooking ? 'looking for other clusters at the listed addresses' : undefined))

@@ -14,6 +14,7 @@ export class DirectoryWatch implements MemberPart {
   private readonly options: DirectoryWatchOptions
   private readonly isInPlace: (() => Promise<boolean>) | undefined
   private dueMs = 0
+  private wasInPlace = true
 
   constructor(options: DirectoryWatchOptions) {
     this.options = options
@@ -27,7 +28,10 @@ export class DirectoryWatch implements MemberPart {
     this.dueMs = Infinity
     void this.isInPlace().then((isInPlace) => {
       if (isInPlace) this.dueMs = ports.clock.monotonicMs() + checkEveryMs
+      // A deploy that replaces a symbolic link on the path hides the directory for an instant, so the next tick looks again.
+      else if (this.wasInPlace) this.dueMs = 0
       else failed(goneError(settings.dataDir))
+      this.wasInPlace = isInPlace
     })
   }
 }

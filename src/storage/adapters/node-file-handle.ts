@@ -21,6 +21,12 @@ const noop = (): void => undefined
 /** The files that are open with `isLog`. */
 export const logFiles: Set<NodeFileHandle> = new Set()
 
+/** A path outside the open data directories may be on a mount that hangs, such as a folder for backups. */
+export function workloadAt(path: string, usual: Workload): Workload {
+  const isOwn = [...logFiles].some((log) => `${path}/`.startsWith(log.path.replace(/[^/]+\/[^/]+$/, '')))
+  return isOwn ? usual : 'elsewhere'
+}
+
 /**
  * An open file. The system gives the number of a closed descriptor to the next file that is opened, so the descriptor must never be used
  * after it is closed: `close` refuses all later operations, and waits for those that have begun.
@@ -32,7 +38,7 @@ export class NodeFileHandle implements FileHandle {
   copyStats: fs.BigIntStats | undefined
   private descriptor: number
   private readonly flags: number
-  private readonly workload: Workload
+  private readonly isLog: boolean
   /** Whether the system syncs each write itself: that takes one trip to the thread pool instead of two. */
   private readonly writesAreDurable: boolean
   private readonly running = new Set<Promise<unknown>>()
@@ -46,7 +52,7 @@ export class NodeFileHandle implements FileHandle {
     this.descriptor = descriptor
     this.path = path
     this.flags = flags
-    this.workload = isLog ? 'commits' : 'files'
+    this.isLog = isLog
     this.writesAreDurable = (flags & fs.constants.O_DSYNC) !== 0
     if (isLog) logFiles.add(this)
   }
@@ -173,7 +179,7 @@ export class NodeFileHandle implements FileHandle {
       operation,
       inPool,
       (thread) => change(thread, this.descriptor),
-      this.workload === 'commits' ? (thread, queued) => this.continueInCopy(thread, queued, change) : undefined,
+      this.isLog ? (thread, queued) => this.continueInCopy(thread, queued, change) : undefined,
     )
   }
 
@@ -196,7 +202,10 @@ export class NodeFileHandle implements FileHandle {
       await change(thread, copy)
       await thread.call('fsyncSync', copy)
       this.copyStats = await thread.call<fs.BigIntStats>('fstatSync', copy, { bigint: true })
-      await thread.call('renameSync', copyPath, path)
+      await thread.call('renameSync', copyPath, path).catch((error: unknown) => {
+        // NFS can report a failure after it has renamed the file. Writes to the old one would then be lost.
+        if (fs.lstatSync(path, { bigint: true }).ino !== this.copyStats?.ino) throw error
+      })
     } catch {
       // Without room or descriptors for a copy, the queued call decides.
       if (copy !== undefined) fs.close(copy, noop)
@@ -215,7 +224,8 @@ export class NodeFileHandle implements FileHandle {
     takeOver?: PoolCall<T>['takeOver'],
   ): Promise<T> {
     this.mustBeOpen(operation)
-    const result = threadPool.run({ workload: this.workload, inPool, inThread, takeOver })
+    const workload = this.isLog ? 'commits' : workloadAt(this.path, 'files')
+    const result = threadPool.run({ workload, inPool, inThread, takeOver })
     this.running.add(result)
     try {
       return await result

@@ -7,7 +7,7 @@ import type { BlockingThread } from './blocking-thread.ts'
 import { withDescriptors } from './descriptor-shortage.ts'
 import { diskError } from './disk-error.ts'
 import { spaceOf } from './file-system-space.ts'
-import { NodeFileHandle, call, logFiles } from './node-file-handle.ts'
+import { NodeFileHandle, call, logFiles, workloadAt } from './node-file-handle.ts'
 import { runRepeatable, threadPool } from './thread-pool.ts'
 import { trackFile } from './track-file.ts'
 import { readUncached } from './uncached-read.ts'
@@ -43,7 +43,7 @@ export const nodeFiles: Files = {
     let isThere = false
     const descriptor = await attempt('open', path, () =>
       threadPool.run<number>({
-        workload: 'commits',
+        workload: workloadAt(path, 'commits'),
         inPool: () => call((settle) => fs.open(path, isThere ? flags : firstFlags, 0o600, settle)),
         async inThread(thread) {
           // The thread waits for the disk. Opening the file again then needs only the system's cache.
@@ -60,7 +60,7 @@ export const nodeFiles: Files = {
     try {
       return await withDescriptors(() =>
         runRepeatable<Uint8Array>(
-          'files',
+          workloadAt(path, 'files'),
           () => fs.promises.readFile(path),
           (thread) => thread.call('readFileSync', path),
         ),
@@ -78,7 +78,7 @@ export const nodeFiles: Files = {
     try {
       const names = await withDescriptors(() =>
         runRepeatable<string[]>(
-          'files',
+          workloadAt(directory, 'files'),
           () => fs.promises.readdir(directory),
           (thread) => thread.call('readdirSync', directory),
         ),
@@ -98,7 +98,7 @@ export const nodeFiles: Files = {
   remove: (path) =>
     attempt('remove', path, () =>
       threadPool.run({
-        workload: 'files',
+        workload: workloadAt(path, 'files'),
         inPool: () => fs.promises.rm(path, { recursive: true, force: true }),
         inThread: (thread) => thread.call('rmSync', path, { recursive: true, force: true }),
       }),
@@ -114,7 +114,7 @@ export const nodeFiles: Files = {
   async space(directory) {
     const stats = await attempt('measure', directory, () =>
       runRepeatable<fs.StatsFs>(
-        'commits',
+        workloadAt(directory, 'commits'),
         () => fs.promises.statfs(directory),
         (thread) => thread.call('statfsSync', directory),
       ),
@@ -138,7 +138,7 @@ async function rename(from: string, to: string): Promise<void> {
     return inThread(thread).catch(() => queued)
   }
   const inPool = (): Promise<void> => fs.promises.rename(from, to)
-  await threadPool.run({ workload: 'commits', inPool, inThread, takeOver: logFile && takeOver })
+  await threadPool.run({ workload: workloadAt(from, 'commits'), inPool, inThread, takeOver: logFile && takeOver })
   if (logFile !== undefined) logFile.path = to
 }
 
@@ -185,6 +185,6 @@ async function syncDirectory(directory: string): Promise<void> {
     }
   }
   await attempt('sync directory', directory, () =>
-    runRepeatable('commits', inPool, (thread) => thread.call('syncDirectory', directory)),
+    runRepeatable(workloadAt(directory, 'commits'), inPool, (thread) => thread.call('syncDirectory', directory)),
   )
 }

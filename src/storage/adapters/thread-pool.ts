@@ -6,8 +6,8 @@ import { randomFill } from 'node:crypto'
 import { setTimeout } from 'node:timers'
 import { BlockingThread } from './blocking-thread.ts'
 
-/** Each has a thread, so that a commit waits neither for large files nor for passwords. */
-export type Workload = 'commits' | 'files' | 'passwords'
+/** Each has a thread, so that a commit waits neither for large files, nor for another disk, nor for passwords. */
+export type Workload = 'commits' | 'files' | 'elsewhere' | 'passwords'
 
 export interface PoolCall<T> {
   readonly workload: Workload

@@ -4,6 +4,7 @@
  */
 import { constants, promises } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
+import { workloadAt } from './node-file-handle.ts'
 import { runRepeatable } from './thread-pool.ts'
 
 /** Direct reads need a position, a length and a memory address that are multiples of the disk's block size. */
@@ -16,7 +17,7 @@ export async function readUncached(path: string, offset: number, length: number)
   const start = offset - (offset % alignmentBytes)
   const span = Math.ceil((offset + length - start) / alignmentBytes) * alignmentBytes
   const bytes = await runRepeatable<Uint8Array>(
-    'files',
+    workloadAt(path, 'files'),
     () => readInPool(path, start, span),
     (thread) => thread.call('readAligned', path, start, span, alignmentBytes, allocationBytes),
   )

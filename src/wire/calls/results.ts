@@ -51,7 +51,7 @@ export const statusFields: FieldTypes<WithoutOptional<NodeStatus>> = {
 
 export const hashFields: FieldTypes<HashInfo> = { name: 'string', index: 'number', revision: 'number', hash: 'string' }
 
-const memberFields: FieldTypes<Omit<MemberInfo, 'match' | 'zone' | 'departed'>> = {
+const memberFields: FieldTypes<Omit<MemberInfo, 'match' | 'zone' | 'departed' | 'unconfirmed'>> = {
   name: 'string',
   id: 'number',
   address: 'string',

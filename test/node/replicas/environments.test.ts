@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { withMembers } from '../../../src/client/members.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
 import { copyDisk } from '../../support/copy-disk.ts'
 import { Replicas, joinSecret } from './world.ts'
@@ -52,6 +53,21 @@ describe('copies of the disks', () => {
     for (const host of originals) expect(await read(world, host)).toBe('live')
     expect(await read(world, 'y')).toBe('trial')
     expect(linksOf(world, 'x')).toBe(1)
+  })
+
+  it('never teach their clients the address of an original', async () => {
+    const world = await cloned(listOf('abc'))
+    for (const host of ['x', 'y']) await world.start(host, listOf('xyz'))
+    const learned = new Set<string>()
+    for (let poll = 0; poll < 200; poll++) {
+      await world.pass(50)
+      const members = await world.at('x').admin.members()
+      for (const address of withMembers(['x:1'], ['x:1'], members, 'x:1')) learned.add(address)
+    }
+    expect([...learned]).toEqual(['x:1', 'y:1'])
+    await world.kill('y')
+    await world.pass(500)
+    expect(withMembers(['x:1'], [...learned], await world.at('x').admin.members(), 'x:1')).toEqual([...learned])
   })
 
   it('do not give a lone original a majority', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { silentMetrics } from '../../../base/index.ts'
+import { replaceFile, silentMetrics, utf8 } from '../../../base/index.ts'
 import { Replicas } from './world.ts'
 
 const list = { discover: ['a:1', 'b:1', 'c:1'] }
@@ -48,6 +48,31 @@ describe('clusters behind one list', () => {
     world.network.partition('a', 'b')
     await world.pass(80_000)
     expect(await serving(world)).toBe('')
+  })
+
+  it.each([
+    ['the other starts empty', {}, (world: Replicas) => world.wipe('b').then(() => world.run('b'))],
+    ['the list changes', { discover: ['a:1', 'c:1'] }, () => {}],
+    [
+      'the record is damaged',
+      {},
+      (world: Replicas) => replaceFile(world.disk('a'), 'data', 'conflict', utf8('damaged')),
+    ],
+  ])('do not resume by a restart, but when %s', async (_, options, change) => {
+    const world = new Replicas(list)
+    await runAlone(world, 'a', 'b')
+    await Promise.all(['a', 'b'].map((host) => world.start(host)))
+    await world.pass(3_000)
+    await world.kill('a', 'b')
+    await world.start('a')
+    await world.pass(5_000)
+    expect(await serving(world)).toBe('')
+    await world.start('b')
+    await world.pass(3_000)
+    await change(world)
+    await world.kill('b', 'a')
+    await world.start('a', options)
+    expect(await serving(world)).toBe('a')
   })
 
   it('go on if they have most addresses, even while a member is away and another restarts', async () => {
