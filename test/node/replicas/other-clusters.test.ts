@@ -61,6 +61,7 @@ describe('clusters behind one list', () => {
   ])('do not resume by a restart, but when %s', async (_, options, change) => {
     const world = new Replicas(list)
     await runAlone(world, 'a', 'b')
+    world.usual = { ...world.usual, voters: 1 }
     await Promise.all(['a', 'b'].map((host) => world.start(host)))
     await world.pass(3_000)
     await world.kill('a', 'b')
