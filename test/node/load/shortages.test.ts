@@ -17,7 +17,8 @@ test.each([
   const addresses = (await freePorts(members)).map((port, at) => [`n${at}`, `127.0.0.1:${port}`])
   const given = JSON.stringify({ ...options, peers: members > 0 ? Object.fromEntries(addresses) : undefined })
   const node = [process.execPath, '--import', 'tsx', join(import.meta.dirname, 'application.mjs')]
-  const words = ['-c', 'ulimit -n 1024; exec "$@"', 'sh', ...node, directory, shortage, given]
+  // With a cold cache, tsx holds a descriptor for each source file at the start.
+  const words = ['-c', 'ulimit -n 4096; exec "$@"', 'sh', ...node, directory, shortage, given]
   const { stdout, stderr } = await promisify(execFile)('sh', words, { timeout: 110_000, killSignal: 'SIGKILL' })
   expect(stdout).toBe('all written\n')
   expect(stderr).not.toMatch(/File descriptor/)
