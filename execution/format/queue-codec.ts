@@ -54,10 +54,13 @@ export interface Claim {
 }
 export const commitArgs: Layout<Claim> = record({ queue: name, worker: name, token: uint })
 
-/** How an attempt has ended. `released` uses up no attempt, and `lost` counts like the death of the worker. */
+/**
+ * How an attempt has ended. `released` uses up no attempt, and `lost` counts like the death of the worker. `abandoned`
+ * comes from a closing worker whose handler has not returned: the job is released at the worker's deadline.
+ */
 export interface Outcome {
   readonly token: number
-  readonly kind: 'done' | 'retry' | 'failed' | 'released' | 'lost'
+  readonly kind: 'done' | 'retry' | 'failed' | 'released' | 'lost' | 'abandoned'
   readonly delayMs: number
   readonly reason: string
 }
@@ -83,7 +86,7 @@ export const exchangeArgs: Layout<ExchangeArgs> = record({
   outcomes: several(
     record<Outcome>({
       token: uint,
-      kind: oneOf('done', 'retry', 'failed', 'released', 'lost'),
+      kind: oneOf('done', 'retry', 'failed', 'released', 'lost', 'abandoned'),
       delayMs: time,
       reason: upTo(queueLimits.reasonBytes, chars),
     }),

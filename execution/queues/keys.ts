@@ -11,7 +11,7 @@
  *                 e deadline WORKER     its name
  */
 import { NitroError, assert, latin1, prefixEnd } from '../../base/index.ts'
-import { decode, listOf, record, uint } from '../format/layout.ts'
+import { bool, decode, listOf, record, uint } from '../format/layout.ts'
 import type { Layout } from '../format/layout.ts'
 import { jobContent, jobRecord } from '../format/queue-codec.ts'
 import type { JobRecord, StoredState, WholeJob } from '../format/queue-codec.ts'
@@ -41,12 +41,12 @@ export interface WorkerRecord {
   /** In log time. */
   readonly deadline: number
   readonly firstToken: number
-  readonly claims: readonly { readonly token: number; readonly sequence: number }[]
+  readonly claims: readonly { readonly token: number; readonly sequence: number; readonly isAbandoned: boolean }[]
 }
 export const workerRecord: Layout<WorkerRecord> = record({
   deadline: uint,
   firstToken: uint,
-  claims: listOf(record({ token: uint, sequence: uint })),
+  claims: listOf(record({ token: uint, sequence: uint, isAbandoned: bool })),
 })
 
 const digits = 11

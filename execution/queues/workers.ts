@@ -22,17 +22,17 @@ export function exchange(queue: Queue, args: ExchangeArgs): Pick<ExchangeResult,
   const unmatched = new Set(args.running)
   const outcomes = new Map(args.outcomes.map((outcome) => [outcome.token, outcome]))
   const claims: WorkerRecord['claims'][number][] = []
-  for (const claim of before?.claims ?? []) {
-    const { token, sequence } = claim
-    if (unmatched.has(token) && queue.has(tags.running + sortable(sequence))) {
+  for (const { token, sequence } of before?.claims ?? []) {
+    const isAbandoned = outcomes.get(token)?.kind === 'abandoned'
+    if ((isAbandoned || unmatched.has(token)) && queue.has(tags.running + sortable(sequence))) {
       unmatched.delete(token)
-      claims.push(claim)
+      claims.push({ token, sequence, isAbandoned })
     } else settle(queue, queue.running(sequence), outcomes.get(token) ?? { kind: 'released', ...withoutDetails })
   }
   expireWorkers(queue)
   queue.releaseDue()
   const taken = take(queue, Math.min(args.wanted, queueLimits.jobs - claims.length), args.takesSuspect)
-  claims.push(...taken.map(({ job }, at) => ({ token: firstToken + at, sequence: job.sequence })))
+  claims.push(...taken.map(({ job }, at) => ({ token: firstToken + at, sequence: job.sequence, isAbandoned: false })))
   if (claims.length > 0) {
     const deadline = Math.min(queue.logTime + args.ttlMs + queue.graceMs, queueLimits.timeMs)
     queue.put(tags.worker + worker, encode(workerRecord, { deadline, firstToken, claims }))
@@ -47,8 +47,8 @@ export function expireWorkers(queue: Queue): void {
     const [key] = queue.due(1, tags.deadline, queue.logTime)
     if (key === undefined) return
     const worker = latin1(queue.value(key))
-    for (const { sequence } of queue.worker(worker)?.claims ?? []) {
-      settle(queue, queue.running(sequence), { kind: 'lost', ...withoutDetails })
+    for (const { sequence, isAbandoned } of queue.worker(worker)?.claims ?? []) {
+      settle(queue, queue.running(sequence), { kind: isAbandoned ? 'released' : 'lost', ...withoutDetails })
       jobs++
     }
     queue.delete(key)

@@ -14,6 +14,7 @@ export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
     ...knobs,
     instances: 0,
     streamApps: 0,
+    queueApps: 0,
     devices: 0,
     runners: 0,
     drawers: 0,

@@ -52,6 +52,7 @@ import type { Trace } from '../runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
+import { QueueWorkload } from './workloads/queues/workload.ts'
 import { RunnerWorkload } from './workloads/runners/workload.ts'
 import { ServiceWorkload } from './workloads/services/workload.ts'
 import { StreamWorkload } from './workloads/streams/workload.ts'
@@ -175,6 +176,7 @@ class Run {
   private readonly syncWork: SyncWorkload
   private readonly serviceWork: ServiceWorkload
   private readonly streamWork: StreamWorkload
+  private readonly queueWork: QueueWorkload
   private readonly documentWork: DocumentWorkload
   private readonly runnerWork: RunnerWorkload
   private readonly drawWork: DrawWorkload
@@ -234,6 +236,7 @@ class Run {
     this.syncWork = new SyncWorkload(this.world, knobs)
     this.serviceWork = new ServiceWorkload(this.world, knobs)
     this.streamWork = new StreamWorkload(this.world, knobs)
+    this.queueWork = new QueueWorkload(this.world, knobs)
     this.documentWork = new DocumentWorkload(this.world, knobs)
     this.runnerWork = new RunnerWorkload(this.world, knobs)
     this.drawWork = new DrawWorkload(this.world, knobs)
@@ -334,6 +337,7 @@ class Run {
     this.syncWork.start(later, () => world.time.nowMs >= untilMs)
     this.serviceWork.begin(later)
     this.streamWork.begin(later)
+    this.queueWork.begin(later)
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
@@ -355,6 +359,7 @@ class Run {
     this.syncWork.hurry = true
     for (const work of [this.streamWork, this.drawWork, this.moduleWork, this.accessWork]) work?.endFaults()
     this.deployWork.endFaults()
+    this.queueWork.endFaults()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -372,6 +377,7 @@ class Run {
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
     await this.deployWork.settle()
+    await this.queueWork.settle()
     for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
       await work.settle()
     await this.accessWork?.settle()

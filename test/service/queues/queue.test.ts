@@ -67,6 +67,43 @@ test('the transaction of a worker that was too slow is refused', async () => {
   expect(await answer(client.store.get('by'))).toBeUndefined()
 })
 
+test.each([
+  ['before', ['first', 'second']],
+  ['after', ['second']],
+])('a handler that hangs %s its transaction keeps its key when its worker closes', async (when, ids) => {
+  const { fixture, queue, answer } = await begin()
+  await answer(queue.addMany(['first', 'second'].map((id) => ({ data: 0, id, key: 'k' }))))
+  const { app } = await fixture.startApp({ drainMs: 100 })
+  const handle = (_, { txn }) => (when === 'before' ? never() : txn().then(put('done', '')).commit().then(never))
+  await answer(app.queue('q').work(handle, { ttlMs: 2_000 }).ready())
+  const seen = []
+  queue.work(({ id, attempt }) => seen.push([id, attempt]))
+  await answer(app.close())
+  expect(await answer(queue.cancel('first'))).toBe(false)
+  await fixture.world.run(1_500)
+  expect(seen).toEqual([])
+  await fixture.world.run(1_000)
+  expect(seen).toEqual(ids.map((id) => [id, 1]))
+})
+
+test('a job that waits for an earlier handler does not begin once a pause has cost its worker the job', async () => {
+  const { fixture, queue, answer } = await begin()
+  const { app, process, pause } = await fixture.startApp()
+  const seen = []
+  await answer(queue.add('removed', { key: 'k' }))
+  const handle = ({ data }) => seen.push(data) && pause(500)
+  await answer(app.queue('q').work(handle, { concurrency: 2, ttlMs: 2_000 }).ready())
+  await answer(queue.remove())
+  await answer(queue.add('next', { key: 'k' }))
+  await fixture.world.run(100)
+  process.pause()
+  queue.work(({ data }) => seen.push(data))
+  await fixture.world.run(3_000)
+  process.resume()
+  await fixture.world.run(100)
+  expect(seen).toEqual(['removed', 'next'])
+})
+
 test('a job is added with its transaction, or not at all', async () => {
   const { queue, answer, client } = await begin()
   for (const _ of upTo(2))

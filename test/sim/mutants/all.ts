@@ -24,6 +24,7 @@ import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
 import type { Mutant, TestedMutant } from './mutant.ts'
 import { proofChecks } from './proof-checks.ts'
+import { queues } from './queues.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { receipts } from './receipts.ts'
@@ -63,6 +64,7 @@ export const mutants: readonly Mutant[] = [
   ...keyProofs,
   ...services,
   ...streams,
+  ...queues,
   ...documents,
   ...documentParts,
   ...cosigned,

@@ -19,6 +19,9 @@ const calmNodes: Partial<Knobs> = {
   coreFirst: false,
 }
 
+/** Leaves the number of nodes to the seed, so that `--consensus bft` has enough for a Byzantine member. */
+const { nodes: _, ...anyNodes } = calmNodes
+
 const devices: Partial<Knobs> = {
   ...calmNodes,
   devices: 3,
@@ -54,6 +57,18 @@ export const appClimates = {
    * nodes.
    */
   streams: { ...calmNodes, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
+  /** Apps add and run the jobs of a queue, while faults hit both them and the nodes. */
+  queues: {
+    ...anyNodes,
+    queueApps: 3,
+    faultsMs: 8_000,
+    callMs: 8_000,
+    everyMs: 1_000,
+    pauseMs: [700, 3_000],
+    appPauseMs: [500, 2_500],
+    skew: 0.005,
+    tickMs: 100,
+  },
   /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
   documents: devices,
   /** The same with bases and some updates in parts. */

@@ -50,6 +50,7 @@ export class Worker implements QueueWorker {
   /** Whether the cluster may have given it jobs that it has not started. */
   private isUnsure = false
   private contactMs = 0
+  private heldUntilMs = 0
   private pausedUntilMs = 0
   private warnedMs = -Infinity
   private expiry: Timer | undefined
@@ -198,6 +199,8 @@ export class Worker implements QueueWorker {
     this.running.set(token, attempt)
     if (state === 'suspect') this.pausedUntilMs = clock.monotonicMs() + isolationMs
     const over = (this.latest.get(name) ?? Promise.resolve()).then(async () => {
+      // After a blocked event loop, this can come before the timer that ends the hold.
+      if (this.heldUntilMs <= this.time.nowMs()) this.loseAll()
       const outcome = await attempt.run()
       if (this.latest.get(name) === over) this.latest.delete(name)
       if (state === 'suspect') this.pausedUntilMs = 0
@@ -218,6 +221,7 @@ export class Worker implements QueueWorker {
   /** Aborts the handlers before the cluster can give their jobs to others. */
   private holdUntil(untilMs: number): void {
     this.expiry?.cancel()
+    this.heldUntilMs = untilMs
     const leftMs = untilMs - this.time.nowMs()
     if (leftMs <= 0) this.loseAll()
     else if (this.running.size > 0) this.expiry = this.time.afterOrOnWaking(leftMs, () => this.holdUntil(untilMs))
@@ -234,7 +238,7 @@ export class Worker implements QueueWorker {
   }
 
   private async drain(): Promise<void> {
-    const { clock, scheduler, drainMs, ttlMs } = this.work
+    const { clock, scheduler, drainMs } = this.work
     const untilMs = clock.monotonicMs() + drainMs
     for (const attempt of this.running.values()) attempt.deadlineMs = Math.min(attempt.deadlineMs, untilMs)
     this.wakeup.notify()
@@ -244,7 +248,7 @@ export class Worker implements QueueWorker {
     await atMost(scheduler, abortedMs, handlers)
     // A handler that ignores its signal ends only with its process, so its key stays taken as after a crash.
     for (const attempt of this.running.values())
-      this.report(attempt.outcome('released', attempt.job.key === '' ? 0 : ttlMs))
+      this.report(attempt.outcome(attempt.job.key === '' ? 'released' : 'abandoned'))
     if (!this.isFinished) await atMost(scheduler, Math.max(lastExchangeMs, untilMs - clock.monotonicMs()), this.ended)
     this.stopping.abort(closed())
     await this.ended

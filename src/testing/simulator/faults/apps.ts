@@ -93,8 +93,8 @@ export const appFaults: Readonly<Record<AppFaultKind, AppFault>> = {
 
 /** Plans the faults of apps in a run. Their numbers continue after `before`. */
 export function planAppFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
-  const { instances, streamApps, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
-  if (instances + streamApps === 0) return []
+  const { instances, streamApps, queueApps = 0, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
+  if (instances + streamApps + queueApps === 0) return []
   const faults = { kinds: appFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
   return planWorkloadFaults(cluster.random.split('faults of apps'), knobs, faults, before)
 }

@@ -1,0 +1,119 @@
+/** Judges a queue by what its producers and handlers have seen, and by what is stored at the end. */
+import type { JobState, QueueStatus, StoredJob } from '../../../../platform/service/index.ts'
+import type { Violations } from '../../../checkers/violations.ts'
+
+export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
+/** A delay that no jump of a clock ends. */
+export const farMs = 1e11
+
+type Answer = 'yes' | 'no' | 'maybe'
+
+export interface JobRequest {
+  readonly id: string
+  readonly key: string | undefined
+  readonly delayMs: number | undefined
+}
+
+export interface TrackedJob extends JobRequest {
+  /** Its data. Labels count the jobs in the order in which they were asked for. */
+  readonly label: number
+  added: Answer
+  /** Once it is acknowledged: the jobs from this label on were asked for later. */
+  precedes: number
+  /** Whether it was added in a transaction that also writes its {@link addedKey}. */
+  isInTransaction?: true
+  /** Whether it was cancelled or discarded. */
+  removed: Answer
+  /** Whether somebody has asked to retry it, which moves it behind the other jobs of its key. */
+  isRetried?: true
+  hasBegun?: true
+  /** Whether a handler without a transaction has returned unaborted. */
+  hasReturned?: true
+  /** Whether the transaction of a handler, which writes its {@link doneKey}, was acknowledged. */
+  isCommitted?: true
+}
+
+/** A queue in which nothing happens any more. */
+export interface FinalQueue {
+  readonly status: QueueStatus
+  readonly jobs: readonly StoredJob<number>[]
+  /** How often each key under {@link keyPrefix} was written. */
+  readonly versions: ReadonlyMap<string, number>
+}
+
+export const keyPrefix = 'queue/'
+export const addedKey = ({ label }: TrackedJob): string => `${keyPrefix}added/${label}`
+export const doneKey = ({ label }: TrackedJob): string => `${keyPrefix}done/${label}`
+
+export class QueueChecker {
+  /** By label. */
+  readonly jobs: TrackedJob[] = []
+  private readonly running = new Set<{ readonly job: TrackedJob; readonly isHeld: () => boolean }>()
+  private readonly violations: Violations
+
+  constructor(violations: Violations) {
+    this.violations = violations
+  }
+
+  asked(request: JobRequest): TrackedJob {
+    const job: TrackedJob = { ...request, label: this.jobs.length, added: 'maybe', precedes: Infinity, removed: 'no' }
+    this.jobs.push(job)
+    return job
+  }
+
+  answered(job: TrackedJob, isAdded: boolean): void {
+    job.added = isAdded ? 'yes' : 'no'
+    job.precedes = this.jobs.length
+  }
+
+  /** `isHeld` says whether the handler can still rely on being alone. Call the result when it has returned. */
+  began(job: TrackedJob, isHeld: () => boolean): () => void {
+    const { violations, running } = this
+    const name = `job ${job.label}`
+    const sharesKey = (other: TrackedJob): boolean => job.key !== undefined && other.key === job.key
+    if (job.isCommitted) violations.add('jobs take effect once', `${name} runs after its transaction`)
+    if (job.removed === 'yes') violations.add('queues keep their jobs', `${name} runs after it was removed`)
+    if (job.delayMs === farMs) violations.add('queues keep their jobs', `${name} runs years early`)
+    for (const other of running) {
+      if ((other.job === job || sharesKey(other.job)) && other.isHeld())
+        violations.add('jobs of a key run alone', `${name} begins while job ${other.job.label} runs`)
+    }
+    const later = this.jobs.slice(job.precedes).find((other) => other.hasBegun && sharesKey(other))
+    if (later !== undefined && job.delayMs === undefined && !job.isRetried)
+      violations.add('jobs of a key run in order', `${name} runs after job ${later.label}`)
+    job.hasBegun = true
+    const run = { job, isHeld }
+    running.add(run)
+    return () => void running.delete(run)
+  }
+
+  /** The stored jobs that workers have yet to finish. */
+  unfinished(stored: readonly StoredJob<number>[]): readonly StoredJob<number>[] {
+    return stored.filter(({ state, data }) => state !== 'failed' && this.jobs[data]?.delayMs !== farMs)
+  }
+
+  finished({ status, jobs, versions }: FinalQueue): void {
+    for (const state of jobStates) {
+      const { length } = jobs.filter((job) => job.state === state)
+      if (length !== status[state])
+        this.violations.add('counts equal jobs', `${length} jobs are ${state}, but the status says ${status[state]}`)
+    }
+    if (new Set(jobs.map(({ id }) => id)).size < jobs.length)
+      this.violations.add('counts equal jobs', 'an id is listed twice')
+    const stored = new Set(jobs.map(({ data }) => data))
+    for (const job of this.jobs) this.account(job, stored.has(job.label), versions)
+  }
+
+  private account(job: TrackedJob, isStored: boolean, versions: FinalQueue['versions']): void {
+    const notKept = (what: string): void => this.violations.add('queues keep their jobs', `job ${job.label} ${what}`)
+    const notOnce = (what: string): void => this.violations.add('jobs take effect once', `job ${job.label} ${what}`)
+    const effects = versions.get(doneKey(job)) ?? 0
+    if (effects > 1 || (job.isCommitted && effects === 0)) notOnce(`took effect ${effects} times`)
+    if (effects > 0 && (isStored || job.removed === 'yes')) notOnce('took effect, but did not count as done')
+    const isWritten = job.isInTransaction && versions.has(addedKey(job))
+    const isAccountedFor = isStored || effects > 0 || job.hasReturned === true || job.removed !== 'no'
+    if ((job.added === 'yes' || isWritten === true) && !isAccountedFor) notKept('is lost')
+    if ((job.added === 'no' || isWritten === false) && (isStored || job.hasBegun)) notKept('exists, but was not added')
+    if (job.removed === 'yes' && isStored) notKept('exists, but was removed')
+  }
+}
