@@ -158,7 +158,9 @@ export class QueueApp {
         const job = this.tracked(data)
         note(process.name, `begins attempt ${attempt} at job ${data} with key ${job.key}`)
         // A signal that a timeout or a close has aborted can't show that the job was lost afterwards.
-        const ended = checker.began(job, () => isSafe || (this.isAwake && !context.signal.aborted))
+        // Without a key, a close gives the job back at once.
+        const keepsKey = isSafe && job.key !== undefined
+        const ended = checker.began(job, () => keepsKey || (this.isAwake && !context.signal.aborted))
         try {
           await this.handle(job, context)
         } finally {
