@@ -2,20 +2,78 @@
 import type { Mutant } from './mutant.ts'
 
 export const queues: readonly Mutant[] = [
-{
-name:"committed-job-runs-again",why:"a job whose handler fails or dies after its transaction is put back",climate:'queues',patches:[{file:"execution/queues/workers.ts",find:" || job.isCommitted",replace:""}],breaks:["jobs take effect once"]},
-{
-name:"unnamed-job-is-done",why:"the jobs of an answer that the worker never used are removed",climate:'queues',patches:[{file:"execution/queues/workers.ts",find:"?? { kind: 'released',",replace:"?? { kind: 'done',"}],breaks:["queues keep their jobs"]},
-{
-name:"dead-worker-wakes-nobody",why:"idle workers are not told when the deadline of another worker passes",climate:'queues',patches:[{file:"execution/queues/queue.ts",find:"this.earliest(tags.deadline)",replace:"Infinity"}],breaks:["no job is stranded"]},
-{
-name:"new-job-wakes-nobody",why:"idle workers are not told of a job in an empty queue",climate:'queues',patches:[{file:"execution/queues/queue.ts",find:" || !this.hadReady",replace:""}],breaks:["no job is stranded"]},
-{
-name:"retry-loses-its-place",why:"a job that waits for its next attempt lets later jobs of its key pass",climate:'queues',patches:[{file:"execution/queues/queue.ts",find:"  putBack(job: JobRecord, delayMs: number): void {",replace:"  putBack(job: JobRecord, delayMs: number): void {\nif (delayMs > 0) this.freeKey(job)"}],breaks:["jobs of a key run in order"]},
-{
-name:"close-frees-a-busy-key",why:"a closing worker frees the key of a handler that still runs",climate:'queues',patches:[{file:"src/platform/service/queues/worker.ts",find:"'abandoned'",replace:"'released'"}],breaks:["jobs of a key run alone"]},
-{
-name:"cut-off-worker-goes-on",why:"a worker that has lost the cluster does not abort its handlers",climate:'queues',patches:[{file:"src/platform/service/queues/worker.ts",find:"if (leftMs <= 0) this.loseAll()",replace:"if (leftMs <= 0) return"}],breaks:["jobs of a key run alone"]},
-{
-name:"delayed-jobs-count-as-failed",why:"the count of failed jobs covers other states too",climate:'queues',patches:[{file:"execution/programs/queue-queries.ts",find:"queue.count(...failed)",replace:"queue.count(delayed[0], failed[1])"}],breaks:["counts equal jobs"]},
+  {
+    name: 'committed-job-runs-again',
+    why: 'a job whose handler fails or dies after its transaction is put back',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/workers.ts', find: ' || job.isCommitted', replace: '' }],
+    breaks: ['jobs take effect once'],
+  },
+  {
+    name: 'unnamed-job-is-done',
+    why: 'the jobs of an answer that the worker never used are removed',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/workers.ts', find: "?? { kind: 'released',", replace: "?? { kind: 'done'," }],
+    breaks: ['queues keep their jobs'],
+  },
+  {
+    name: 'dead-worker-wakes-nobody',
+    why: 'idle workers are not told when the deadline of another worker passes',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/queue.ts', find: 'this.earliest(tags.deadline)', replace: 'Infinity' }],
+    breaks: ['no job is stranded'],
+  },
+  {
+    name: 'new-job-wakes-nobody',
+    why: 'idle workers are not told of a job in an empty queue',
+    climate: 'queues',
+    patches: [{ file: 'execution/queues/queue.ts', find: ' || !this.hadReady', replace: '' }],
+    breaks: ['no job is stranded'],
+  },
+  {
+    name: 'retry-loses-its-place',
+    why: 'a job that waits for its next attempt lets later jobs of its key pass',
+    climate: 'queues',
+    patches: [
+      {
+        file: 'execution/queues/queue.ts',
+        find: '  putBack(job: JobRecord, delayMs: number): void {',
+        replace: '  putBack(job: JobRecord, delayMs: number): void {\nif (delayMs > 0) this.freeKey(job)',
+      },
+    ],
+    breaks: ['jobs of a key run in order'],
+  },
+  {
+    name: 'close-frees-a-busy-key',
+    why: 'a closing worker frees the key of a handler that still runs',
+    climate: 'queues',
+    patches: [{ file: 'src/platform/service/queues/worker.ts', find: "'abandoned'", replace: "'released'" }],
+    breaks: ['jobs of a key run alone'],
+  },
+  {
+    name: 'cut-off-worker-goes-on',
+    why: 'a worker that has lost the cluster does not abort its handlers',
+    climate: 'queues',
+    patches: [
+      {
+        file: 'src/platform/service/queues/worker.ts',
+        find: 'if (leftMs <= 0) this.loseAll()',
+        replace: 'if (leftMs <= 0) return',
+      },
+    ],
+    breaks: ['jobs of a key run alone'],
+  },
+  {
+    name: 'delayed-jobs-count-as-failed',
+    why: 'the count of failed jobs covers other states too',
+    climate: 'queues',
+    patches: [
+      {
+        file: 'execution/programs/queue-queries.ts',
+        find: 'queue.count(...failed)',
+        replace: 'queue.count(delayed[0], failed[1])',
+      },
+    ],
+    breaks: ['counts equal jobs'],
+  },
 ]
