@@ -178,16 +178,17 @@ export class QueueApp {
     )
   }
 
-  private async handle(job: TrackedJob, { signal, txn }: Context): Promise<void> {
+  private async handle(job: TrackedJob, context: Context): Promise<void> {
     const { random } = this.world
     await this.misbehave(job)
     if (job.label % 3 === 0) {
-      if (!signal.aborted) job.hasReturned = true
+      if (!context.signal.aborted) job.hasReturned = true
       return
     }
     try {
       const done = doneKey(job)
-      await (random.chance(0.15) ? this.addIn(txn(), [done]) : txn().then(put(done, '')).commit(this.request()))
+      const txn = context.txn()
+      await (random.chance(0.15) ? this.addIn(txn, [done]) : txn.then(put(done, '')).commit(this.request()))
       job.isCommitted = true
     } catch (error) {
       // Even a handler that ignores a transaction without an answer must not lose its job.
