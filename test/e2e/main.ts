@@ -56,6 +56,7 @@ const scripts: Readonly<Record<string, string>> = {
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
   plugs: 'the same services on Consul, etcd, Kubernetes, NATS and PostgreSQL, which restart; needs their programs',
   jobs: '100,000 delayed and failing jobs, while consumers and the leader are killed',
+  queues: '100,000 jobs of a queue, while workers are killed and frozen, and leaders are killed',
   grpc: "grpcurl and Connect's web client at an app and through the gateway; needs grpcurl",
   tracing: 'a request through the gateway, two services and a stream is one trace of OpenTelemetry',
   run: 'services under runners and behind the gateway, while any of them is killed',
@@ -66,7 +67,7 @@ const scripts: Readonly<Record<string, string>> = {
 }
 
 /** The scripts that take `--consensus bft`. */
-const withBft = ['trust', 'documents', 'yjs', 'modules', 'draws', 'service', 'streams', 'jobs', 'run']
+const withBft = ['trust', 'documents', 'yjs', 'modules', 'draws', 'service', 'streams', 'jobs', 'queues', 'run']
 
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {
