@@ -1,10 +1,12 @@
 /**
  * Compares sessions, counters and locks of three replicas that each embed a node with those of the same three processes
- * on one Redis, which does or does not sync each write. Needs `redis-server`.
+ * on one Redis, which does or does not sync each write. `jobs` compares queues with BullMQ, and `backlog` a long queue
+ * with a short one. Needs `redis-server`.
  *
  *   npm run bench -- redis [--rounds 3 --seconds 1 --warmup 2 --in-flight 1,100 --only session-read,session-write,counter,lock]
+ *   npm run bench -- redis --only jobs,backlog [--rounds 3 --jobs 20000 --backlog 1000000]
  *
- * The systems take turns within each round. An extra first round of `--warmup` seconds is discarded.
+ * The systems take turns within each round. An extra first round, of `--warmup` seconds for requests, is discarded.
  */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -16,19 +18,23 @@ import { markdownTable, significant } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { WorkerProcess } from './harness/worker-process.ts'
+import { compareBacklogs, compareWithBullmq } from './redis/jobs.ts'
 import { loads, replicaCount, systems } from './redis/messages.ts'
 import type { Load, Reply, Request, System } from './redis/messages.ts'
 import { redisVersion, withRedis } from './redis/server.ts'
 
 type Replica = WorkerProcess<Request, Reply>
 
+const parts = [...loads, 'jobs', 'backlog']
 const { values } = scriptArgs('bench/redis.ts', {
   options: {
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '1' },
     warmup: { type: 'string', default: '2' },
     'in-flight': { type: 'string', default: '1,100' },
-    only: { type: 'string', default: loads.join(',') },
+    only: { type: 'string', default: parts.join(',') },
+    jobs: { type: 'string', default: '20000' },
+    backlog: { type: 'string', default: '1000000' },
   },
 })
 const [rounds, measureMs, warmupMs] = [
@@ -41,23 +47,29 @@ const inFlights = values['in-flight']
   .split(',')
   .map(Number)
   .toSorted((a, b) => b - a)
-const chosen = values.only
-  .split(',')
-  .map((name) => loads.find((load) => load === name) ?? refuse(`--only takes ${loads.join(', ')}`))
-if (![rounds, ...inFlights].every((one) => Number.isInteger(one) && one > 0))
-  refuse('--rounds and --in-flight take whole numbers above 0')
+const only = values.only.split(',')
+if (!only.every((name) => parts.includes(name))) refuse(`--only takes ${parts.join(', ')}`)
+const chosen = loads.filter((load) => only.includes(load))
+const [jobs, backlog] = [Number(values.jobs), Number(values.backlog)]
+if (backlog < 1_000) refuse('--backlog is at least 1000')
+if (![rounds, jobs, backlog, ...inFlights].every((one) => Number.isInteger(one) && one > 0))
+  refuse('--rounds, --jobs, --backlog and --in-flight take whole numbers above 0')
 if (!(measureMs > 0 && warmupMs > 0)) refuse('--seconds and --warmup take numbers above 0')
 const version = redisVersion() ?? refuse("redis-server is not in PATH; Debian's package has the same name")
 
 console.log(
   `${coreCount()} cores, node ${process.version}, Redis ${version}; ${significant(loadPerCore())} runnable processes per core before`,
 )
-console.log('Requests a second, and the ratios of NitroState within a round: medians (lowest-highest).\n')
-await withDirectory((directory) =>
-  withRedis(directory, 'always', (syncedPort) =>
-    withRedis(directory, 'everysec', (unsyncedPort) => compare(directory, syncedPort, unsyncedPort)),
-  ),
-)
+if (chosen.length > 0) {
+  console.log('Requests a second, and the ratios of NitroState within a round: medians (lowest-highest).\n')
+  await withDirectory((directory) =>
+    withRedis(directory, 'always', (syncedPort) =>
+      withRedis(directory, 'everysec', (unsyncedPort) => compare(directory, syncedPort, unsyncedPort)),
+    ),
+  )
+}
+if (only.includes('jobs')) await compareWithBullmq(rounds, jobs)
+if (only.includes('backlog')) await compareBacklogs(rounds, jobs, backlog)
 
 async function compare(directory: string, syncedPort: number, unsyncedPort: number): Promise<void> {
   const discover = (await freePorts(replicaCount)).map((port) => `127.0.0.1:${port}`)
