@@ -1,8 +1,10 @@
 /** What an app gives to its queues. */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
-import type { Engine, Store } from '../../../api/index.ts'
+import type { Engine, RequestOptions, Store } from '../../../api/index.ts'
+import { unlessAborted, withinLimits } from '../../../waiting/index.ts'
 import type { Around } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
+import { checkSignal } from '../streams/input.ts'
 
 export interface QueuePorts {
   readonly clock: Clock
@@ -35,4 +37,14 @@ export interface ReachedQueue {
 export async function reach(ports: QueuePorts, name: string): Promise<ReachedQueue> {
   const { engine, store } = await ports.state()
   return { engine, store, queue: `${await ports.namespace()}/${name}` }
+}
+
+/** The first request of an app waits for its connection, which knows nothing of the request's limits. */
+export function reachWithin(
+  ports: QueuePorts,
+  name: string,
+  limits: RequestOptions | undefined,
+): Promise<ReachedQueue> {
+  checkSignal(limits?.signal)
+  return withinLimits(ports.scheduler, limits ?? {}, (signal) => unlessAborted(reach(ports, name), signal))
 }

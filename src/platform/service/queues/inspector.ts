@@ -1,5 +1,15 @@
 /** Reads and mends a queue. It needs only an engine, so that tools, web pages and members can use it without an app. */
-import { OptionRules, fromLatin1, isBytes, isNitroError, latin1, text, utf8 } from '../../../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  fromLatin1,
+  isBytes,
+  isNitroError,
+  latin1,
+  text,
+  utf8,
+} from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import { programPermissionKey } from '../../../../execution/codec.ts'
 import * as codec from '../../../../execution/format/queue-codec.ts'
@@ -19,6 +29,10 @@ export const jobsPerStep = 250
 const states: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
 const pageRules = new OptionRules<JobPageOptions>(
   { limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' },
+  { strict: true, critical: true },
+)
+const allRules = new OptionRules<RequestOptions>(
+  { signal: 'signal', timeoutMs: 'number' },
   { strict: true, critical: true },
 )
 
@@ -61,10 +75,12 @@ export class QueueInspector {
   }
 
   async jobs(state: JobState, options: JobPageOptions = {}): Promise<JobPage> {
+    checkObject(options, 'the second argument of jobs()', '{ limit: 10 }')
     pageRules.check(options, 'jobs()')
     if (!states.includes(state)) throw wrongOption('the state', state, `one of ${states.join(', ')}`)
     const { limit = 100, after = '', ...request } = options
     whole(limit, 'limit', 1, codec.queueLimits.jobs)
+    if (!/^(?:\d(?:[\da-v]{11}){1,2})?$/.test(after)) throw wrongOption('after', after, 'the next of an earlier page')
     const { queue, nowMs } = this
     const args = codec.encode(codec.pageArgs, { queue, nowMs, state, after, limit })
     const { jobs, next } = codec.decode(codec.pageResult, await query(this.engine, 'page', args, request))
@@ -78,7 +94,13 @@ export class QueueInspector {
   }
 
   /** Stops after as many jobs as there were at first, so that it ends although jobs keep coming or failing. */
-  async changeAll(action: 'retry' | 'discard' | 'remove', options?: RequestOptions): Promise<number> {
+  async changeAll(action: 'retry' | 'discard' | 'remove', options: RequestOptions = {}): Promise<number> {
+    // In BullMQ, `queue.remove(id)` removes one job.
+    const method = action === 'remove' ? 'remove()' : `${action}All()`
+    if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+      throw new NitroError('InvalidArgument', `${method} takes no id: for one job, use cancel(), retry() or discard()`)
+    }
+    allRules.check(options, method)
     const { waiting, running, delayed, failed } = await this.status(options)
     const total = action === 'remove' ? waiting + running + delayed + failed : failed
     for (let count = 0; ;) {
@@ -116,7 +138,7 @@ async function query(engine: Engine, method: string, args: Uint8Array, options?:
 }
 
 function storedId(id: unknown): string {
-  const stored = typeof id === 'string' ? toStored(id) : ''
+  const stored = typeof id === 'string' && !/\p{Surrogate}/u.test(id) ? toStored(id) : ''
   if (stored === '' || stored.length > codec.queueLimits.nameBytes) throw wrongOption('id', id, 'the id of a job')
   return stored
 }

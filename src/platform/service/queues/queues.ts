@@ -1,10 +1,11 @@
 /** Implements `app.queue()`. It keeps track of an app's workers and pending jobs, and drains both at shutdown. */
 import { NitroError } from '../../../../base/index.ts'
+import type { RequestOptions } from '../../../api/index.ts'
 import { finalCommitMs } from '../streams/partition.ts'
 import { inCreateSpan, inSendSpan } from '../streams/producer-spans.ts'
 import type { Queue, QueueOptions, WorkOptions } from './api.ts'
 import type { Work } from './attempt.ts'
-import { reach } from './context.ts'
+import { reach, reachWithin } from './context.ts'
 import type { QueuePorts, QueueSpec } from './context.ts'
 import { readQueueSpec, readWorkOptions } from './input.ts'
 import { QueueInspector, listQueues } from './inspector.ts'
@@ -27,8 +28,8 @@ export class Queues {
   queue(name: string, options: QueueOptions): Queue {
     const { ports, producer } = this
     const spec = readQueueSpec(name, options)
-    const inspector = async (): Promise<QueueInspector> => {
-      const { engine, queue } = await reach(ports, name)
+    const inspector = async (limits: RequestOptions | undefined): Promise<QueueInspector> => {
+      const { engine, queue } = await reachWithin(ports, name, limits)
       return new QueueInspector(engine, queue, ports.clock)
     }
     return {
@@ -36,15 +37,15 @@ export class Queues {
       addMany: (jobs, given = {}) => inSendSpan(name, jobs, (trace) => producer.addMany(spec, jobs, given, trace)),
       added: (data, given = {}) => inCreateSpan(name, (trace) => producer.added(spec, data, given, trace)),
       work: (handler, given = {}) => this.work(spec, handler, given),
-      get: async (id, given) => (await inspector()).get(id, given),
-      status: async (given) => (await inspector()).status(given),
-      jobs: async (state, given) => (await inspector()).jobs(state, given),
-      cancel: async (id, given) => (await inspector()).changeOne('cancel', id, given),
-      retry: async (id, given) => (await inspector()).changeOne('retry', id, given),
-      discard: async (id, given) => (await inspector()).changeOne('discard', id, given),
-      retryAll: async (given) => (await inspector()).changeAll('retry', given),
-      discardAll: async (given) => (await inspector()).changeAll('discard', given),
-      remove: async (given) => (await inspector()).changeAll('remove', given),
+      get: async (id, given) => (await inspector(given)).get(id, given),
+      status: async (given) => (await inspector(given)).status(given),
+      jobs: async (state, given) => (await inspector(given)).jobs(state, given),
+      cancel: async (id, given) => (await inspector(given)).changeOne('cancel', id, given),
+      retry: async (id, given) => (await inspector(given)).changeOne('retry', id, given),
+      discard: async (id, given) => (await inspector(given)).changeOne('discard', id, given),
+      retryAll: async (given) => (await inspector(given)).changeAll('retry', given),
+      discardAll: async (given) => (await inspector(given)).changeAll('discard', given),
+      remove: async (given) => (await inspector(given)).changeAll('remove', given),
     }
   }
 
@@ -71,6 +72,12 @@ export class Queues {
   private work(spec: QueueSpec, handler: Work['handler'], options: WorkOptions): Worker {
     if (typeof handler !== 'function') {
       throw new NitroError('InvalidArgument', `the handler of the queue ${spec.name} must be a function`)
+    }
+    if (Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')) {
+      throw new NitroError(
+        'InvalidArgument',
+        `the handler of the queue ${spec.name} is a generator, which would never run`,
+      )
     }
     const settings = readWorkOptions(options)
     if (this.drainedMs !== undefined) throw new NitroError('Closed', 'the app was closed')
