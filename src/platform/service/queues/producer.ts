@@ -8,19 +8,23 @@ import {
   isNitroError,
   latin1,
   messageOf,
+  utf8,
 } from '../../../../base/index.ts'
 import { addArgs, addResult, decode, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { NewStreamEvent, Op, RequestOptions } from '../../../api/index.ts'
-import { atMost } from '../../../waiting/index.ts'
+import { atMost, unlessAborted } from '../../../waiting/index.ts'
+import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
+import type { Schema } from '../definition/contract.ts'
 import { NameCache } from '../name-cache.ts'
 import { Appender, defaultAppenderLimits } from '../streams/appender.ts'
 import { checkValues, encodeEvents } from '../streams/events.ts'
 import type { EncodedEvents } from '../streams/events.ts'
 import { checkSignal, checkTimeout } from '../streams/input.ts'
 import type { AddJobOptions, AddedJob, JobOptions, NewJob } from './api.ts'
-import { reach } from './context.ts'
-import type { QueuePorts, QueueSpec } from './context.ts'
+import { reach, reachWithin } from './context.ts'
+import type { QueuePorts, QueueSpec, ReachedQueue } from './context.ts'
 import { jobsPerStep, toStored } from './inspector.ts'
+import { PendingCalls } from './pending-calls.ts'
 
 const policy = {
   strict: true,
@@ -47,13 +51,16 @@ interface EncodedJob extends EncodedEvents {
 
 export class Producer {
   private readonly ports: QueuePorts
+  /** An appender orders the single jobs of a key. These order lists among them. */
+  private readonly singles = new PendingCalls()
+  private readonly lists = new PendingCalls()
   private readonly appenders = new NameCache<Appender>(
     (name) =>
       new Appender({
         ...this.ports,
         limits,
         metrics: undefined,
-        send: async (events, options) => (await this.send(name, events, options)).map(Number),
+        send: async (events, options) => (await send(await reach(this.ports, name), events, options)).map(Number),
       }),
     ({ isIdle }) => isIdle,
   )
@@ -67,8 +74,12 @@ export class Producer {
     addRules.check(options, 'add()')
     const request = this.requestOf(options)
     const { id, events, bytes } = this.encode(data, options, trace)
-    const after = schema && checkValues(schema, [data])
-    const { sequence } = await this.appenders.get(name).append({ ...request, events, bytes, key: options.key, after })
+    const { key } = options
+    const checked = schema && checkStored(schema, events)
+    const earlier = key === undefined ? [] : this.lists.sharing(name, [key])
+    const after = earlier.length === 0 ? checked : Promise.all([checked, ...earlier])
+    const appended = this.appenders.get(name).append({ ...request, events, bytes, key, after })
+    const { sequence } = await (key === undefined ? appended : this.singles.track(name, [key], appended))
     return { id, added: sequence === 1 }
   }
 
@@ -91,22 +102,29 @@ export class Producer {
         if (!('data' in job)) throw new NitroError('InvalidArgument', 'a job of addMany() has the form { data }')
         return this.encode(job.data, job, trace)
       })
-      if (schema !== undefined)
-        await checkValues(
+      const checked =
+        schema &&
+        checkStored(
           schema,
-          list.map(({ data }) => data),
+          jobs.flatMap(({ events }) => events),
         )
-      for (const part of partsOf(jobs)) {
-        request.signal?.throwIfAborted()
-        sent = part.length
-        const areNew = await this.send(
-          name,
-          part.flatMap(({ events }) => events),
-          request,
-        )
-        sent = 0
-        results.push(...part.map(({ id }, at) => ({ id, added: areNew[at] === true })))
+      const keys = list.flatMap(({ key }) => key ?? [])
+      const earlier = [...this.singles.sharing(name, keys), ...this.lists.sharing(name, keys)]
+      const sendParts = async (): Promise<void> => {
+        await unlessAborted(Promise.all([checked, ...earlier]), request.signal)
+        for (const part of partsOf(jobs)) {
+          const reached = await reachWithin(this.ports, name, request)
+          sent = part.length
+          const areNew = await send(
+            reached,
+            part.flatMap(({ events }) => events),
+            request,
+          )
+          sent = 0
+          results.push(...part.map(({ id }, at) => ({ id, added: areNew[at] === true })))
+        }
       }
+      await this.lists.track(name, keys, sendParts())
       return results
     } catch (error) {
       throw partlyAdded(error, results.length, sent, options?.signal?.aborted === true)
@@ -116,7 +134,8 @@ export class Producer {
   added({ name, schema }: QueueSpec, data: unknown, options: JobOptions, trace?: string): Op<AddedJob> {
     checkObject(options, 'the second argument of added()', "{ id: 'invoice-3' }")
     addedRules.check(options, 'added()')
-    const checked = schema && checkValues(schema, [data])
+    const { id, events } = this.encode(data, options, trace)
+    const checked = schema && checkStored(schema, events)
     if (checked !== undefined) {
       checked.catch(() => undefined)
       throw new NitroError('InvalidArgument', `added() needs a synchronous schema; that of ${name} is asynchronous`)
@@ -125,15 +144,15 @@ export class Producer {
     if (namespace === undefined) {
       throw new NitroError('InvalidArgument', 'added() needs the namespace of the app: first await app.state()')
     }
-    const { id, events } = this.encode(data, options, trace)
     const { operation, result } = addOp(`${namespace}/${name}`, events)
     return { operation, result: (answer) => ({ id, added: result(answer)[0] === true }) }
   }
 
-  /** Waits for pending calls of {@link add}, and then fails the remaining ones. */
+  /** Waits for pending calls, and then fails the remaining ones. */
   async close(waitMs: number): Promise<void> {
     const drained = [...this.appenders.values()].map((one) => one.drained())
-    if (drained.length > 0) await atMost(this.ports.scheduler, waitMs, Promise.all(drained))
+    const pending = [...drained, ...this.lists.all()]
+    if (pending.length > 0) await atMost(this.ports.scheduler, waitMs, Promise.all(pending))
     for (const appender of this.appenders.values()) appender.close()
   }
 
@@ -146,27 +165,34 @@ export class Producer {
   }
 
   private encode(data: unknown, options: JobOptions, trace: string | undefined): EncodedJob {
-    const { id = hex(this.ports.random.bytes(12)) } = options
-    const { events, bytes } = encodeEvents([data], { ...options, id }, trace)
-    const longest = Math.max(events[0]?.id?.length ?? 0, events[0]?.key?.length ?? 0)
+    const { id = hex(this.ports.random.bytes(12)), key, delayMs, at } = options
+    const longest = Math.max(...[id, key].map((name) => (typeof name === 'string' ? utf8(name).length : 0)))
     if (longest > queueLimits.nameBytes) {
       const details = { bytes: longest, limit: queueLimits.nameBytes }
       throw new NitroError('KeyTooLarge', `the id or key has ${longest} bytes; at most ${details.limit} are allowed`, {
         details,
       })
     }
+    const { events, bytes } = encodeEvents([data], { id, key, delayMs, at }, trace)
     return { id, events, bytes: Math.max(bytes, jobBytesMin) }
   }
+}
 
-  private async send(
-    name: string,
-    events: readonly NewStreamEvent[],
-    options: RequestOptions,
-  ): Promise<readonly boolean[]> {
-    const { store, queue } = await reach(this.ports, name)
-    const { results } = await store.txn().then(addOp(queue, events)).commit(options)
-    return results[0] ?? []
-  }
+/** Checks the data as a worker will get it. A `URL`, for example, is stored as its text. */
+function checkStored(schema: Schema, events: readonly NewStreamEvent[]): Promise<unknown> | undefined {
+  return checkValues(
+    schema,
+    events.map(({ value }) => decodeMsgpack(value as Uint8Array)),
+  )
+}
+
+async function send(
+  { store, queue }: ReachedQueue,
+  events: readonly NewStreamEvent[],
+  options: RequestOptions,
+): Promise<readonly boolean[]> {
+  const { results } = await store.txn().then(addOp(queue, events)).commit(options)
+  return results[0] ?? []
 }
 
 function addOp(queue: string, events: readonly NewStreamEvent[]): Op<readonly boolean[]> {
