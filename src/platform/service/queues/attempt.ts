@@ -1,5 +1,5 @@
 /** One attempt at a job: runs the handler with its context, and decides the outcome. */
-import { NitroError, fraction, isNitroError, stackOf } from '../../../../base/index.ts'
+import { NitroError, fraction, isNitroError, messageOf, stackOf } from '../../../../base/index.ts'
 import { commitArgs, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { Claim, JobRecord, Outcome, WholeJob } from '../../../../execution/format/queue-codec.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
@@ -60,14 +60,14 @@ export class Attempt {
     this.aborter.abort(error)
   }
 
-  /** Resolves only when the handler has returned, and never rejects. */
-  async run(): Promise<Outcome> {
+  /** Resolves only when the handler has returned, and never rejects. If it `isLate` to call the handler, the job goes back. */
+  async run(isLate: () => boolean): Promise<Outcome> {
     const { clock, scheduler, handlerTimeoutMs: limitMs } = this.work
     this.deadlineMs = Math.min(this.deadlineMs, clock.monotonicMs() + (limitMs ?? Infinity))
     const timer = limitMs === undefined ? undefined : scheduler.after(limitMs, () => this.timeOut(limitMs))
     let thrown: { readonly error: unknown } | undefined
     try {
-      if (this.interruption === undefined) await withParentCall(this.context, () => this.callInSpan())
+      if (this.interruption === undefined) await withParentCall(this.context, () => this.callInSpan(isLate))
     } catch (error) {
       thrown = { error }
     }
@@ -77,7 +77,7 @@ export class Attempt {
     const { interruption } = this
     if (interruption !== undefined && interruption.as !== 'failed') return this.outcome(interruption.as)
     const failure = interruption ?? thrown ?? this.doubt
-    return failure === undefined ? this.outcome('done') : this.failed(failure.error)
+    return failure === undefined ? this.outcome('done') : this.failed(readable(failure.error))
   }
 
   outcome(kind: Outcome['kind'], delayMs = 0, reason = ''): Outcome {
@@ -118,25 +118,28 @@ export class Attempt {
     }
   }
 
-  private callInSpan(): Promise<unknown> {
+  private callInSpan(isLate: () => boolean): Promise<unknown> {
     const span = startConsumerSpan(this.work.name, '', this.context)
     span?.set({ 'messaging.message.id': fromStored(this.job.id) })
-    return span === undefined ? this.call() : span.around(() => this.call())
+    return span === undefined ? this.call(isLate) : span.around(() => this.call(isLate))
   }
 
   /** Data that does not fit the schema is retried like any failure: during a deploy, the next worker may be a newer one. */
-  private async call(): Promise<unknown> {
+  private async call(isLate: () => boolean): Promise<unknown> {
     const { schema, handler, interceptors } = this.work
     const { context } = this
     const stored = decodeMsgpack(this.data)
     const data = schema === undefined ? stored : await check(schema, stored, invalidInput)
     const { id, key, attempts } = this.job
     const job = { id: fromStored(id), key: key === '' ? undefined : fromStored(key), data, attempt: attempts + 1 }
-    if (interceptors.length === 0) return handler(job, context)
+    const handle = (): unknown => {
+      if (isLate()) this.interrupt('released', new NitroError('Overloaded', 'the worker is too busy to start the job'))
+      if (this.interruption !== undefined) throw this.interruption.error
+      return handler(job, context)
+    }
+    if (interceptors.length === 0) return handle()
     const { service, endpoint, headers } = context
-    return interceptHandler(interceptors, { service, endpoint, input: data, headers: new Map(headers) }, () =>
-      handler(job, context),
-    )
+    return interceptHandler(interceptors, { service, endpoint, input: data, headers: new Map(headers) }, handle)
   }
 
   private timeOut(limitMs: number): void {
@@ -172,8 +175,21 @@ export class Attempt {
         ? 'a job has failed, and stays until it is retried or discarded'
         : 'the handler of a job failed',
     )
-    if (pauseMs === undefined) return this.outcome('failed', 0, reason)
-    return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), reason)
+    const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`
+    if (pauseMs === undefined) return this.outcome('failed', 0, stored)
+    return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
+  }
+}
+
+/** Reading what was thrown can run the application's code, and throw in turn. */
+function readable(thrown: unknown): unknown {
+  try {
+    describeThrown(thrown)
+    describeCauses(thrown)
+    noSpaceIn(thrown)
+    return thrown
+  } catch {
+    return messageOf(thrown)
   }
 }
 

@@ -52,6 +52,8 @@ export class Worker implements QueueWorker {
   private contactMs = 0
   private pausedUntilMs = 0
   private warnedMs = -Infinity
+  /** When the first handler since the last answer was called. */
+  private busySinceMs: number | undefined
   private expiry: Timer | undefined
   private closing: Promise<void> | undefined
 
@@ -181,6 +183,7 @@ export class Worker implements QueueWorker {
       exchangeResult,
       (await reached.engine.command(queuesProgram, 'exchange', args, options)).slice(),
     )
+    this.busySinceMs = undefined
     this.outcomes.splice(0, outcomes.length)
     this.notices.answered(reached, answer, running.length + outcomes.length === 0)
     for (const token of answer.lost) this.running.get(token)?.interrupt('lost', jobLost())
@@ -198,7 +201,7 @@ export class Worker implements QueueWorker {
     this.running.set(token, attempt)
     if (state === 'suspect') this.pausedUntilMs = clock.monotonicMs() + isolationMs
     const over = (this.latest.get(name) ?? Promise.resolve()).then(async () => {
-      const outcome = await attempt.run()
+      const outcome = await attempt.run(() => this.isLate())
       if (this.latest.get(name) === over) this.latest.delete(name)
       if (state === 'suspect') this.pausedUntilMs = 0
       if (attempt.noSpace !== undefined) {
@@ -208,6 +211,13 @@ export class Worker implements QueueWorker {
       this.report(outcome)
     })
     this.latest.set(name, over)
+  }
+
+  /** Handlers that block run back to back, and together would keep the worker from renewing its jobs. */
+  private isLate(): boolean {
+    const nowMs = this.work.clock.monotonicMs()
+    this.busySinceMs ??= nowMs
+    return nowMs - this.busySinceMs > this.work.ttlMs / 3
   }
 
   private report(outcome: Outcome): void {
