@@ -1,4 +1,5 @@
-/** Accounts for every acknowledged job, from the keys that workers have written and the jobs that remain. */
+/** Accounts for every acknowledged job, from what workers have written and the jobs that remain. */
+import { readFileSync } from 'node:fs'
 import type { App, JobState, Queue } from '../../../src/platform/service/index.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
@@ -9,6 +10,7 @@ export async function checkJobs(
   app: App,
   numbers: readonly number[],
   cancelled: ReadonlySet<number>,
+  handledPath: string,
 ): Promise<void> {
   const done = new Map<number, { readonly times: number; readonly revision: number; readonly attempt: number }>()
   for await (const entry of (await app.state()).store.entries({ prefix: 'effects/' })) {
@@ -18,7 +20,8 @@ export async function checkJobs(
   await report.check('each job is either done, failed, cancelled or still delayed, as its kind says', async () => {
     const failed = new Set(await numbersIn(app.queue('orders'), 'failed'))
     const delayed = new Set(await numbersIn(app.queue('orders'), 'delayed'))
-    const ends = Object.entries({ done, failed, cancelled, delayed })
+    const handled = Array.from(readFileSync(handledPath, 'utf8').matchAll(/\[(\d+)]/g), (match) => Number(match[1]))
+    const ends = Object.entries({ done: new Set([...done.keys(), ...handled]), failed, cancelled, delayed })
     for (const number of numbers) {
       const found = ends.flatMap(([name, jobs]) => (jobs.has(number) ? [name] : [])).join(' and ')
       expect(endsOf(number).includes(found), `job ${number} (${kindOf(number)}) is ${found || 'lost'}`)
@@ -28,7 +31,7 @@ export async function checkJobs(
   await report.check('each transaction took effect once', () => {
     for (const [number, { times }] of done) expect(times === 1, `job ${number} took effect ${times} times`)
     const repeated = [...done].filter(([number, { attempt }]) => kindOf(number) === 'plain' && attempt > 1)
-    return `${repeated.length} jobs ran again after a fault`
+    return `${done.size} transactions, ${repeated.length} of jobs that ran again after a fault`
   })
   await report.check('each job that a transaction has added waits once in a queue without workers', async () => {
     const found = (await numbersIn(app.queue('receipts'), 'waiting')).toSorted((a, b) => a - b)

@@ -1,4 +1,5 @@
 /** Adds and cancels jobs in rounds, each with a fault of a worker or of the leader. */
+import { join } from 'node:path'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { Queue } from '../../../src/platform/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
@@ -31,11 +32,12 @@ export async function kills(report: Report, cluster: Cluster, directory: string,
             await Promise.all([disturbWorker(fixture, workers, round), round % 2 === 1 && killLeader(cluster)])
           }
           await Promise.all([producing, faults()])
+          report.note(`after round ${round + 1}: ${JSON.stringify(await queue.status({ timeoutMs }))}`)
         }
         await drained(queue, numbers.filter((number) => kindOf(number) === 'is due tomorrow').length)
         await Promise.all(workers.map((worker) => worker.stop()))
       })
-      await checkJobs(report, app, numbers, cancelled)
+      await checkJobs(report, app, numbers, cancelled, join(fixture.directory, 'handled'))
       await report.check('the members have the same state', () => cluster.hashesAgree(cluster.founders))
     })
   } finally {

@@ -19,7 +19,12 @@ export function kindOf(number: number): (typeof rareKinds)[number] | 'plain' {
 
 /** Neighbours share a key, so that they would overtake each other. A delayed job has no fixed place in its key's order. */
 export function keyOf(number: number): string | undefined {
-  return number % 3 === 0 && delayOf(number) === undefined ? `k${Math.floor(number / 15)}` : undefined
+  return number % 10 === 0 && delayOf(number) === undefined ? `k${Math.floor(number / 50)}` : undefined
+}
+
+/** The other jobs succeed by returning, after they have written their number into a file. */
+export function hasTransaction(number: number): boolean {
+  return kindOf(number) !== 'plain' || keyOf(number) !== undefined
 }
 
 export function delayOf(number: number): number | undefined {

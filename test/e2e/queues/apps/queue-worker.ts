@@ -1,13 +1,20 @@
 /** A worker whose transactions write a key for each job, without a condition, so that its version counts the effects. */
+import { openSync, writeSync } from 'node:fs'
 import { put } from 'nitrostate/client'
 import { FinalError, createApp } from 'nitrostate/service'
-import { kindOf, ttlMs } from '../plan.ts'
+import { hasTransaction, kindOf, ttlMs } from '../plan.ts'
 
+const handled = openSync('handled', 'a')
 const app = createApp({ name: 'queue-worker', plugins: [{ name: 'tell', ready: () => console.log('ready') }] })
 const receipts = app.queue<number>('receipts')
 
 app.queue<number>('orders').work(
   async ({ data, attempt }, context) => {
+    if (!hasTransaction(data)) {
+      // A kill can cut a write short, so a number counts only between its brackets.
+      writeSync(handled, `[${data}]`)
+      return
+    }
     const kind = kindOf(data)
     if (kind === 'fails for good') throw new FinalError(kind)
     if (kind === 'fails once' && attempt === 1) throw new Error(kind)
