@@ -53,6 +53,8 @@ export class Worker implements QueueWorker {
   private heldUntilMs = 0
   private pausedUntilMs = 0
   private warnedMs = -Infinity
+  /** When the first handler since the last answer was called. */
+  private busySinceMs: number | undefined
   private expiry: Timer | undefined
   private closing: Promise<void> | undefined
 
@@ -182,6 +184,7 @@ export class Worker implements QueueWorker {
       exchangeResult,
       (await reached.engine.command(queuesProgram, 'exchange', args, options)).slice(),
     )
+    this.busySinceMs = undefined
     this.outcomes.splice(0, outcomes.length)
     this.notices.answered(reached, answer, running.length + outcomes.length === 0)
     for (const token of answer.lost) this.running.get(token)?.interrupt('lost', jobLost())
@@ -201,7 +204,7 @@ export class Worker implements QueueWorker {
     const over = (this.latest.get(name) ?? Promise.resolve()).then(async () => {
       // After a blocked event loop, this can come before the timer that ends the hold.
       if (this.heldUntilMs <= this.time.nowMs()) this.loseAll()
-      const outcome = await attempt.run()
+      const outcome = await attempt.run(() => this.isLate())
       if (outcome.kind === 'done') this.work.metrics?.add('nitrostate_queue_jobs_handled_total')
       if (outcome.kind === 'retry' || outcome.kind === 'failed')
         this.work.metrics?.add('nitrostate_queue_handlers_failed_total')
@@ -214,6 +217,13 @@ export class Worker implements QueueWorker {
       this.report(outcome)
     })
     this.latest.set(name, over)
+  }
+
+  /** Handlers that block run back to back, and together would keep the worker from renewing its jobs. */
+  private isLate(): boolean {
+    const nowMs = this.work.clock.monotonicMs()
+    this.busySinceMs ??= nowMs
+    return nowMs - this.busySinceMs > this.work.ttlMs / 3
   }
 
   private report(outcome: Outcome): void {
