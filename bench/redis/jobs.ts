@@ -58,7 +58,11 @@ function withOurs(work: (queue: JobQueue, directory: string) => Promise<void>): 
     const cluster = await startNitrostate({ directory, mainPath: resolve('dist/src/cli/main.js') })
     try {
       const queue = await openOurs(cluster.addresses)
-      await work(queue, directory).finally(queue.close)
+      try {
+        await work(queue, directory)
+      } finally {
+        await queue.close()
+      }
     } finally {
       await cluster.stop()
     }
