@@ -71,7 +71,7 @@ test.each(
 })
 
 test('a thrown value that cannot be looked at is logged too', async () => {
-  const { proxy, revoke } = Proxy.revocable({}, {})
+  const { proxy, revoke } = Proxy.revocable(new Error('hidden'), {})
   revoke()
   await callbacks['work that cleans up'](() => Promise.reject(proxy))
   expect(log).toHaveBeenCalledExactlyOnceWith(expect.anything(), 'the work on an item has failed')
