@@ -1,7 +1,7 @@
 /** Counts scheduled jobs and the jobs of queues from the state, so that members report them even if no app is left to run them. */
 import { NitroError, messageOf, silentMetrics } from '../../base/index.ts'
 import { decodeResult } from '../../execution/codec.ts'
-import * as queues from '../../execution/format/queue-codec.ts'
+import { decode, encode, listArgs, listResult, statusArgs, statusResult } from '../../execution/format/queue-codec.ts'
 import type { Replica } from '../replica/index.ts'
 import { isOverdue, storedJobs } from '../sync/index.ts'
 import { nextTurn, pause } from '../waiting/index.ts'
@@ -48,16 +48,15 @@ const states = ['waiting', 'running', 'delayed', 'failed'] as const
 
 async function measureQueues(replica: Replica): Promise<void> {
   const { metrics, clock } = replica.ports
-  const { encode, decode } = queues
   const ask = (method: string, args: Uint8Array): Promise<Uint8Array> => query(replica, 'nitro queues', method, args)
   const all = { waiting: 0, running: 0, delayed: 0, failed: 0, oldestAgeMs: 0 }
   let names: readonly string[] = []
   do {
-    const page = encode(queues.listArgs, { prefix: '', after: names.at(-1) ?? '' })
-    names = decode(queues.listResult, await ask('list', page))
+    const page = encode(listArgs, { prefix: '', after: names.at(-1) ?? '' })
+    names = decode(listResult, await ask('list', page))
     for (const queue of names) {
-      const args = encode(queues.statusArgs, { queue, nowMs: Math.floor(clock.wallMs()) })
-      const status = decode(queues.statusResult, await ask('status', args))
+      const args = encode(statusArgs, { queue, nowMs: Math.floor(clock.wallMs()) })
+      const status = decode(statusResult, await ask('status', args))
       for (const state of states) all[state] += status[state]
       all.oldestAgeMs = Math.max(all.oldestAgeMs, status.oldestAgeMs)
     }
