@@ -10,11 +10,11 @@ import { scheduleReport } from './report.ts'
 import { settings } from './settings.ts'
 import { checkout } from './stock.ts'
 
-const { discover, joinSecret, peerListen: listen, dataDir } = settings
+const { discover, joinSecret, peerListen: listen, dataDir, backup } = settings
 const log = pino(process.stderr)
 const logger = log.child({}, { level: 'warn' })
 const metrics = prometheusMetrics()
-const node = await openNode({ discover, joinSecret, listen, dataDir, programs: [checkout], logger, metrics })
+const node = await openNode({ discover, joinSecret, listen, dataDir, backup, programs: [checkout], logger, metrics })
 const server = createServer()
 const mailer = openMailer(node, log)
 let report: OnceJob | undefined

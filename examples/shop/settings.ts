@@ -5,11 +5,23 @@ function setting(name: string, fallback?: string): string {
   return value
 }
 
+const dataDir = setting('DATA_DIR', 'data/shop')
+const backup = {
+  dir: `${dataDir}/backups`,
+  keep: 1,
+  continuousMs: Number(setting('BACKUP_MS', '10000')),
+  command: process.env['BACKUP_COMMAND'],
+  fetchCommand: process.env['BACKUP_FETCH_COMMAND'],
+  encryptTo: process.env['BACKUP_ENCRYPT_TO']?.split(','),
+  keyFile: process.env['BACKUP_KEY_FILE'],
+}
+
 export const settings = {
   discover: setting('DISCOVER'),
   joinSecret: setting('JOIN_SECRET').split(','),
   peerListen: process.env['PEER_LISTEN'],
-  dataDir: setting('DATA_DIR', 'data/shop'),
+  dataDir,
+  backup: backup.command === undefined ? undefined : backup,
   host: setting('HOST', '127.0.0.1'),
   port: Number(setting('PORT', '3000')),
   proxies: Number(setting('PROXIES', '0')),

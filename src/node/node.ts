@@ -45,7 +45,7 @@ import { LocalAuth } from './auth/node-auth.ts'
 import { nodeFor } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { startBackups } from './backups/index.ts'
-import { backupPlanOf } from './backups/options.ts'
+import { backupPlanOf, foundingArchiveOf } from './backups/options.ts'
 import type { BackupPlan } from './backups/options.ts'
 import { BackupRecords } from './backups/records.ts'
 import { backupStatus } from './backups/status.ts'
@@ -160,6 +160,9 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   const backupPlan = options.backup === undefined ? undefined : await backupPlanOf(options.backup, ports.clock.wallMs())
+  const mayRestore = discovery !== undefined && options.dataDir !== undefined
+  const archive =
+    options.backup && backupPlan && (await foundingArchiveOf(options.backup, backupPlan, ports, mayRestore))
   await checkFounding(options, encryption, ports.files)
   if (options.consensus === 'bft') {
     checkJoiningBft(options, ports.logger)
@@ -184,7 +187,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
         name: options.name ?? (discovery === undefined ? 'node' : defaultReplicaName()),
         dataDir: dataDir ?? 'memory',
         address: advertise ?? (nodeListener.address || 'local:0'),
-        discovery,
+        discovery: discovery && { ...discovery, archive },
         peers: options.peers,
         join: invitation?.endpoints ?? options.join,
         invite: invitation,

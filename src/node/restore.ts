@@ -164,7 +164,8 @@ function checkNewMember({ name, listen, peers }: NewMember): void {
   }
 }
 
-async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
+/** `isOpen`: the directory is that of a running replica, which is no member yet. */
+export async function saveSeed(options: RestoreOptions, { files, crypto }: Ports, isOpen = false): Promise<Seed> {
   const { file, keyFile, dataDir, keys, random, trial = false } = options
   if (trial && keys !== undefined) throw new NitroError('InvalidArgument', 'give trial or keys, not both')
   const source = await withReadProgress(files, [file, file], options.onProgress)
@@ -181,7 +182,7 @@ async function saveSeed(options: RestoreOptions, { files, crypto }: Ports): Prom
     crypto,
     visit,
   })
-  await checkEmpty(files, dataDir)
+  if (!isOpen) await checkEmpty(files, dataDir)
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
   let secret: Uint8Array | undefined
   if (keys !== undefined) secret = await secretOf(trust, keys, files)

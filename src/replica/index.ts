@@ -59,7 +59,13 @@ export { minRevisionName, recoveryRevision, revisionGap, saveMinRevision } from 
 export { WatchHub } from './watch/hub.ts'
 export type { EventBuffer, OpenWatch, Watching, WatchOutlet, WatchSpec } from './watch/types.ts'
 export { defaultSizes } from './ports/ports.ts'
-export { type DiscoveryOptions, type DiscoverySettings, resolveDiscovery } from './ports/discovery-options.ts'
+export {
+  type ArchiveRequest,
+  type DiscoveryOptions,
+  type FoundingArchive,
+  type DiscoverySettings,
+  resolveDiscovery,
+} from './ports/discovery-options.ts'
 export { decodeExtra, encodeExtra } from './members/address-book.ts'
 export { keyProofMessage } from './members/key-proofs.ts'
 export { setStoppedGauges } from './group/gauges.ts'

@@ -16,6 +16,8 @@ export interface ServerBackupOptions {
   readonly backupKeep?: number | undefined
   readonly backupEncryptTo?: readonly string[] | undefined
   readonly backupCommand?: string | undefined
+  readonly backupFetchCommand?: string | undefined
+  readonly backupKeyFile?: string | undefined
   readonly backupTimeoutMs?: number | undefined
 }
 
@@ -30,10 +32,13 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
       given.backupKeep ??
       given.backupEncryptTo ??
       given.backupCommand ??
+      given.backupFetchCommand ??
+      given.backupKeyFile ??
       given.backupTimeoutMs
     if (stray !== undefined) throw invalid(stray, 'scheduled backups need --backup-dir, the folder for the files')
     return {}
   }
+  const keyFile = readText(given.backupKeyFile)
   const backupKeep = readCount(given.backupKeep, 1_000_000)
   if (backupKeep === 0) throw invalid(given.backupKeep, 'at least one backup must be kept')
   return {
@@ -44,6 +49,8 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
     backupKeep,
     backupEncryptTo: readList(given.backupEncryptTo),
     backupCommand: readText(given.backupCommand),
+    backupFetchCommand: readText(given.backupFetchCommand),
+    backupKeyFile: keyFile && homePath(keyFile),
     backupTimeoutMs: readMilliseconds(given.backupTimeoutMs, 1000, 604_800_000),
   }
 }
@@ -52,7 +59,12 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
 export function backupOf(options: ServerBackupOptions): BackupOptions | undefined {
   const { backupDir: dir, backupKeep: keep, backupEncryptTo: encryptTo, backupCommand: command } = options
   if (dir === undefined) return undefined
-  const continuous = { continuousMs: options.backupContinuous, environment: options.backupEnvironment }
+  const continuous = {
+    continuousMs: options.backupContinuous,
+    environment: options.backupEnvironment,
+    fetchCommand: options.backupFetchCommand,
+    keyFile: options.backupKeyFile,
+  }
   return { dir, ...continuous, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }
 }
 

@@ -329,6 +329,16 @@ export const settings = {
     '--backup-command <command>',
     'shell command that ships each verified backup elsewhere; "$1" is the file (default: none)',
   ),
+  backupFetchCommand: setting(
+    withGroup,
+    '--backup-fetch-command <command>',
+    'with --discover: shell command that copies all shipped files into the folder "$1", so that empty replicas restore them (default: none)',
+  ),
+  backupKeyFile: setting(
+    withGroup,
+    '--backup-key-file <file>',
+    'file with the private key that opens a fetched archive (default: none)',
+  ),
   backupTimeoutMs: setting(
     withGroup,
     '--backup-timeout-ms <ms>',

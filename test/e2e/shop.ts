@@ -4,6 +4,7 @@
  *   browser   the README's command, and one user in Debian's `chromium`; `NITROSTATE_PICTURES` names a folder for screenshots
  *   load      200,000 requests of 2,000 users, through three rolling deploys and two killed leaders
  *   report    the report runs once for each due time, through 20 rolling deploys
+ *   restore   all disks are lost under load, three times, and the replicas restore their archive from S3; needs `rclone`
  *   signups   100 users sign up at once, with scrypt at its real cost, and no lock and no leader is lost
  *   monitoring  Debian's `prometheus` with the shipped alerts, through a rolling deploy, a scale-down and an outage
  *
@@ -16,9 +17,17 @@ import { browser } from './shop/browser.ts'
 import { load } from './shop/load.ts'
 import { monitoring } from './shop/monitoring.ts'
 import { scheduledReport } from './shop/report.ts'
+import { restore } from './shop/restore.ts'
 import { signups } from './shop/signups.ts'
 
-const { chosen, isShort } = chosenParts('shop', { browser, load, report: scheduledReport, signups, monitoring })
+const { chosen, isShort } = chosenParts('shop', {
+  browser,
+  load,
+  report: scheduledReport,
+  restore,
+  signups,
+  monitoring,
+})
 
 await main('shop', async ({ report, directory }) => {
   process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')

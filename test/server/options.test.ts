@@ -134,6 +134,8 @@ test('every setting can be given in each of its three ways, and reaches the opti
     backupKeep: '3',
     backupEncryptTo: 'age1a,age1b',
     backupCommand: 'cp "$1" /mnt',
+    backupFetchCommand: 'cp -R /mnt/. "$1"',
+    backupKeyFile: 'backup.key',
     backupTimeoutMs: '60000',
     watchProgressMs: '5000',
     watchMemory: 'shared',
@@ -286,5 +288,10 @@ test('the schedule of backups is an interval or a cron expression, and their set
   expect(() => read({ backupDir: 'b', backupSchedule: '60' })).toThrow('--backup-schedule: expected an interval')
   expect(read({ backupDir: 'b', backupContinuous: '10s' })).toEqual({ dir: 'b', continuousMs: 10_000 })
   expect(() => read({ backupDir: 'b', backupContinuous: '10' })).toThrow('--backup-continuous: expected an interval')
+  expect(read({ backupDir: 'b', backupFetchCommand: 'c', backupKeyFile: 'k' })).toEqual({
+    dir: 'b',
+    fetchCommand: 'c',
+    keyFile: 'k',
+  })
   expect(() => read({ backupKeep: '3' })).toThrow('--backup-keep: scheduled backups need --backup-dir')
 })

@@ -108,6 +108,7 @@ export const long = [
   'test/node/backups/{archive,continuous,files}.test.ts',
   'test/sim/scrubbing.test.ts',
   'test/node/draws/*.test.ts',
+  'test/node/replicas/archive.test.ts',
   'test/node/replicas/environments.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',

@@ -89,7 +89,7 @@ export class ContinuousSchedule extends BackupSchedule {
     return group !== undefined && group.flusher.isIntact && !group.parts.divergence.isInDoubt
   }
 
-  /** Only founders have the file. Every member remembers the origin, since a member of an older release drops it from the record. */
+  /** Only founders and discovered replicas have the file. Every member remembers the origin, since a member of an older release drops it from the record. */
   private async shareOrigin(): Promise<void> {
     const { records, replica } = this.parts
     this.ownOrigin ??= readOrigin(replica.ports, replica.options.dataDir).catch(() => undefined)

@@ -1,7 +1,9 @@
 /** The option `backup` of `openNode`, and its validation. */
 import { NitroError, OptionRules, checkList, checkObject, loadOnDemand } from '../../../base/index.ts'
+import type { FoundingArchive, ReplicaPorts } from '../../replica/index.ts'
 import { checkPublicKeys } from '../../storage/index.ts'
 import { cronOf } from '../../sync/cron.ts'
+import type { fetchedArchive } from './archive/fetch.ts'
 import type { ContinuousSchedule } from './continuous.ts'
 
 /** Scheduled backups. Of all members that have this option, one makes each backup. */
@@ -24,7 +26,16 @@ export interface BackupOptions {
   readonly continuousMs?: number | undefined
   /** A name for this installation, such as `production`. Archives with different names are never mixed. Default: `default`. */
   readonly environment?: string | undefined
-  /** The time limit for one backup, including the command. Default: one hour. */
+  /**
+   * Lets replicas with `discover` come back after the loss of all disks: before they found a cluster, one of them restores the
+   * archive. This shell command copies all shipped files into the folder `$1`. It must fail if it cannot, since no files mean a first start.
+   */
+  readonly fetchCommand?: string | undefined
+  /** Copies all shipped files into the folder, in place of `fetchCommand`. It must reject if it cannot. */
+  readonly fetch?: ((folder: string, signal: AbortSignal) => Promise<unknown>) | undefined
+  /** The file with the private key that opens a fetched archive. */
+  readonly keyFile?: string | undefined
+  /** The time limit for one backup, including the command, and for one fetch. Default: one hour. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -45,6 +56,7 @@ export interface ContinuousPlan {
 
 /** Kept, so that only the first node of a process waits for an import. Virtual time would not wait with it. */
 let Schedule: typeof ContinuousSchedule | undefined
+let openArchive: typeof fetchedArchive | undefined
 
 const hourMs = 3_600_000
 const backupTimeoutMsMax = 7 * 24 * hourMs
@@ -60,6 +72,9 @@ const rules = new OptionRules<BackupOptions>(
     ship: 'function',
     continuousMs: 'number',
     environment: 'string',
+    fetchCommand: 'string',
+    fetch: 'function',
+    keyFile: 'string',
     timeoutMs: 'number',
   },
   { strict: true, critical: true },
@@ -81,6 +96,32 @@ export async function backupPlanOf(options: BackupOptions, nowMs: number): Promi
   }
   const next = scheduleOf(options, nowMs)
   return { dir, encryptTo, command, ship, keep, timeoutMs, next, continuous: await continuousPlanOf(options) }
+}
+
+/** The archive that empty replicas restore, if they do. `mayRestore`: the node has `discover` and `dataDir`. Throws `InvalidArgument`. */
+export async function foundingArchiveOf(
+  options: BackupOptions,
+  { continuous, timeoutMs }: BackupPlan,
+  ports: ReplicaPorts,
+  mayRestore: boolean,
+): Promise<FoundingArchive | undefined> {
+  const { dir, encryptTo, fetch, fetchCommand, keyFile } = options
+  if (fetch === undefined && fetchCommand === undefined) {
+    if (keyFile !== undefined)
+      throw invalid('keyFile has no use without fetch or fetchCommand (--backup-fetch-command)')
+    return undefined
+  }
+  if (fetch !== undefined && fetchCommand !== undefined) throw invalid('give fetchCommand or fetch, not both')
+  // A command that copies to another place would succeed, and the archive would seem empty.
+  if (fetchCommand !== undefined && !/\$\{?(?:[1@]|NITROSTATE_BACKUP_FILE)/.test(fetchCommand))
+    throw invalid(
+      'fetchCommand (--backup-fetch-command) must copy the archive into "$1"; in a shell, put it in single quotes',
+    )
+  if (continuous === undefined) throw invalid('fetching the archive needs continuousMs (--backup-continuous)')
+  if (!mayRestore) throw invalid('only replicas with discover and dataDir fetch the archive')
+  openArchive ??= (await loadOnDemand('archives', () => import('./archive/fetch.ts'))).fetchedArchive
+  const { environment } = continuous
+  return openArchive({ dir, encryptTo, fetch, fetchCommand, keyFile, environment, timeoutMs }, ports)
 }
 
 async function continuousPlanOf({

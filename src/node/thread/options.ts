@@ -25,7 +25,9 @@ export function workerOptions(
       throw invalid(`${name} cannot be used with thread, because functions cannot cross threads: leave one of them out`)
   }
   const ship = typeof given.backup?.ship === 'function'
-  if (ship) options['backup'] = { ...given.backup, ship: undefined }
+  const fetch = typeof given.backup?.fetch === 'function'
+  if (ship || fetch)
+    options['backup'] = { ...given.backup, ...(ship && { ship: undefined }), ...(fetch && { fetch: undefined }) }
   for (const [name, value] of Object.entries(options)) {
     try {
       structuredClone(value)
@@ -33,7 +35,7 @@ export function workerOptions(
       throw invalid(`${name}: with thread, it must be plain data: ${messageOf(error)}`)
     }
   }
-  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print), ship }
+  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print), ship, fetch }
   return { options, programsModule: moduleOf(programs), forwards }
 }
 

@@ -21,8 +21,7 @@ async function open(): Promise<Opened> {
   const { options, programsModule, forwards, shared } = data
   const programs = await loadPrograms(programsModule === undefined ? [] : [programsModule], 'programs')
   const ports = options.dataDir === undefined ? undefined : { kv: delegatingLocks(channel) }
-  const backup =
-    forwards.ship && options.backup ? { ...options.backup, ship: delegatingShipping(channel) } : options.backup
+  const backup = delegatingShipping(channel, data)
   const node = await openLocalNode({ ...options, ...output.options(forwards), programs, ports, backup })
   let isReportDue = true
   const report = (): void => void (isReportDue = true)

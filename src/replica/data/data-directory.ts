@@ -170,10 +170,10 @@ export class DataDirectory {
   }
 
   /** Describes the backup that this directory was made from; empty when there was none. All founders must have the same text. */
-  prepareSeed(): Promise<string> {
+  prepareSeed(isFresh = false): Promise<string> {
     const { dataDir, peers, programs } = this.options
     const isAgreed = this.identity.stage === 'intent' && Object.keys(peers).length > 1
-    return prepareSeed(this.ports, dataDir, manifestOf(programs), isAgreed)
+    return prepareSeed(this.ports, dataDir, manifestOf(programs), isAgreed, isFresh)
   }
 
   private async save(identity: Identity): Promise<void> {

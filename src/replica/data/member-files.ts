@@ -45,6 +45,7 @@ export const memberFiles = {
   seed: { atStart: 'fails', scrub: 'gone', setAside: 'move', recovery: false, madeBy: 'restore' },
   'seed-revision': { atStart: 'fails', scrub: 'gone', setAside: 'move', recovery: false, madeBy: 'restore' },
   'seed-deactivated': { atStart: 'fails', scrub: 'gone', setAside: 'move', recovery: false, madeBy: 'other' },
+  'fetched-archive': { atStart: 'ignores', scrub: 'gone', setAside: 'move', recovery: false, madeBy: 'other' },
   secret: { atStart: 'ignores', scrub: 'skip', setAside: 'copy', recovery: false, madeBy: 'restore' },
   origin: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },
   conflict: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },

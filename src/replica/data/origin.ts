@@ -1,4 +1,4 @@
-/** The file in which a founder of a restored cluster keeps the point that it was restored from. Continuous backup reads it. */
+/** The file in which a member of a restored cluster keeps the point that it was restored from. Continuous backup reads it. */
 import { fromLatin1, hex, latin1, replaceFile } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { decodeConfiguration } from '../members/configuration.ts'
@@ -11,9 +11,14 @@ export interface Origin {
 }
 
 /** `seed` holds the backup. One that was converted from etcd belongs to no cluster. */
-export async function saveOrigin({ crypto, files }: ReplicaPorts, directory: string, seed: Machine): Promise<void> {
+export async function saveOrigin(ports: ReplicaPorts, directory: string, seed: Machine): Promise<void> {
   if (seed.configuration.length === 0) return
-  const line = `${hex(decodeConfiguration(seed.configuration).clusterId)} ${seed.appliedIndex}`
+  const clusterId = hex(decodeConfiguration(seed.configuration).clusterId)
+  await writeOrigin(ports, directory, { clusterId, index: seed.appliedIndex })
+}
+
+export async function writeOrigin({ crypto, files }: ReplicaPorts, directory: string, origin: Origin): Promise<void> {
+  const line = `${origin.clusterId} ${origin.index}`
   await replaceFile(files, directory, 'origin', fromLatin1(`${line} ${crypto.crc32(fromLatin1(line))}`))
 }
 

@@ -19,6 +19,8 @@ import { minRevisionName, readMinRevision } from './seed-revision.ts'
 export const seedName = 'seed'
 /** The folder in which a recovery keeps its copies, until it has made the seed. */
 export const recoveryName = 'recovery.tmp'
+/** The folder into which a replica fetches the archive. While it exists, the seed beside it is a fetched one. */
+export const fetchedName = 'fetched-archive'
 
 /** Throws `InvalidArgument` if a new, empty member in this directory would look like a loss of data to its operator. */
 export async function checkNotAwaitingRestore(
@@ -41,15 +43,19 @@ export async function checkNotAwaitingRestore(
 /**
  * Decides which programs of the seed are deactivated, and returns the text that all founders must agree on; empty when
  * there is no seed. If `isAgreed`, other founders may have formed already, so the earlier decision holds whatever this
- * process offers. Throws `UnsupportedVersion`, `SnapshotInvalid`.
+ * process offers. A fetched seed is discarded unless it `isFresh`. Throws `UnsupportedVersion`, `SnapshotInvalid`.
  */
 export async function prepareSeed(
   { crypto, files, logger }: ReplicaPorts,
   directory: string,
   offer: ProgramSet,
   isAgreed: boolean,
+  isFresh: boolean,
 ): Promise<string> {
-  if (!(await files.list(directory)).includes(seedName)) return ''
+  const entries = await files.list(directory)
+  const isOutdated = entries.includes(fetchedName) && !isFresh
+  if (isOutdated) await discardFetchedSeed(files, directory)
+  if (isOutdated || !entries.includes(seedName)) return ''
   logger.info({}, 'checking and loading the restored backup')
   const sha = crypto.createSha256()
   const stored = new StoredPrograms()
@@ -103,5 +109,25 @@ export async function removeSeed(files: Files, directory: string): Promise<void>
   await files.remove(`${directory}/${seedName}`)
   await files.remove(`${directory}/${deactivatedName}`)
   await files.remove(`${directory}/${minRevisionName}`)
+  await files.remove(`${directory}/${fetchedName}`)
+  await files.syncDirectory(directory)
+}
+
+/** Removes what restoring the archive has written to a directory that is no member's. The folder goes last, so a crash repeats this. */
+export async function discardFetchedSeed(files: Files, directory: string): Promise<void> {
+  if (!(await files.list(directory)).includes(fetchedName)) return
+  for (const name of [
+    seedName,
+    `${seedName}.tmp`,
+    deactivatedName,
+    minRevisionName,
+    'secret',
+    'origin',
+    'state',
+    'log',
+  ])
+    await files.remove(`${directory}/${name}`)
+  await files.syncDirectory(directory)
+  await files.remove(`${directory}/${fetchedName}`)
   await files.syncDirectory(directory)
 }

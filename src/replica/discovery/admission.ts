@@ -2,6 +2,7 @@
 import { Fields, NitroError } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
+import type { Origin } from '../data/origin.ts'
 import type { Group } from '../group/group.ts'
 import { encodeConfiguration, memberByName } from '../members/configuration.ts'
 import type { Handshakes } from '../members/handshakes.ts'
@@ -12,7 +13,7 @@ import { isMemberName } from '../../proofs/index.ts'
 import { decodeFounder } from './greeting.ts'
 
 /** One call is enough, unlike with `join`: the name contains the incarnation, so a late request takes nobody's slot. */
-export async function admit(group: Group, handshakes: Handshakes, params: CallParams): Promise<CallValue> {
+export async function admit(group: Group, handshakes: Handshakes, params: CallParams): Promise<CallParams> {
   const replica = decodeFounder(params)
   const { name } = replica
   if (!isMemberName(name)) throw new NitroError('InvalidArgument', `${JSON.stringify(name)} is not a name`)
@@ -31,4 +32,12 @@ export async function admit(group: Group, handshakes: Handshakes, params: CallPa
   const member = memberByName(group.configuration, name)
   if (member === undefined) throw new NitroError('ProposalDropped', `${name} was not admitted; ask again`)
   return { id: member.id, configuration: encodeConfiguration(group.configuration) }
+}
+
+/** The origin in the leader's answer, if its cluster was restored. Throws `MalformedFrame`. */
+export function originIn(answer: CallValue): Origin | undefined {
+  const { origin } = answer as CallParams
+  if (origin === undefined) return undefined
+  const fields = new Fields(origin, 'an origin')
+  return { clusterId: fields.text('clusterId'), index: fields.count('index') }
 }

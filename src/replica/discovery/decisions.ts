@@ -20,6 +20,8 @@ export type EntryStep =
 
 /** How long the same replicas must have been seen before they found a cluster. */
 export const settleMs = 5_000
+/** How the seed of a replica begins that restores the archive. */
+export const fetchedSeedPrefix = 'archive '
 /** The year 2200. Revisions begin at the time in microseconds, and must stay safe integers. */
 const wallMsMax = 7_258_118_400_000
 
@@ -34,7 +36,8 @@ export function entryStep(survey: Survey, options: DiscoveryOptions, isSettled: 
   const obstacle = tooFew(candidates, options, restored.length > 0) ?? foundingObstacle(survey, candidates)
   if (obstacle !== undefined) return wait(obstacle)
   const founders = restored.length > 0 ? restored : candidates
-  if (!founders.includes(survey.self)) return wait(`waiting for ${namesOf(founders)} to found the cluster`)
+  const task = restored[0]?.seed.startsWith(fetchedSeedPrefix) ? 'restore the archive' : 'found the cluster'
+  if (!founders.includes(survey.self)) return wait(`waiting for ${namesOf(founders)} to ${task}`)
   if (!isSettled) return wait(`found ${namesOf(candidates)}, and waiting a few seconds for further replicas`)
   return foundingStep(survey.self, founders, wallMs)
 }
@@ -107,7 +110,8 @@ function foundingObstacle(survey: Survey, candidates: readonly Greeting[]): stri
   }
   if (candidates.length > membersMax) return `${candidates.length} replicas were found, and the limit is ${membersMax}`
   const others = candidates.filter(({ settings }) => settings !== survey.self.settings)
-  if (others.length > 0) return `${namesOf(others)} and this replica differ in discover, limits or checkPrograms`
+  if (others.length > 0)
+    return `${namesOf(others)} and this replica differ in discover, limits or checkPrograms, or in the archive that they fetch`
   const restored = replicas.filter(({ seed }) => seed !== '')
   if (restored.some((one) => one.seed !== restored[0]?.seed || !candidates.includes(one))) {
     return `backups were restored into ${namesOf(restored)}: restore only one, into a replica that discover names`
@@ -155,7 +159,7 @@ export function namesOf(replicas: readonly Founder[]): string {
   return replicas.map(({ name, address }) => (address === '' ? name : `${name} at ${address}`)).join(', ')
 }
 
-function wait(why: string): EntryStep {
+export function wait(why: string): EntryStep {
   return { kind: 'wait', why }
 }
 

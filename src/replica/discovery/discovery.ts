@@ -5,6 +5,7 @@ import { atMost, pause } from '../../waiting/index.ts'
 import type { Call, CallValue } from '../../wire/index.ts'
 import type { DataDirectory } from '../data/data-directory.ts'
 import type { MemberData } from '../data/member-data.ts'
+import { readOrigin, writeOrigin } from '../data/origin.ts'
 import type { Group } from '../group/group.ts'
 import type { AddressBook } from '../members/address-book.ts'
 import { decodeAdmission } from '../members/formation.ts'
@@ -12,7 +13,7 @@ import type { Handshakes } from '../members/handshakes.ts'
 import type { OwnOffer } from '../members/offers.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { admit } from './admission.ts'
+import { admit, originIn } from './admission.ts'
 import { ConflictFile } from './conflict-file.ts'
 import type { DiscoveryContext } from './context.ts'
 import { isCopy } from './decisions.ts'
@@ -21,6 +22,7 @@ import { Environment, hasDiscover, strangerError } from './environment.ts'
 import { decodeGreeting, encodeGreeting } from './greeting.ts'
 import type { Greeting } from './greeting.ts'
 import { PeerSearch } from './peer-search.ts'
+import { Restorer } from './restorer.ts'
 import { SecretCalls } from './secret-calls.ts'
 import { Surveyor } from './survey.ts'
 
@@ -50,6 +52,7 @@ export class Discovery {
   private readonly calls: SecretCalls
   private readonly context: DiscoveryContext
   private readonly startedAtMs: number
+  private readonly restorer: Restorer | undefined
   private search: PeerSearch | undefined
   private seed = ''
   private mayBeCopy = false
@@ -96,6 +99,7 @@ export class Discovery {
       },
     }
     this.conflictFile = new ConflictFile(this.context)
+    this.restorer = options.archive && new Restorer(this.context, options.archive)
   }
 
   /** Where others reach this replica; empty while that is unknown. */
@@ -116,13 +120,17 @@ export class Discovery {
 
   /** Joins or founds a cluster. `seed` is the digest of the backup in the data directory, or empty. */
   enter(seed: string): Promise<MemberData> {
-    const { own } = this.replica
+    const { dataDirectory, own, ports } = this.replica
     this.seed = seed
     this.waitingFor = `looking for replicas at ${this.options.dns?.host ?? this.options.list.join(', ')}`
-    return new Entry(this.context, async (leader) => {
+    return new Entry(this.context, this.restorer, async (leader) => {
       const { name, incarnation, address, keys } = this.greeting()
       const request = { name, incarnation, address, keys, machine: own.machine, offer: own.bytes }
-      return decodeAdmission(await this.calls.call(leader, 'join', request), name)
+      const answer = await this.calls.call(leader, 'join', request)
+      const admission = decodeAdmission(answer, name)
+      const origin = originIn(answer)
+      if (origin) await this.context.onDisk(() => writeOrigin(ports, dataDirectory.options.dataDir, origin))
+      return admission
     }).run()
   }
 
@@ -177,7 +185,7 @@ export class Discovery {
   }
 
   private async handle({ method, params }: Call, caller: Hello, remote: string): Promise<CallValue> {
-    const { group, handshakes, startId } = this.replica
+    const { dataDirectory, group, handshakes, ports, startId } = this.replica
     this.mustRun()
     const isRecognized = method === 'greet' ? this.environment.recognize(params) : this.environment.has(caller.startId)
     const isInquiry = method === 'greet' && params['isInquiry'] === true
@@ -192,13 +200,17 @@ export class Discovery {
     }
     if (method !== 'join') throw new NitroError('UnknownMethod', `there is no call ${method}`)
     if (group === undefined) throw new NitroError('NotLeader', 'it is no member')
-    return admit(group, handshakes, params)
+    const admission = await admit(group, handshakes, params)
+    // The only founder of a restored cluster may be lost before it has recorded the origin.
+    const origin = await readOrigin(ports, dataDirectory.options.dataDir).catch(() => undefined)
+    return { ...admission, ...(origin && { origin: { ...origin } }) }
   }
 
   private greeting(): Greeting {
     this.mustRun()
     const { dataDirectory, group, handshakes, own, startId } = this.replica
     const { name, incarnation, clusterId = emptyBytes, bootstrap = [] } = dataDirectory.identity
+    const { archive, list } = this.options
     return {
       name,
       incarnation,
@@ -212,8 +224,8 @@ export class Discovery {
       // A cluster that was founded with `peers` may have a list without keys.
       founders: bootstrap.filter(({ keys }) => keys !== undefined),
       hasOldFiles: dataDirectory.oldFiles.exist,
-      seed: this.seed,
-      settings: [own.machine, ...this.options.list.toSorted()].join(' '),
+      seed: this.seed || (this.restorer?.seed ?? ''),
+      settings: [own.machine, ...list.toSorted(), ...(archive ? [archive.environment] : [])].join(' '),
       referrals: this.search?.leaderAddresses ?? this.context.surveyor.discovered,
     }
   }
@@ -255,6 +267,7 @@ export class Discovery {
   /** Ends discovery's work on the data directory, and marks it if a start as a new member cures `reason`. */
   async stop(reason: NitroError | undefined): Promise<void> {
     this.stopping.abort()
+    await this.restorer?.stop()
     await this.diskWork.catch(() => undefined)
     await this.conflictFile.idle()
     const { dataDirectory, ports } = this.replica

@@ -7,6 +7,7 @@ import type { Admission } from '../members/formation.ts'
 import { resetAfterMs } from './context.ts'
 import type { DiscoveryContext } from './context.ts'
 import { entryStep, isComplete, settleMs } from './decisions.ts'
+import type { Restorer } from './restorer.ts'
 import { Streak } from './streak.ts'
 import { replicasOf } from './survey.ts'
 import type { Survey } from './survey.ts'
@@ -19,11 +20,17 @@ const finalRefusals: ReadonlySet<string> = new Set(['Removed', 'IdentityLost', '
 export class Entry {
   private readonly context: DiscoveryContext
   private readonly askToJoin: (address: string) => Promise<Admission>
+  private readonly restorer: Restorer | undefined
   private readonly sameReplicas: Streak
   private readonly leaderless: Streak
 
-  constructor(context: DiscoveryContext, askToJoin: (address: string) => Promise<Admission>) {
+  constructor(
+    context: DiscoveryContext,
+    restorer: Restorer | undefined,
+    askToJoin: (address: string) => Promise<Admission>,
+  ) {
     this.context = context
+    this.restorer = restorer
     this.askToJoin = askToJoin
     this.sameReplicas = new Streak(context.ports.clock)
     this.leaderless = new Streak(context.ports.clock)
@@ -49,7 +56,8 @@ export class Entry {
     await this.reviewOldFiles(survey)
     const seen = replicasOf(survey).map(({ incarnation }) => hex(incarnation))
     const isSettled = this.sameReplicas.observe(survey.failures.length === 0 && seen.join()) >= settleMs
-    const step = entryStep(survey, options, isSettled, ports.clock.wallMs())
+    let step = entryStep(survey, options, isSettled, ports.clock.wallMs())
+    if (this.restorer !== undefined) step = await this.restorer.review(survey, step)
     if (step.kind === 'wait') return step.why
     if (step.kind === 'join') return this.join(step.address)
     await onDisk(() => dataDirectory.saveIntent(step.founders))

@@ -42,6 +42,22 @@ export interface DiscoveryOptions {
   /** Empty for none. */
   readonly zone: string
   readonly removeAfterMs: number
+  readonly archive?: FoundingArchive | undefined
+}
+
+/** The continuous backup from which empty replicas found their cluster. */
+export interface FoundingArchive {
+  readonly environment: string
+  /** Writes the newest point as the seed of `dataDir`. Throws unless that succeeds, or the archive is known to be empty. */
+  restore(request: ArchiveRequest): Promise<'restored' | 'empty'>
+}
+
+export interface ArchiveRequest {
+  readonly dataDir: string
+  /** A folder that the restore makes, and removes again. */
+  readonly scratch: string
+  readonly signal: AbortSignal
+  readonly onProgress: (share: number) => void
 }
 
 /** The most members of a discovered cluster. Each is linked with all others, and every hello carries the member table. */

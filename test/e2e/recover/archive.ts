@@ -14,7 +14,7 @@ async function ok(...args: string[]): Promise<string> {
   return out + err
 }
 
-async function startS3(at: (name: string) => string) {
+export async function startS3(at: (name: string) => string) {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const remote = ['[offsite]', 'type = s3', 'provider = Rclone', `endpoint = http://${address}`, 'env_auth = false']
   mkdirSync(at('s3/bucket'), { recursive: true })
@@ -33,6 +33,7 @@ async function startS3(at: (name: string) => string) {
   return {
     server,
     command: `env -i ${variables.join(' ')} rclone copy --no-check-dest --s3-no-check-bucket "$1" offsite:bucket`,
+    fetchCommand: `env -i ${variables.join(' ')} rclone copy offsite:bucket "$1"`,
     async fetch(): Promise<void> {
       const copy = rclone('copy', 'offsite:bucket', at('archive'))
       expect((await copy.ended).code === 0, copy.err)

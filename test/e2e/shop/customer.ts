@@ -62,8 +62,12 @@ export class Customer {
       this.soldOut++
       for (const { product } of lines) await this.putInBasket({ product, quantity: 0 })
     }
-    const shown = (await this.send('/orders', [200])).page.split('class="row"').length - 1
+    const shown = await this.countOrders()
     expect(shown === this.orders.size, `${this.name} sees ${shown} of ${this.orders.size} orders`)
+  }
+
+  async countOrders(): Promise<number> {
+    return (await this.send('/orders', [200])).page.split('class="row"').length - 1
   }
 
   /** Logs out while other tabs change and extend the session, and logs in again. */

@@ -1,5 +1,6 @@
 /** Three replicas of the shop as processes, which are deployed and killed as a platform would do it. */
 import { randomBytes } from 'node:crypto'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Client, connect, ownerOf } from '../../../src/index.ts'
 import { TestProcess, expect, freePorts, root, until } from '../harness/index.ts'
@@ -95,6 +96,13 @@ export class Deployment {
     instance.process.signal('SIGTERM')
     const { code } = await instance.process.end()
     expect(code === 0, () => `replica ${at} has ended with ${code}:\n${instance.process.tail()}`)
+  }
+
+  /** Kills all replicas, and deletes their directories. */
+  async loseAll(): Promise<void> {
+    for (const instance of this.instances) instance.isServing = false
+    await Promise.all(this.instances.map((instance) => instance.process.kill()))
+    for (const { DATA_DIR } of this.replicas) rmSync(DATA_DIR, { recursive: true })
   }
 
   /** Returns the number of the replica that led. */

@@ -5,6 +5,7 @@ const decisions = 'src/replica/discovery/decisions.ts'
 const entry = 'src/replica/discovery/entry.ts'
 const environment = 'src/replica/discovery/environment.ts'
 const overlap = 'src/replica/discovery/overlap.ts'
+const restorer = 'src/replica/discovery/restorer.ts'
 const search = 'src/replica/discovery/peer-search.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const planner = 'src/replica/voters/planner.ts'
@@ -35,6 +36,41 @@ export const replicas: readonly Mutant[] = [
       },
     ],
     breaks: ['one cluster grants'],
+  },
+  {
+    name: 'unreachable-archive-is-empty',
+    why: 'a fetch that fails leaves an empty folder too',
+    climate: 'replicas: restored archive',
+    patches: [
+      {
+        file: 'src/node/backups/archive/fetch.ts',
+        find: 'await fetchInto(folder, plan, ports, signal)',
+        replace: 'await fetchInto(folder, plan, ports, signal).catch(() => undefined)',
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'founds-during-the-fetch',
+    why: 'the directory is empty until the restore has ended',
+    climate: 'replicas: restored archive',
+    patches: [
+      {
+        file: restorer,
+        find: 'this.stage = await this.restore(signal)',
+        replace: "this.stage = 'restored'; await this.restore(signal)",
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'two-restores-begin-at-one-revision',
+    why: 'a restored cluster may be lost before it has shipped anything',
+    climate: 'replicas: restored archive',
+    patches: [
+      { file: 'src/node/backups/archive/merge.ts', find: 'nowMs > timeMs ? byClock :', replace: 'false ? byClock :' },
+    ],
+    breaks: ['tokens rise across clusters'],
   },
   {
     name: 'secret-alone-makes-an-environment',

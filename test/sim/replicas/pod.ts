@@ -134,7 +134,8 @@ export class Pod {
     const { name, zone, world } = this
     const listen = world.settings.listensOnAll ? `0.0.0.0:${port}` : this.address
     const ports = this.portsOf(life, this.random.split(`life ${++this.lives}`))
-    const node = await openNode({ ...world.nodeOptions(), name, zone, dataDir, listen, ports })
+    const backup = world.settings.hasArchive && world.bucket.optionsFor(present(ports?.files, 'a disk'), life.scheduler)
+    const node = await openNode({ ...world.nodeOptions(), name, zone, dataDir, listen, ports, backup })
     if (this.life !== life) return
     this.node = node
     await node.ready().then(

@@ -8,6 +8,7 @@ import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
+import { restoredArchive } from './restores.ts'
 import {
   evictions,
   lossAfterHandover,
@@ -24,7 +25,7 @@ import { RunEnded, World } from './world.ts'
 
 interface Episode {
   readonly play: (platform: Orchestrator) => Promise<void> | void
-  /** How often it is drawn, relative to the others. The cloned environment is drawn by itself. */
+  /** How often it is drawn, relative to the others. Those with 0 are drawn by themselves. */
   readonly weight: number
   readonly isFounding?: true
   readonly isOrderly?: true
@@ -62,6 +63,11 @@ const table = {
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
+  'restored archive': {
+    play: restoredArchive,
+    weight: 0,
+    needs: { hasArchive: true, keepsExpect: true, hasDraws: false },
+  },
 } satisfies Readonly<Record<string, Episode>>
 
 export type EpisodeName = keyof typeof table
@@ -109,7 +115,8 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
   const plan = [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
-  return random.chance(0.25) ? [...plan, 'cloned environment'] : plan
+  if (random.chance(0.25)) return [...plan, 'cloned environment']
+  return random.chance(0.1) ? ['calm founding', 'restored archive'] : plan
 }
 
 async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promise<void> {

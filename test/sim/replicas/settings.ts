@@ -17,6 +17,8 @@ export interface Settings {
   readonly dnsLagMsMax: number
   readonly isDnsPartial: boolean
   readonly hasDraws: boolean
+  /** Whether replicas ship a continuous backup, and restore it when they found a cluster. */
+  readonly hasArchive?: true
   /** The longest time that one step of the cryptography of draws takes. */
   readonly dealingStepMsMax: number
 }

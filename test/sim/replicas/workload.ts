@@ -14,6 +14,8 @@ const pauseMsMax = 4_000
 const answerMs = 30_000
 
 export class Workload {
+  /** The keys that every later cluster must have. */
+  readonly archived: string[] = []
   private readonly world: World
   private readonly random: SeededRandom
   private keys = 0
@@ -91,9 +93,9 @@ export class Workload {
     return admin.newDrawKey()
   }
 
-  /** Checks that every write is there that this cluster has acknowledged. */
+  /** Checks that every write is there that this cluster has acknowledged, or an earlier one has archived. */
   readonly readAll: Request = async ({ store }, { name, written }) => {
-    const missing = new Set(written)
+    const missing = new Set([...this.archived, ...written])
     for await (const { key } of store.entries({ prefix: 'key/' })) missing.delete(latin1(key))
     if (missing.size > 0) this.world.reportOf('acknowledged is kept')(`${name} has lost ${[...missing].join(', ')}`)
   }

@@ -14,6 +14,7 @@ import { nodeLogger } from '../../../src/testing/ports/node-logger.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import { Trace } from '../../../src/testing/runtime/trace.ts'
 import { VirtualTime } from '../../../src/testing/runtime/virtual-time.ts'
+import { Bucket } from './archive.ts'
 import { Grants } from './checks.ts'
 import type { ReplicaProperty } from './checks.ts'
 import { Dns } from './dns.ts'
@@ -33,6 +34,7 @@ export class World {
   readonly time: VirtualTime
   readonly network: MemoryNetwork
   readonly dns: Dns = new Dns(this)
+  readonly bucket: Bucket = new Bucket()
   readonly violations: Violations = new Violations()
   readonly grants: Grants = new Grants(
     this.reportOf('one cluster grants'),

@@ -1,0 +1,131 @@
+/**
+ * Makes the replica that would propose an empty cluster fetch the archive first, and found the cluster from that.
+ *
+ * It announces a seed before it fetches, so the others wait for it as for a directory that was restored by hand. Surveys go on
+ * meanwhile. A fetched seed can become outdated, so it is given up when other data appears, and does not outlast the process.
+ */
+import { asNitroError, hex, messageOf, silentLogger, systemWarn } from '../../../base/index.ts'
+import { pause } from '../../waiting/index.ts'
+import { discardFetchedSeed, fetchedName } from '../data/seed.ts'
+import { membersIn } from '../members/configuration.ts'
+import type { FoundingArchive } from '../ports/discovery-options.ts'
+import type { DiscoveryContext } from './context.ts'
+import { fetchedSeedPrefix, wait } from './decisions.ts'
+import type { EntryStep } from './decisions.ts'
+import { replicasOf } from './survey.ts'
+import type { Survey } from './survey.ts'
+
+const retryMs = { first: 2_000, max: 300_000 }
+
+export class Restorer {
+  private readonly context: DiscoveryContext
+  private readonly archive: FoundingArchive
+  private stage: 'idle' | 'announced' | 'working' | 'restored' | 'empty' = 'idle'
+  private progress = ''
+  /** The other replicas at the announcement. While one of them is still empty, no cluster has come and gone. */
+  private companions: readonly string[] = []
+  private stopping = new AbortController()
+  private work: Promise<void> = Promise.resolve()
+
+  constructor(context: DiscoveryContext, archive: FoundingArchive) {
+    this.context = context
+    this.archive = archive
+  }
+
+  /** The seed in this replica's greetings. No two replicas have the same, so they never found together. */
+  get seed(): string {
+    if (this.stage === 'idle' || this.stage === 'empty') return ''
+    return `${fetchedSeedPrefix}${hex(this.context.dataDirectory.identity.incarnation)}`
+  }
+
+  /** Returns the step to take in place of the one that follows from the survey. */
+  async review(survey: Survey, step: EntryStep): Promise<EntryStep> {
+    const others = replicasOf(survey).filter((one) => one !== survey.self)
+    const names = others.map(({ name }) => name)
+    const hasOtherData = others.some(({ clusterId, seed }) => clusterId !== '' || seed !== '')
+    if (this.stage === 'idle') {
+      if (hasOtherData || !proposes(survey, step)) return step
+      this.stage = 'announced'
+      this.companions = names
+      return wait('telling the other replicas that this one fetches the archive')
+    }
+    if (hasOtherData) return this.giveUp('another replica has data, or fetches the archive')
+    if (survey.self.seed !== this.seed) return wait(this.progress)
+    if (step.kind === 'wait') {
+      if (this.stage === 'empty') this.stage = 'idle'
+      return this.stage === 'working' ? wait(this.progress) : step
+    }
+    if (this.companions.length > 0 && !this.companions.some((name) => names.includes(name)))
+      return this.giveUp('all other replicas were replaced')
+    if (this.stage === 'announced') {
+      this.stage = 'working'
+      this.stopping = new AbortController()
+      this.work = this.context.onDisk(() => this.restoreRepeatedly(this.stopping.signal))
+    }
+    return this.stage === 'working' ? wait(this.progress) : step
+  }
+
+  /** Resolves when nothing is written any more. */
+  stop(): Promise<void> {
+    this.stopping.abort()
+    return this.work
+  }
+
+  private async giveUp(why: string): Promise<EntryStep> {
+    await this.stop()
+    await this.context.onDisk(() => this.discard())
+    this.stage = 'idle'
+    return wait(`gave up the restore, because ${why}`)
+  }
+
+  private async restoreRepeatedly(signal: AbortSignal): Promise<void> {
+    const { logger, scheduler } = this.context.ports
+    for (let waitMs = retryMs.first; !signal.aborted; waitMs = Math.min(2 * waitMs, retryMs.max)) {
+      try {
+        this.stage = await this.restore(signal)
+        return
+      } catch (error) {
+        if (signal.aborted) return
+        const failure = 'the archive could not be restored, so no cluster is founded'
+        // Anybody may read the status, and the reason can hold the output of a command.
+        this.progress = `${failure} (${asNitroError(error).code}); this replica logs the reason, and tries again`
+        if (logger === silentLogger) systemWarn(`${failure}: ${messageOf(error)}`)
+        else logger.error({ reason: messageOf(error), retryInMs: waitMs }, failure)
+      }
+      await pause(scheduler, waitMs, signal)
+    }
+  }
+
+  private async restore(signal: AbortSignal): Promise<'restored' | 'empty'> {
+    const { dataDirectory, ports } = this.context
+    const { dataDir } = dataDirectory.options
+    this.progress = 'fetching the archive'
+    await this.discard()
+    await ports.files.makeDirectory(`${dataDir}/${fetchedName}`)
+    await ports.files.syncDirectory(dataDir)
+    // An earlier command may still be writing to its own folder.
+    const scratch = `${dataDir}/${fetchedName}/${hex(ports.random.bytes(4))}`
+    const onProgress = (share: number): void => {
+      signal.throwIfAborted()
+      this.progress = `restoring the archive: ${Math.floor(share * 100)} %`
+    }
+    const outcome = await this.archive.restore({ dataDir, scratch, signal, onProgress })
+    await (outcome === 'empty' ? this.discard() : dataDirectory.prepareSeed(true))
+    return outcome
+  }
+
+  private discard(): Promise<void> {
+    return discardFetchedSeed(this.context.ports.files, this.context.dataDirectory.options.dataDir)
+  }
+}
+
+/**
+ * Whether this replica begins a founding. A stored list of several founders shows that the archive was empty, but a list of one
+ * may be left from an interrupted restore.
+ */
+function proposes({ self }: Survey, step: EntryStep): boolean {
+  if (self.seed !== '' || step.kind === 'wait' || step.kind === 'join') return false
+  const founders = membersIn(step.founders)
+  if (step.kind === 'form') return founders.length === 1
+  return founders.every(({ incarnation }) => hex(incarnation) >= hex(self.incarnation))
+}

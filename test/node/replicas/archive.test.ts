@@ -1,0 +1,180 @@
+import { expect, test } from 'vitest'
+import { utf8 } from '../../../base/index.ts'
+import { restoreSnapshot } from '../../../src/node/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { Bucket, continuousMs } from '../../sim/replicas/archive.ts'
+import { Replicas } from './world.ts'
+
+class Shipping extends Replicas {
+  bucket = new Bucket()
+  backup = {}
+
+  override start(host: string, options = {}) {
+    const backup = { ...this.bucket.optionsFor(this.disk(host), this.time), ...this.backup }
+    return super.start(host, { backup, ...options })
+  }
+
+  async write(value: string, host = 'a') {
+    const { revision } = await this.at(host).store.put('key', value)
+    const nowMs = this.clock.wallMs()
+    await this.until(() => this.at(host).status().backup?.shipped?.timeMs > nowMs + continuousMs)
+    return revision
+  }
+
+  async read(host = 'a') {
+    await this.ready(host)
+    return (await this.at(host).store.get('key'))?.text()
+  }
+
+  /** The host that logs this text next. */
+  async logs(text: string) {
+    const from = this.lines.length
+    const find = () => this.lines.slice(from).find((line) => line.includes(text))
+    await this.until(() => find() !== undefined)
+    return find().split(' ')[0]
+  }
+}
+
+const all = ['a', 'b', 'c']
+
+async function used(hosts = all) {
+  const world = new Shipping({ discover: hosts.map((host) => `${host}:1`), voters: hosts.length })
+  await world.run(...hosts)
+  await world.write('first')
+  return world
+}
+
+test('one replica restores after each loss, all know the origin, and replicas with data fetch nothing', async () => {
+  const world = await used()
+  for (const value of ['second', 'third']) {
+    const revision = await world.write(value)
+    await world.wipe(...all)
+    await world.run(...all)
+    expect(await world.read()).toBe(value)
+    expect(world.at('a').status().revision).toBeGreaterThan(revision)
+    for (const host of all)
+      expect((await world.disk(host).list('data')).filter((name) => /origin|seed|fetched/.test(name))).toEqual([
+        'origin',
+      ])
+  }
+  await world.kill('a', 'b')
+  await world.wipe('c')
+  await world.run(...all)
+  expect(world.bucket.fetches).toBe(3)
+})
+
+const without = (pattern: RegExp) => (world: Shipping) => {
+  for (const name of world.bucket.stored.keys()) if (pattern.test(name)) world.bucket.stored.delete(name)
+}
+
+test.each([
+  ['is down', 'Unavailable', (world) => (world.bucket.isDown = true)],
+  ['hangs', 'Timeout', (world) => (world.backup = { timeoutMs: 1_000, fetch: () => new Promise(() => {}) })],
+  ['is of another environment', 'WrongCluster', (world) => (world.backup = { environment: 'staging' })],
+  ['has a gap', 'SnapshotInvalid', without(/00000001\.nsc/)],
+  ['has only the beginning of a chain', 'SnapshotInvalid', without(/snap|[1-9]\.nsc/)],
+  ['has only a full backup', 'NotFound', without(/nsc/)],
+  ['has only other names', 'SnapshotInvalid', (world) => (world.bucket.stored = new Map([['all.tar', utf8('x')]]))],
+  ['leaves no folder', 'SnapshotInvalid', (world) => (world.backup = { fetch: (to) => world.disk('a').remove(to) })],
+])('an archive that %s leads to no cluster', async (_, code, spoil) => {
+  const world = await used(['a'])
+  await world.write('second')
+  await world.wipe('a')
+  spoil(world)
+  const node = await world.start('a')
+  await expect(node.ready({ timeoutMs: 20_000 })).rejects.toThrow(`no cluster is founded (${code})`)
+})
+
+test('a return to an earlier point is a fork, until the files of the other history are moved away', async () => {
+  const world = await used(['a'])
+  const files = world.disk('a')
+  await saveSnapshotFile(files, 'backups/early', world.at('a').admin.snapshot(), nodeCrypto)
+  for (const value of ['mistake', 'worse']) await world.write(value)
+  await world.kill('a')
+  const old = [...world.bucket.stored.keys()]
+  await files.remove('data')
+  await restoreSnapshot({ files, file: 'backups/early', dataDir: 'data' })
+  await world.start('a')
+  expect(await world.read()).toBe('first')
+  await world.write('mended')
+  await world.wipe('a')
+  await world.start('a')
+  await world.logs('more than one history')
+  for (const name of old) world.bucket.stored.delete(name)
+  expect(await world.read()).toBe('mended')
+})
+
+test('a replica that ends just before it founds the cluster fetches again', async () => {
+  const world = await used(['a'])
+  const earlier = new Map(world.bucket.stored)
+  await world.write('second')
+  await world.wipe('a')
+  const { stored } = world.bucket
+  world.bucket.stored = earlier
+  await world.start('a')
+  await world.logs('agreeing on the founding list')
+  await world.kill('a')
+  world.bucket.stored = stored
+  await world.start('a')
+  expect(await world.read()).toBe('second')
+})
+
+test('old members that come back during a restore keep their newer data', async () => {
+  const world = await used()
+  world.bucket.isDown = true
+  await world.at('a').store.put('key', 'unshipped')
+  const disks = new Map(world.disks)
+  await world.wipe(...all)
+  Object.assign(world.bucket, { isDown: false, fetchMs: 600_000 })
+  for (const host of all) await world.start(host)
+  const restoring = await world.logs('fetching the archive')
+  for (const host of all.filter((one) => one !== restoring)) {
+    await world.kill(host)
+    world.disks.set(host, disks.get(host))
+    await world.start(host)
+  }
+  expect(await world.read(restoring)).toBe('unshipped')
+})
+
+test('the others wait for a long restore, and an old member that comes back afterwards serves and ships nothing', async () => {
+  const world = await used()
+  const disk = world.disk('c')
+  await world.wipe(...all)
+  world.bucket.fetchMs = 100_000
+  for (const host of all) await world.start(host, { onQuorumLoss: 'reset' })
+  await world.pass(90_000)
+  expect(all.filter((host) => world.at(host).status().waiting.includes('to restore the archive'))).toHaveLength(2)
+  await world.ready(...all)
+  await world.kill('c')
+  world.disks.set('c', disk)
+  await expect((await world.start('c')).ready({ timeoutMs: 10_000 })).rejects.toThrow('not ready')
+  await world.write('second')
+  await world.wipe(...all)
+  world.bucket.fetchMs = 0
+  await world.run(...all)
+  expect(await world.read()).toBe('second')
+})
+
+test('a replica that was cut off while another cluster came and went fetches again', async () => {
+  const world = new Shipping()
+  await world.run(...all)
+  await world.write('first')
+  await world.wipe(...all)
+  for (const host of all) await world.start(host)
+  const hidden = await world.logs('fetching the archive')
+  world.dns = (asker) => [...world.nodes.keys()].filter((host) => (host === hidden) === (asker === hidden))
+  await world.wipe(...all.filter((host) => host !== hidden))
+  await world.run('d', 'e', 'f')
+  await world.write('second', 'd')
+  await world.wipe('d', 'e', 'f')
+  world.dns = () => [...world.nodes.keys()]
+  await world.run('d', 'e')
+  expect(await world.read('d')).toBe('second')
+})
+
+test('a replica without the option founds nothing with those that have it', async () => {
+  const world = new Shipping()
+  for (const host of ['a', 'b']) await world.start(host)
+  const node = await world.start('c', { backup: undefined })
+  await expect(node.ready({ timeoutMs: 15_000 })).rejects.toThrow('the archive that they fetch')
+})
