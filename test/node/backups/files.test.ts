@@ -1,6 +1,6 @@
 /** Backups of real nodes in real files: saved by the library, piped, and shipped by a function. */
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -9,6 +9,8 @@ import { NitroError } from '../../../base/index.ts'
 import { RotationCalls } from '../../../src/client/rotation.ts'
 import { listArchive, mergeArchive, openNode, restoreSnapshot, saveSnapshot } from '../../../src/node/index.ts'
 import { decryptSecret, generateBackupKey, nodeFiles, verifyBackup } from '../../../src/storage/index.ts'
+import { freePorts } from '../../e2e/harness/ports.ts'
+import { joinSecret } from '../replicas/world.ts'
 import { TrustWorld } from '../trust/world.ts'
 
 const { publicKey, privateKey } = await generateBackupKey()
@@ -93,3 +95,20 @@ test("a node in a thread ships through the application's function", async () => 
   await node.ready()
   expect(existsSync(await base)).toBe(true)
 }, 60_000)
+
+test("a replica in a thread fetches through the application's function, and gets its cluster secret back", async () => {
+  await mkdir(at('b'))
+  const fetch = (folder) => cp(at('b'), folder, { recursive: true })
+  const backup = { dir: at('b'), continuousMs: 1_000, encryptTo, keyFile: at('key'), fetch }
+  const secretOfNew = async (dataDir) => {
+    const discover = `127.0.0.1:${(await freePorts(1))[0]}`
+    await using node = await openNode({ thread: true, discover, voters: 1, joinSecret, dataDir, sizes, backup })
+    await node.ready()
+    await vi.waitUntil(async () => (await node.admin.status()).backup?.last, { timeout: 50_000 })
+    const { file } = (await node.admin.status()).backup.last
+    const { encryptedSecret } = await verifyBackup(nodeFiles, at(`b/${file}`), { keyFile: at('key') })
+    return await decryptSecret(nodeFiles, encryptedSecret, at('key'))
+  }
+  const first = await secretOfNew(at('first'))
+  expect(await secretOfNew(at('second'))).toEqual(first)
+}, 120_000)

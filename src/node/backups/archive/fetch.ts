@@ -25,7 +25,13 @@ export async function fetchedArchive(plan: FetchPlan, ports: ReplicaPorts): Prom
   }
   return {
     environment,
-    restore: (request) => restore(plan, ports, request).finally(() => ports.files.remove(request.scratch)),
+    async restore(request) {
+      try {
+        return await restore(plan, ports, request)
+      } finally {
+        await ports.files.remove(request.scratch)
+      }
+    },
   }
 }
 
@@ -45,7 +51,7 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveReq
   if (parseNames(names).length === 0)
     throw invalid(`the fetch gave ${names[0]}, but no backup: it must put the shipped files directly into its folder`)
   const out = `${scratch}/merged`
-  const source = { folder, keyFile, environment, files, crypto, clock, signal }
+  const source = { folder, keyFile, environment, files, crypto, clock, random, signal }
   const point = await merge({ ...source, out, onProgress: (share) => onProgress(share / 2) })
   for (const reason of point.warnings) logger.warn({ reason }, 'the archive has a flaw')
   await files.remove(folder)

@@ -9,7 +9,7 @@ import {
   present,
   systemClock,
 } from '../../../../base/index.ts'
-import type { Clock, KvRecord } from '../../../../base/index.ts'
+import type { Clock, KvRecord, Random } from '../../../../base/index.ts'
 import { Machine, StoredPrograms, configurationIn, metadataKey } from '../../../../execution/index.ts'
 import { recoveryRevision, revisionGap } from '../../../replica/index.ts'
 import {
@@ -35,6 +35,7 @@ export interface MergeOptions extends ArchiveSource, Target {
   readonly out: string
   /** Only raises `minRevision`. */
   readonly clock?: Clock | undefined
+  readonly random?: Random | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -68,7 +69,7 @@ export async function merge(options: MergeOptions): Promise<MergeResult> {
   await listing.files.remove(scratchPath)
   const scratch = await listing.files.open(scratchPath, { create: true })
   try {
-    const overlay = new Overlay(scratch)
+    const overlay = new Overlay(scratch, options.random)
     const point = await readChanges(archive, chain, options, overlay)
     if (atMs !== undefined && atMs - point.timeMs > earlyMsMax)
       warnings.push(`the point is ${pointText(point)}, because the cluster was idle after it or its clock jumped`)

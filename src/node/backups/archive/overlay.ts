@@ -1,17 +1,18 @@
 /** The last change of each record in a chain. Keys stay in memory, and values go to an encrypted scratch file. */
 import { concatBytes, fromLatin1, latin1, plainBytes } from '../../../../base/index.ts'
-import type { FileHandle, KvRecord } from '../../../../base/index.ts'
+import type { FileHandle, KvRecord, Random } from '../../../../base/index.ts'
 import { scratchCipher } from '../../../storage/index.ts'
 import { changesIn } from '../changes-file.ts'
 
 export class Overlay {
   private readonly scratch: FileHandle
-  private readonly cipher = scratchCipher()
+  private readonly cipher: ReturnType<typeof scratchCipher>
   /** A deleted record has no place. */
   private readonly places = new Map<string, { readonly offset: number; readonly length: number } | undefined>()
   private size = 0
 
-  constructor(scratch: FileHandle) {
+  constructor(scratch: FileHandle, random?: Random) {
+    this.cipher = scratchCipher(random)
     this.scratch = scratch
   }
 
