@@ -57,10 +57,10 @@ const endings: Record<string, Ending> = {
   },
   "the owner's member is removed": {
     ends: ['owner'],
-    async prepare({ directory, node, nodePorts: ports, trust }) {
+    async prepare({ directory, node, memberOptions, trust }) {
       const dataDir = join(directory, 'n2')
       const { invite } = await node.trust.invite({ learner: true })
-      await trust.node({ name: 'n2', dataDir, invite, ports })
+      await trust.node({ ...memberOptions, name: 'n2', dataDir, invite })
       return { owner: { owner: await ownerOf(dataDir) } }
     },
     run: ({ node }) => node.admin.removeMember('n2'),
@@ -85,7 +85,7 @@ const endings: Record<string, Ending> = {
 const noticeMs = 10_000
 
 async function expectAll(probes: Record<string, Probe>, works: boolean, cell = '') {
-  for (const [name, probe] of Object.entries(probes)) expect(await probe(), `${cell} ${name}`).toBe(works)
+  for (const [name, probe] of Object.entries(probes)) expect(await probe(works), `${cell} ${name}`).toBe(works)
 }
 
 describe.each(Object.entries(endings))('after %s', (_, { ends, expires, stopsServices, prepare, run }) => {
@@ -112,7 +112,8 @@ describe.each(Object.entries(endings))('after %s', (_, { ends, expires, stopsSer
       await expectAll({ ...open, request: connection.request }, true, `${cell.kind} at ${cell.at}`)
       before.set(cell, { credential, connection, open })
     }
-    await Promise.all(cells.map((cell, at) => openCell(cell, credentials[at])))
+    // All at once, they could keep this process busy for longer than an app waits for a lookup.
+    for (const [at, cell] of cells.entries()) await openCell(cell, credentials[at])
     await run(world, users)
     await world.time.skip(noticeMs)
   }, 60_000)
@@ -122,7 +123,8 @@ describe.each(Object.entries(endings))('after %s', (_, { ends, expires, stopsSer
     const { way, effect } = cell
     const { credential, connection, open } = before.get(cell)
     await expectAll(open, effect === 'goes on' || (effect === 'expires' && !way.endsAtExpiry))
-    const anew = () => way.connect(world, credential).then(({ request }) => request(), refused)
+    const anew: Probe = (shouldWork) =>
+      way.connect(world, credential).then(({ request }) => request(shouldWork), refused)
     await expectAll({ 'the open connection': connection.request, 'a new connection': anew }, effect === 'goes on')
   })
 })

@@ -10,8 +10,8 @@ import { Page } from '../gateway/yjs/world.ts'
 import type { Credential, Kind } from './credentials.ts'
 import type { AccessWorld } from './world.ts'
 
-/** Resolves with whether it worked. */
-export type Probe = () => Promise<boolean>
+/** Resolves with whether it worked. It skips no time if it should work, because a slow disk would then cause a timeout. */
+export type Probe = (shouldWork: boolean) => Promise<boolean>
 
 export interface Connection {
   readonly request: Probe
@@ -49,14 +49,14 @@ async function link(world: AccessWorld, options): Promise<Connection> {
   const client = await world.connect(options)
   const key = world.newKey()
   return {
-    async request() {
+    async request(shouldWork) {
       const requests = [
         client.store.put(world.newKey(), '1'),
         client.store.get(key),
         client.auth.roleGet('default/developer'),
       ]
       // These clients lose their connection and get no other, so that their requests may wait until they time out.
-      const mayWait = Boolean(options.owner ?? options.identity)
+      const mayWait = !shouldWork && Boolean(options.owner ?? options.identity)
       const failed = (error) =>
         mayWait && error.message.includes('no endpoint can be reached') ? false : refused(error)
       const outcomes = Promise.all(requests.map((one) => one.then(() => true, failed)))

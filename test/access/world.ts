@@ -30,7 +30,6 @@ export const role = developerRole('default')
 export class AccessWorld {
   readonly time = new SkippingTime()
   readonly ports = { clock: this.time, scheduler: this.time }
-  readonly nodePorts = { ...this.ports, secrets: simulatedSecrets }
   private readonly cluster = new GatewayWorld()
   readonly trust = this.cluster.trust
   /** Each event `line` goes to all open streaming calls, responses and logs. */
@@ -45,6 +44,16 @@ export class AccessWorld {
   yjs
   app
 
+  /** All members need these, because the gateway may pass a login on to any of them. */
+  get memberOptions() {
+    return {
+      authTokenTtlMs: tokenTtlMs,
+      certificateTtlMs,
+      companyLogins: { issuer: this.issuer.url, audience: 'nitro' },
+      ports: { ...this.ports, secrets: simulatedSecrets },
+    }
+  }
+
   async open() {
     this.directory = await mkdtemp(join(tmpdir(), 'nitrostate-access-'))
     this.issuer = await startIssuer()
@@ -52,10 +61,7 @@ export class AccessWorld {
     this.atEnd(() => etcd.close())
     const { node } = await this.cluster.open(true, {
       dataDir: join(this.directory, 'n1'),
-      authTokenTtlMs: tokenTtlMs,
-      certificateTtlMs,
-      companyLogins: { issuer: this.issuer.url, audience: 'nitro' },
-      ports: this.nodePorts,
+      ...this.memberOptions,
       http: (request, response) => etcd.request(request, response),
       http2: (socket) => etcd.connection(socket),
     })
