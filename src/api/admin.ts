@@ -9,7 +9,10 @@ export interface MemberInfo {
   readonly name: string
   /** The id is assigned by the log and never reused. */
   readonly id: number
-  /** The `host:port` at which other members and clients reach this member. */
+  /**
+   * The `host:port` at which other members and clients reach this member. With `discover`, the host is `member-ID.invalid` if the
+   * answering node has not seen the member since it started, and `discover` does not lead to the member's last address.
+   */
   readonly address: string
   /**
    * Identifies the member's data directory, as 32 hexadecimal digits. Empty until a process has joined as this member.
@@ -26,8 +29,8 @@ export interface MemberInfo {
   /** With `discover`: a learner that is not connected. The leader removes it after `removeAfterMs`, unless it returns. */
   readonly departed?: true
   /**
-   * With `discover`: the answering node does not see the member at `address`. In a copy of a cluster, such an address may lead to
-   * the original, so clients do not adopt it.
+   * With `discover`: the answering node does not see the member at its address in the member table, so clients do not
+   * adopt `address`.
    */
   readonly unconfirmed?: true
 }

@@ -91,8 +91,12 @@ export class AdminService {
 
   /** Address of the leader that this node follows; empty when the node knows no leader. */
   leaderAddress(): string {
-    const { group } = this.replica
-    return group === undefined ? '' : group.peers.addressOf(group.leaderId)
+    const { discovery, group } = this.replica
+    if (group === undefined) return ''
+    const address = group.peers.addressOf(group.leaderId)
+    const leader = memberById(group.configuration, group.leaderId)
+    // The first leader of a copied cluster is in the member table with the address of its original.
+    return discovery !== undefined && leader?.address === address ? discovery.shownAddress(leader) : address
   }
 
   /**
@@ -313,7 +317,7 @@ export class AdminService {
     return group.configuration.members.map((member) => ({
       name: member.name,
       id: member.id,
-      address: member.address,
+      address: this.replica.discovery?.shownAddress(member) ?? member.address,
       incarnation: isClaimed(member) ? hex(member.incarnation) : '',
       role: memberRole(group.configuration, member.id),
       connected: view.connected(member.id),

@@ -11,6 +11,7 @@ import { decodeAdmission } from '../members/formation.ts'
 import type { Handshakes } from '../members/handshakes.ts'
 import type { OwnOffer } from '../members/offers.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
+import type { Member } from '../members/configuration.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { admit } from './admission.ts'
 import { ConflictFile } from './conflict-file.ts'
@@ -107,6 +108,11 @@ export class Discovery {
   confirms({ id, address }: { readonly id: number; readonly address: string }): boolean {
     const { group } = this.replica
     return address === (id === group?.selfId ? this.address() : group?.peers.helloOf(id)?.address)
+  }
+
+  /** The address of a member for clients, which never leads to another environment. */
+  shownAddress(member: Member): string {
+    return this.search?.shownAddresses.of(member) ?? member.address
   }
 
   /** With a list, only listed replicas may vote. Undefined while it is unknown whether this one is listed. */

@@ -15,6 +15,7 @@ import type { DiscoveryContext } from './context.ts'
 import { isComplete, missingQuorum, namesOf } from './decisions.ts'
 import type { Greeting } from './greeting.ts'
 import { type Conflict, OtherClusters } from './other-clusters.ts'
+import { ShownAddresses } from './shown-addresses.ts'
 import { Streak } from './streak.ts'
 import { lacksOnly } from './survey.ts'
 import type { Survey } from './survey.ts'
@@ -28,6 +29,7 @@ const stopDialingMs = 10_000
 const startOverMs = 30_000
 
 export class PeerSearch {
+  readonly shownAddresses: ShownAddresses
   private readonly context: DiscoveryContext
   private readonly group: Group
   private readonly addressBook: AddressBook
@@ -46,6 +48,7 @@ export class PeerSearch {
     this.context = context
     this.group = group
     this.addressBook = addressBook
+    this.shownAddresses = new ShownAddresses(group, context.surveyor)
     this.quorumGone = new Streak(context.ports.clock)
     this.otherClusters = new OtherClusters(
       context.ports.clock,
@@ -62,6 +65,7 @@ export class PeerSearch {
     for (;;) {
       const unlinked = this.peers().filter(({ id }) => !this.group.peers.linked(id))
       this.noteAbsences(unlinked)
+      this.shownAddresses.observe()
       this.reviewConflict()
       const mayBeOutnumbered = this.isSmall || this.conflict?.mayServe === false
       const isWell = !mayBeOutnumbered && unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true

@@ -70,6 +70,30 @@ describe('copies of the disks', () => {
     expect(withMembers(['x:1'], [...learned], await world.at('x').admin.members(), 'x:1')).toEqual([...learned])
   })
 
+  it.each([
+    ['list', listOf('abc'), listOf('xyz')],
+    ['name', {}, { discover: 'dns:trial:1' }],
+  ])('name no original as a member or as the leader, with another %s', async (_, live, trial) => {
+    const world = await cloned(live)
+    const absent = (await world.at('a').admin.members()).find(({ address }) => address === 'c:1')
+    const named = new Set<string>()
+    for (const host of ['x', 'y']) await world.start(host, trial)
+    for (let poll = 0; poll < 500; poll++) {
+      for (const node of [world.at('x'), world.at('y')]) {
+        named.add(node.service.leaderAddress())
+        for (const { address } of await node.admin.members()) named.add(address)
+      }
+      await world.pass(10)
+    }
+    expect([...named].filter((one) => /^[abc]:/.test(one))).toEqual([])
+    // A member that was seen keeps its address, even when DNS drops it.
+    world.dns = (asker) => (asker === 'x' ? ['x'] : originals)
+    await world.kill('y')
+    await world.pass(5_000)
+    const addresses = (await world.at('x').admin.members()).map(({ address }) => address)
+    expect(addresses.toSorted()).toEqual([`member-${absent.id}.invalid:1`, 'x:1', 'y:1'])
+  })
+
   it('do not give a lone original a majority', async () => {
     const world = await cloned(listOf('abc'))
     await world.kill('a', 'b')
