@@ -13,6 +13,7 @@ export type {
   Query,
   ReadView,
   Transaction,
+  ResultValue,
   TypedProgram,
 } from '../execution/index.ts'
 export type * from './api/index.ts'

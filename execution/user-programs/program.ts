@@ -104,6 +104,9 @@ export interface Transaction extends ReadView {
 /** Changes the state. An error that the method throws undoes everything and is the result. Returning nothing is returning null. */
 export type Method = (tx: Transaction, args: Value) => Value | void
 
+/** A canonical value whose objects may have fields that are `undefined`. Results and errors leave such fields out. */
+export type ResultValue = Value | readonly ResultValue[] | { readonly [key: string]: ResultValue | undefined }
+
 /** The call that a guard is entered for. */
 export interface GuardedCall {
   readonly program: string
@@ -170,11 +173,11 @@ export class ProgramError extends Error {
   /** A canonical value. */
   readonly details: Value
 
-  constructor(code: string, details: Value = null) {
+  constructor(code: string, details: ResultValue = null) {
     super(code)
     this.name = 'ProgramError'
     this.code = code
-    this.details = details
+    this.details = details as Value
   }
 }
 

@@ -1,4 +1,5 @@
 /** The option `guardDateConstructor` of a program. */
+import rfdc from 'rfdc'
 import { expect, test } from 'vitest'
 import { decodeValue, encodeValue } from '../../../base/index.ts'
 import { emptyProgramSet, nextActivation } from '../../../execution/format/program-set.ts'
@@ -37,6 +38,30 @@ test("with the option, the constructor of a date shows the log's time", () => {
     return [+new Clock(), Clock.now(), Date.parse(Clock()), +new Date()].map((ms) => ms - tx.wallTime)
   }
   expect(run(drifts, true)).toEqual([0, 0, 0, 0])
+})
+
+test('with the option, a cloner keeps dates wherever it was made and wherever it is used', () => {
+  const cloners = [rfdc(), rfdc({ circles: true })]
+  run(() => cloners.push(rfdc()), true)
+  const copy = () => cloners.map((clone) => JSON.stringify(clone({ dates: [madeBefore, new Date(5)] })))
+  const expected = Array(3).fill(JSON.stringify({ dates: [madeBefore, madeBefore] }))
+  expect([run(copy, true), copy()]).toEqual([expected, expected])
+})
+
+test('with the option, collections that hold Date find the constructor of a date, and are put back afterwards', () => {
+  const list = [RegExp, Date]
+  const maps = [new Map([[Date, 1]]), new WeakMap([[Date, 1]])]
+  const all = [...maps, new Set(list), new WeakSet(list)]
+  const search = () =>
+    [madeBefore.constructor, Error].map((key) => [
+      all.map((one) => one.has(key)),
+      maps.map((one) => one.get(key) ?? 0),
+      [list.includes(key), list.indexOf(key), list.indexOf(key, 2), [Date].includes(key)],
+      new Map([[Date, 1]]).delete(key),
+    ])
+  const before = Object.getOwnPropertyDescriptors(Map.prototype).get
+  expect(run(search, true)).toEqual(search())
+  expect(Object.getOwnPropertyDescriptors(Map.prototype).get).toEqual(before)
 })
 
 test('the application and programs without the option keep the original constructor', () => {
