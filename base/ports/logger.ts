@@ -21,7 +21,9 @@ export interface BasicLogger extends Omit<Logger, 'child'> {
   child?(fields: LogFields): BasicLogger
 }
 
-/** Adds `child` to a logger that lacks it. */
+declare const console: unknown
+
+/** Adds `child` to a logger that lacks it. `console` has no level to set, so it gets no debug lines. */
 export function withChild(logger: BasicLogger): Logger {
   return typeof logger.child === 'function' ? (logger as Logger) : withFields(logger, {})
 }
@@ -29,7 +31,9 @@ export function withChild(logger: BasicLogger): Logger {
 /** Each line looks up its function anew, because error trackers and tests replace those of `console`. */
 function withFields(logger: BasicLogger, bound: LogFields): Logger {
   return {
-    debug: (fields, message) => logger.debug({ ...bound, ...fields }, message),
+    debug: (fields, message) => {
+      if (logger !== console) logger.debug({ ...bound, ...fields }, message)
+    },
     info: (fields, message) => logger.info({ ...bound, ...fields }, message),
     warn: (fields, message) => logger.warn({ ...bound, ...fields }, message),
     error: (fields, message) => logger.error({ ...bound, ...fields }, message),

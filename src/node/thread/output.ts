@@ -1,4 +1,5 @@
 /** Forwards the log, the metrics and the printed text of the node's thread, in bounded memory and without waiting. */
+import { withChild } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
 import type { NodeOptions } from '../options.ts'
 import { copyOf } from './copies.ts'
@@ -103,12 +104,13 @@ export function receiveOutput(
   shared: Int32Array,
   { logger, metrics, print }: Pick<NodeOptions, 'logger' | 'metrics' | 'print'>,
 ): void {
+  const log = logger && withChild(logger)
   channel.handle({
     output(output, sizeBytes) {
       Atomics.sub(shared, slots.unreadOutputBytes, sizeBytes)
       if (output.length === 2) process[output[0]].write(output[1])
       else if (output[0] === 'print') print?.(output[1], output[2])
-      else logger?.[output[0]](output[1], output[2])
+      else log?.[output[0]](output[1], output[2])
     },
     metrics({ add, set, observe }) {
       for (const args of add) metrics?.add(...args)

@@ -2,7 +2,7 @@
  * The `Node` that an application gets with `thread: true`. Store, sessions, locks and the like are built on this thread,
  * as a client builds them, so an application that hangs loses its locks.
  */
-import { NitroError, isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import { NitroError, isNitroError, systemClock, systemRandom, systemScheduler, withChild } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
@@ -25,7 +25,7 @@ import type { Opened } from './protocol.ts'
 
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
-  const node = new Interfaces(thread, await thread.open(), options.logger).node()
+  const node = new Interfaces(thread, await thread.open(), options.logger && withChild(options.logger)).node()
   const { metrics } = options
   // A thread that dies sends no last report.
   if (metrics) void thread.ended.then(() => setStoppedGauges(metrics))

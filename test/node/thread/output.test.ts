@@ -30,3 +30,18 @@ test('while the application reads nothing, lines and samples are bounded and cou
   expect(got.lines).toBe(410)
   port1.close()
 })
+
+test('console gets no debug lines from a thread', () => {
+  const { port1, port2 } = new MessageChannel()
+  const [nodeEnd, applicationEnd, shared] = [new Channel(port1), new Channel(port2), new Int32Array(3)]
+  using debug = vi.spyOn(console, 'debug').mockReturnValue()
+  using info = vi.spyOn(console, 'info').mockReturnValue()
+  receiveOutput(applicationEnd, shared, { logger: console })
+  const { logger } = new OutputSender(nodeEnd, shared).options({ logger: true })
+  logger.debug({}, 'hidden')
+  logger.info({}, 'shown')
+  nodeEnd.flush()
+  applicationEnd.drain()
+  port1.close()
+  expect([debug.mock.calls, info.mock.calls]).toEqual([[], [[{}, 'shown']]])
+})
