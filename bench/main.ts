@@ -37,6 +37,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['yjs', []],
   ['embedded', []],
   ['thread', []],
+  ['archive', []],
   ['start', []],
   ['sizes', []],
   ['budgets', []],

@@ -6,8 +6,9 @@
  * The two kinds of node take turns, so that both meet the same load of the machine.
  */
 import { openNode } from '../src/index.ts'
-import type { NodeOptions, Store } from '../src/index.ts'
+import type { NodeOptions } from '../src/index.ts'
 import { withDirectory } from './harness/directory.ts'
+import { putsPerSecond } from './harness/puts.ts'
 import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 
@@ -18,8 +19,7 @@ const { values } = scriptArgs('bench/thread.ts', {
     writers: { type: 'string', default: '1,64,1000' },
   },
 })
-const value = new Uint8Array(100)
-const keys = 10_000
+const seconds = Number(values.seconds)
 
 await compare('in memory', () => ({}))
 await withDirectory((directory) => compare('on disk', (name) => ({ dataDir: `${directory}/${name}` })))
@@ -29,12 +29,12 @@ async function compare(where: string, optionsOf: (name: string) => NodeOptions):
   const worker = await openNode({ ...optionsOf('worker'), thread: true })
   for (const writers of values.writers.split(',').map(Number)) {
     // This round warms the compiler up.
-    for (const { store } of [main, worker]) await putsPerSecond(store, writers)
+    for (const { store } of [main, worker]) await putsPerSecond(store, writers, seconds)
     const onMain: number[] = []
     const inWorker: number[] = []
     for (let round = 0; round < Number(values.rounds); round++) {
-      onMain.push(await putsPerSecond(main.store, writers))
-      inWorker.push(await putsPerSecond(worker.store, writers))
+      onMain.push(await putsPerSecond(main.store, writers, seconds))
+      inWorker.push(await putsPerSecond(worker.store, writers, seconds))
     }
     const ratio = (median(inWorker) / median(onMain)).toFixed(2)
     process.stdout.write(
@@ -42,15 +42,4 @@ async function compare(where: string, optionsOf: (name: string) => NodeOptions):
     )
   }
   await Promise.all([main.close(), worker.close()])
-}
-
-async function putsPerSecond(store: Store, writers: number): Promise<number> {
-  const startMs = performance.now()
-  const endMs = startMs + 1000 * Number(values.seconds)
-  let puts = 0
-  const write = async (): Promise<void> => {
-    while (performance.now() < endMs) await store.put(`key/${puts++ % keys}`, value)
-  }
-  await Promise.all(Array.from({ length: writers }, write))
-  return (1000 * puts) / (performance.now() - startMs)
 }

@@ -203,7 +203,13 @@ groups:
         annotations:
           summary: 'A backup of the cluster {{ $labels.cluster }} is overdue.'
       - alert: NitroStateBackupBehind
-        expr: max by (cluster) (nitrostate_backup_behind{job="nitrostate-node"}) == 1
+        # A member that is cut off does not hear of what the others ship.
+        expr: |
+          max by (cluster) (nitrostate_backup_behind{job="nitrostate-node"}) == 1
+          unless on (cluster) (
+            nitrostate_backup_behind{job="nitrostate-node"} == 0
+            and nitrostate_backup_shipped_age_seconds{job="nitrostate-node"} >= 0
+          )
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -17,6 +17,8 @@ import type { ScheduleParts } from './schedule.ts'
 
 /** Encrypting takes time on the serving thread, so the leader lets the followers claim first. */
 const followersFirstMs = 2 * pollMs
+/** How long the maker may be without a link to the leader. A new maker costs a full backup, so a reconnection must fit in. */
+const absenceMs = 2_000
 /** The longest pause after a failure, if no chain goes on meanwhile. */
 const retryMsMax = 120_000
 /** How long a member that stops waits for its last changes to be shipped. */
@@ -54,7 +56,7 @@ export class ContinuousSchedule extends BackupSchedule {
     if (this.isClosing || !isReady() || !this.hasGoodState) return pollMs
     await this.shareOrigin()
     if (!records.isShared) return this.serve(() => !records.isShared)
-    if (this.isClaimed) return pollMs
+    if (this.isClaimed) return this.releaseAbsentMaker()
     if (replica.group?.isLeader === true && replica.group.configuration.members.length > 1)
       await pause(replica.ports.scheduler, followersFirstMs, signal)
     if (this.isClaimed) return pollMs
@@ -70,6 +72,26 @@ export class ContinuousSchedule extends BackupSchedule {
     } finally {
       await claim[Symbol.asyncDispose]()
     }
+  }
+
+  /**
+   * Ends the claim of a maker that has crashed, sooner than its lease would. Only the leader does so, because two followers that
+   * cannot reach each other would take the claim in turns. Returns how long to wait afterwards.
+   */
+  private async releaseAbsentMaker(): Promise<number> {
+    const { records, replica, store } = this.parts
+    const { signal } = this.loop
+    const claim = records.read(makerKey)?.entry
+    const [name = ''] = claim?.text().split(' ') ?? []
+    for (let waitedMs = 0; ; waitedMs += pollMs) {
+      const { group } = replica
+      if (group?.isLeader !== true || group.peers.linked(group.peers.idOf(name) ?? 0)) return pollMs
+      if (signal.aborted || records.read(makerKey)?.entry?.lease !== claim?.lease) return pollMs
+      if (waitedMs >= absenceMs) break
+      await pause(replica.ports.scheduler, pollMs, signal)
+    }
+    await store.delete(makerKey, { signal })
+    return pollMs
   }
 
   private get claimant(): string {

@@ -97,6 +97,12 @@ export const healthy: HourOfMetrics = {
   [n1('store_leases')]: '89000x60',
   [n1('backup_overdue')]: dips(0, 1, 2),
   [n1('backup_behind')]: dips(0, 1, 2),
+  [n1('backup_shipped_age_seconds')]: dips(5, 90, 2),
+  // One node does not hear of what is shipped, and another has no continuous backup.
+  [n2('backup_behind')]: stepChange(0, 1),
+  [n2('backup_shipped_age_seconds')]: '5x29 60+60x30',
+  [of('node', 'n3')('backup_behind')]: '0x60',
+  [of('node', 'n3')('backup_shipped_age_seconds')]: '-1x60',
   [n1('backup_scheduled')]: dips(1, 0, 4),
   [n1('backup_failures_total')]: '2x60',
   [n1('sync_jobs_failing')]: dips(0, 1, 2),

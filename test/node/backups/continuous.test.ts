@@ -100,6 +100,38 @@ test('a follower is the maker, and begins a new chain when a snapshot replaces i
   expect(await world.list()).toHaveLength(2)
 })
 
+test('a maker that vanishes is replaced within seconds, and the age grows until the new backup is shipped', async () => {
+  await using world = new ArchiveWorld()
+  const nodes = await world.three()
+  const maker = makerOf(nodes)
+  const { name } = maker.status()
+  const other = nodes.find((node) => node !== maker)
+  const shippers = new Set()
+  let isSlow = true
+  world.beforeShipping = async (path, member) => {
+    if (member === name) return hang()
+    shippers.add(member)
+    if (path.endsWith('.snap')) while (isSlow) await world.pass(500)
+  }
+  for (const peer of 'abc'.replace(name, '')) world.network.partition(name, peer, 'cut')
+  await world.pass(4_000)
+  expect(shippers.size).toBe(1)
+  await world.pass(30_000)
+  expect(other.status().backup).toMatchObject({ isBehind: true, shipped: { member: name } })
+  expect(other.status().backup.shipped.ageMs).toBeGreaterThanOrEqual(34_000)
+  isSlow = false
+  await expectShipped(world, other, 3_000)
+  expect(other.status().backup.isBehind).toBe(false)
+})
+
+test('a maker stays while only another follower cannot reach it', async () => {
+  await using world = new ArchiveWorld()
+  const { name, leader } = makerOf(await world.three()).status()
+  world.network.partition(name, 'abc'.replace(name, '').replace(leader, ''), 'cut')
+  await world.pass(8_000)
+  expect(await world.list()).toHaveLength(1)
+})
+
 test('a maker whose state is in doubt archives nothing more, and another member goes on', async () => {
   await using world = new ArchiveWorld()
   const nodes = await world.three()
