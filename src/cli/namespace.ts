@@ -7,7 +7,7 @@ import { NitroError } from '../../base/index.ts'
 import { note, type CliContext } from './context.ts'
 import { ExitWith, exitCodes } from './exit-codes.ts'
 import { commonOptions } from './help.ts'
-import { firstLine } from './password.ts'
+import { saysYes } from './password.ts'
 import { credentialsOf, addSharedOptions } from './shared-options.ts'
 
 /** Normalizes a namespace name as apps do: it is case-insensitive, and an underscore equals a dash. */
@@ -98,8 +98,7 @@ export async function confirm(context: CliContext, command: Command, question: s
 
 /** Asks a question on the terminal. Throws `ExitWith` unless the answer is yes. */
 export async function askYes(context: CliContext, question: string): Promise<void> {
-  await context.stderr.write(`${question} [y/N] `)
-  if (/^y(es)?$/i.test((await firstLine(context.stdin)).trim())) return
+  if (await saysYes(context, question)) return
   await note(context, 'Nothing was changed.')
   throw new ExitWith(exitCodes.error)
 }

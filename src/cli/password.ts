@@ -15,13 +15,19 @@ export async function readPassword(context: CliContext): Promise<string> {
 }
 
 /** Reads up to the end of the first line, not of the input, because the writer may keep the pipe open. */
-export async function firstLine(input: InputStream): Promise<string> {
+async function firstLine(input: InputStream): Promise<string> {
   let text = ''
   for await (const part of decodeChunks(input.chunks(), 'standard input')) {
     text += part
     if (part.includes('\n')) break
   }
   return text.split(/\r?\n/, 1)[0] ?? ''
+}
+
+/** Asks a question on the terminal. The default is no. */
+export async function saysYes({ stdin, stderr }: CliContext, question: string): Promise<boolean> {
+  await stderr.write(`${question} [y/N] `)
+  return /^y(es)?$/i.test((await firstLine(stdin)).trim())
 }
 
 async function promptPassword({ stdin, stderr }: CliContext): Promise<string> {

@@ -69,7 +69,8 @@ function input(stream: NodeJS.ReadStream): InputStream {
   return {
     isTerminal: stream.isTTY,
     async *chunks() {
-      for await (const chunk of stream) yield chunk as Uint8Array
+      // A terminal may be asked a second question.
+      for await (const chunk of stream.iterator({ destroyOnReturn: !stream.isTTY })) yield chunk as Uint8Array
     },
     keys() {
       stream.setRawMode(true)

@@ -36,6 +36,7 @@ import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
 import { ClientRelayConnection } from './relay-connection.ts'
+import { noteEndpoints } from './login/identity.ts'
 import { ClientLogin } from './login/login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
@@ -173,6 +174,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     verifier?: Verifier,
   ) {
     this.settings = settings
+    if (settings.identity !== undefined) noteEndpoints(settings.identity, settings.endpoints)
     this.agreement = agreement
     this.verifier = verifier
     const { credentials } = settings

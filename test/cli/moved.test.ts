@@ -6,10 +6,10 @@ import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { NitroError } from '../../base/index.ts'
+import { NitroError, systemClock } from '../../base/index.ts'
 import { runCli } from '../../src/cli/index.ts'
-import { connect } from '../../src/client/index.ts'
-import { readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts'
+import { Identity, connect } from '../../src/client/index.ts'
+import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { freePorts } from '../e2e/harness/index.ts'
 import { TrustWorld, until } from '../node/trust/world.ts'
@@ -143,4 +143,38 @@ test('an identity of another machine does not follow a copy on loopback', async 
   const args = ['put', 'a', '1', '--identity', at('far.json'), '--endpoints', copy.address]
   expect(await runCli(args, { ...cliHarness().context, connect: offline })).toBe(0)
   expect((await readIdentityFile(at('far.json')))?.endpoints).toEqual(['far.invalid:7401'])
+})
+
+test.each([
+  ['\n', false],
+  ['y\n', true],
+])('on a terminal, the answer %j decides whether an identity follows', async (answer, follows) => {
+  const copy = await world.node()
+  const { content } = await world.identity(copy, { user: 'ada', role: 'root' })
+  const original = `127.0.0.1:${(await freePorts(1))[0]}`
+  const path = at(`asked-${follows}.json`)
+  await writeIdentityFile(path, { ...content, endpoints: [original] })
+  const offline: typeof connect = (options) =>
+    options.endpoints.includes(original) ? Promise.reject(new NitroError('Unavailable', '')) : connect(options)
+  const { context } = cliHarness({ typed: [answer], watched: true })
+  const args = ['put', 'a', '1', '--identity', path, '--endpoints', copy.address]
+  expect(await runCli(args, { ...context, connect: offline })).toBe(0)
+  expect((await readIdentityFile(path))?.endpoints).toEqual([follows ? copy.address : original])
+})
+
+test('a renewal moves an identity to entirely new addresses only if its own have led there', async () => {
+  const copy = await world.node()
+  const { content } = await world.identity(copy, { user: 'ada', role: 'root' })
+  const renewed = async (own: string[], issued: string[]) => {
+    const identity = new Identity(
+      { ...content, endpoints: own },
+      { certificates: nodeCertificates, wallMs: () => systemClock.wallMs() },
+    )
+    await (await world.client(copy, identity)).close()
+    await identity.renew(async () => ({ ...content, endpoints: issued }))
+    return identity.content.endpoints
+  }
+  expect(await renewed(['live:1'], ['trial:1'])).toEqual(['live:1'])
+  expect(await renewed(['live:1'], ['live:1', 'new:1'])).toEqual(['live:1', 'new:1'])
+  expect(await renewed([copy.address], ['new:1'])).toEqual(['new:1'])
 })

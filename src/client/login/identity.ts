@@ -48,6 +48,13 @@ export interface IdentityPorts {
 /** The pause between two attempts to replace a certificate that members refuse. */
 const recoveryPauseMs = 5_000
 
+const usedElsewhere = new WeakSet<Identity>()
+
+/** Call with a client's endpoints. If the identity has none of them, they may lead to a copy of its cluster. */
+export function noteEndpoints(identity: Identity, endpoints: readonly string[]): void {
+  if (!endpoints.some((one) => identity.content.endpoints.includes(one))) usedElsewhere.add(identity)
+}
+
 /** An identity that is in use. Clients that share one also share its renewals. */
 export class Identity {
   static {
@@ -292,12 +299,20 @@ export class Identity {
       const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'
       throw new NitroError('CertificateInvalid', message)
     }
+    const endpoints = await this.endpointsAfter(issued)
     const { signing } = this.content
-    const content = { ...issued, ...(signing && { signing }) }
+    const content = { ...issued, endpoints, ...(signing && { signing }) }
     await save?.(content)
     // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
     this.cooldown = { fromMs, forMs: spanMs / 4 }
     this.take(content)
+  }
+
+  /** A new certificate comes with the addresses of its issuer. Those of a trial restore must not replace the original's. */
+  private async endpointsAfter({ endpoints }: IdentityContent): Promise<readonly string[]> {
+    if (!usedElsewhere.has(this)) return endpoints
+    const { endpoints: kept } = (await this.ports.load?.().catch(() => undefined)) ?? this.content
+    return kept.some((one) => endpoints.includes(one)) ? endpoints : kept
   }
 
   /**
@@ -318,8 +333,9 @@ export class Identity {
     const stored = await load?.().catch(() => undefined)
     if (stored && this.isSameUser(stored) && certificates.read(stored.certificate).endMs > this.facts.endMs)
       return this.take(stored)
-    const content = await redeem?.(endpoints, signal)
-    if (content === undefined) return
+    const issued = await redeem?.(endpoints, signal)
+    if (issued === undefined) return
+    const content = { ...issued, endpoints: await this.endpointsAfter(issued) }
     this.cooldown = { fromMs: wallMs(), forMs: lifetimeOf(this.facts) / 4 }
     if (!this.isSameUser(content)) throw new NitroError('InviteInvalid', `the invite is not for ${this.user}`)
     // The old certificate is of no use, so the new one is taken even if it cannot be saved.
