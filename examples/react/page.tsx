@@ -12,7 +12,7 @@ const Task = z.object({ title: z.string(), done: z.boolean().default(false) })
 const { store } = await connect({ endpoints: [location.origin] })
 const tasks = store.collection('tasks/', { schema: Task })
 const mirror = await tasks.mirror()
-const chat = await store.doc('chat')
+const chat = await store.doc('chat', { history: 'recent' })
 chat.presence.set(true)
 
 const showError = (error: unknown): void => alert(String(error))

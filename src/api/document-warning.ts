@@ -1,5 +1,6 @@
 /** What a client tells its application when changes of a document are at risk, and no receipt or `refused` event says so. */
 import type { DocumentValues } from './documents.ts'
+import type { BytesLike } from './store.ts'
 
 /** The argument of the option `onWarning` of `connect`. */
 export interface DocumentWarning {
@@ -16,4 +17,19 @@ export interface DocumentWarning {
   readonly error: Error
   /** With `dropped` and `restored`, and for a document that was closed unsaved: the document as it was with those changes. */
   readonly copy?: DocumentValues | undefined
+  /** Present if this device keeps a copy that a restored cluster lacks. Every later start reports it again, as `unsent`. */
+  readonly kept?: KeptCopy | undefined
+}
+
+/** A copy of a document that stays in the device's `storage` until it is sent again or discarded. */
+export interface KeptCopy {
+  /** Returns its content, which cannot be changed. */
+  read(): DocumentValues
+  /**
+   * Commits the copy under its key or another one, and then discards it. It is safe to repeat after a failure. Throws
+   * `Conflict` if that key has a document that cannot be merged with the copy, and the errors of any write.
+   */
+  resend(key?: BytesLike): Promise<void>
+  /** Removes the copy from the device for good. */
+  discard(): Promise<void>
 }

@@ -41,8 +41,8 @@ export interface DocumentOptions extends RequestOptions {
   /** Attaches a new document to this lease, so that it is deleted when the lease ends. */
   readonly lease?: number | undefined
   /**
-   * Which edits the open document keeps in memory: `all` since it was opened (the default), or about the `recent` ones that
-   * the cluster keeps. `recent` empties the undo stacks whenever it drops edits, and cannot be used with `storage`.
+   * Which edits the open document keeps in memory and in `storage`: `all` since it was opened (the default), or about the `recent` ones that
+   * the cluster keeps. `recent` empties the undo stacks whenever it drops edits.
    */
   readonly history?: 'all' | 'recent' | undefined
 }
@@ -96,7 +96,7 @@ export interface DocumentEvents {
   refused: (refused: RefusedChange) => void
   /**
    * The document was deleted, and has been removed from this device too. Later writes to the same key create a new
-   * document.
+   * document. If a restore may have removed it, the device keeps a copy, and reports that to `onWarning`.
    */
   deleted: () => void
 }
@@ -169,6 +169,13 @@ export interface DocumentsOptions extends ReadOptions {
   readonly limit?: number | undefined
 }
 
+/** Options of {@link DocumentStore.keepDocs}. */
+export interface KeepDocumentsOptions {
+  readonly prefix: BytesLike
+  /** Which edits the device keeps of the documents that are not open, as in {@link DocumentOptions}. */
+  readonly history?: 'all' | 'recent' | undefined
+}
+
 /** A subscription that keeps all documents under a prefix stored and up to date on this device. */
 export interface KeptDocuments {
   /** Resolves when the device has everything that was committed at the time of the `keepDocs` call. */
@@ -204,5 +211,5 @@ export interface DocumentStore {
    */
   forgetDoc(key: BytesLike, options?: RequestOptions): Promise<{ readonly revision: number }>
   /** Downloads all documents under a prefix to this device and keeps them up to date. Requires `storage`. */
-  keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments
+  keepDocs(options: KeepDocumentsOptions): KeptDocuments
 }

@@ -1,24 +1,24 @@
 /**
- * Validates the arguments of the documents API: options and change functions. Messages are short because browsers
+ * Validates the arguments of the documents API: keys, options and change functions. Messages are short because browsers
  * download this code.
  */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, isBytes, latin1, text, utf8 } from '../../base/index.ts'
+import { defaultLimits } from '../../execution/codec.ts'
 import { largeDocumentLimits } from '../../execution/format/document-sizes-codec.ts'
 import { requestRules } from '../api/codec.ts'
-import type { DocumentOptions } from '../api/index.ts'
+import type { BytesLike, DocumentOptions } from '../api/index.ts'
 
 function check(isSound: boolean, message: string): void {
   if (!isSound) throw new NitroError('InvalidArgument', message)
 }
 
 /** Throws `InvalidArgument` unless these are options of `doc`. */
-export function checkDocumentOptions(options: DocumentOptions, hasStorage: boolean): void {
+export function checkDocumentOptions(options: DocumentOptions): void {
   const { initial, lease = 0, history, ...request } = options
   if (initial !== undefined) checkFunction(initial, 'initial')
   checkCount(lease, 'lease')
   requestRules.check(request, 'doc')
   check(['all', 'recent'].includes(history ?? 'all'), "history must be 'all' or 'recent'")
-  check(history !== 'recent' || !hasStorage, "history must be 'all' with storage, because offline changes build on it")
 }
 
 /** Throws `InvalidArgument` unless these are options of `docs`. */
@@ -57,4 +57,23 @@ export function runChange<T>(run: (doc: T) => unknown, doc: T): void {
   // Avoid an unhandled rejection: the caller gets the error below.
   given.then(undefined, () => undefined)
   check(false, 'the function of a change must not be async: read first, then change at once')
+}
+
+export function toBytes(given: BytesLike): Uint8Array {
+  if (typeof given === 'string') return utf8(given)
+  if (isBytes(given)) return given
+  throw new NitroError('InvalidArgument', 'the key of a document is text, or bytes of text')
+}
+
+/** The key as text. Throws `KeyTooLarge`, `InvalidArgument`. */
+export function keyOf(given: BytesLike): string {
+  const bytes = toBytes(given)
+  const most = defaultLimits.keyBytes
+  if (bytes.length === 0 || bytes.length > most) {
+    throw new NitroError('KeyTooLarge', `the key of a document has ${bytes.length} bytes, not 1 to ${most}`)
+  }
+  if (bytes[0] === 0) throw new NitroError('InvalidArgument', 'keys that begin with a zero byte are reserved')
+  const key = text(bytes)
+  if (typeof given === 'string' ? key === given : latin1(utf8(key)) === latin1(bytes)) return key
+  throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
 }

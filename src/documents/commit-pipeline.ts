@@ -8,6 +8,7 @@ import type { Doc, DocOptions } from '../../crdt/index.ts'
 import type { Receipt, RefusedChange } from '../api/index.ts'
 import type { InitialContent } from './initial-content.ts'
 import type { Journal } from './offline/journal.ts'
+import type { Loss } from './offline/kept-copies.ts'
 import type { DocumentLog } from './log.ts'
 import { warn } from './offline/warnings.ts'
 import { PendingChanges, newWriter, rangeOf } from './pending-changes.ts'
@@ -28,8 +29,10 @@ export interface CommitPipelineOwner {
   /** Recovers after the log has refused a request. If this rejects, the request is retried after a pause. */
   recover(request: MergeRequest, error: Error): Promise<void>
   refused(refused: RefusedChange): void
-  /** The document has been deleted from the log. */
-  gone(): void
+  /** The log no longer has the document. Unless that is known to be a deletion, `revision` is that of the read. */
+  gone(revision?: number): void
+  /** Reports a copy with changes that the cluster has lost, and keeps it on the device. Call it before `rebuilt`. */
+  keep(copy: Doc, loss: Loss): void
   /** A commit has made the device's record out of date. */
   advanced(): void
   /** The working copy was rebuilt from the log's state at this revision, with the pending changes on top. */
@@ -192,7 +195,7 @@ export class CommitPipeline {
     if (request === undefined) return undefined
     const { isLong } = request
     const run = (): Promise<void> => (isLong ? this.sendLong(request) : this.send(request))
-    return { isLong, run, refused: (error) => this.refused(request, error) }
+    return { isLong, run, refused: (error) => this.parts.owner.recover(request, error) }
   }
 
   /** Sends a long change in one update if the log's limits allow that. Otherwise the next requests send its parts. */
@@ -268,11 +271,6 @@ export class CommitPipeline {
    */
   get certainRevision(): number {
     return this.doubtedAt ?? this.parts.owner.revision()
-  }
-
-  private async refused(request: MergeRequest, error: Error): Promise<void> {
-    if (isNitroError(error, 'DocumentGone')) this.parts.owner.gone()
-    else await this.parts.owner.recover(request, error)
   }
 
   /** The error that ended the pipeline, if any. */

@@ -28,11 +28,14 @@ import { ExclusiveChanges } from './exclusive.ts'
 import { HistoryTrimmer } from './history-trimmer.ts'
 import { DocumentWatcher } from './watcher.ts'
 import type { InitialContent } from './initial-content.ts'
+import { lossByRestore } from './offline/kept-copies.ts'
+import type { Loss } from './offline/kept-copies.ts'
 import { DocumentPersistence } from './offline/persistence.ts'
 import { warn } from './offline/warnings.ts'
 import { openState } from './log.ts'
 import type { StartState, DocumentLog } from './log.ts'
 import { pendingBytesMax } from './pending-changes.ts'
+import { mayHaveLost } from './restore-gap.ts'
 import { RetryLoop, within } from './retry.ts'
 import { DocumentPresence } from './presence.ts'
 import { CommittedView } from './committed-view.ts'
@@ -102,7 +105,8 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
           revision: () => this.reached,
           recover: (request, error) => recover(this.pipeline, request, error),
           refused: (refused) => this.events.emit('refused', refused),
-          gone: () => this.gone(),
+          gone: (at) => this.gone(at),
+          keep: (copy, loss) => this.keep(copy, loss, false),
           advanced: () => this.persistence?.saveLater(),
           rebuilt: (at) => {
             // Changes after that revision were only in the discarded copy, so fetch them again.
@@ -119,7 +123,9 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     )
     const lost = (copy: Doc): void => this.reportLost(copy, goneError())
     this.persistence = stored && new DocumentPersistence(this.pipeline, stored, ports, parts.isBackground, lost)
-    this.trimmer = parts.trimsHistory ? new HistoryTrimmer(this.pipeline) : undefined
+    this.trimmer = parts.trimsHistory
+      ? new HistoryTrimmer(this.pipeline, this.persistence, stored?.record?.document.length)
+      : undefined
     this.watcher = new DocumentWatcher(log.engine, name, {
       merged: (updates, at) => this.merged(updates, at),
       created: (at) => this.pipeline.committedInto(at, () => undefined),
@@ -232,7 +238,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Records that the working copy is complete up to this revision. */
   hasReached(revision: number): void {
     this.reached = Math.max(this.reached, revision)
-    this.trimmer?.check()
+    void this.trimmer?.check()
   }
 
   /** Reads the missing changes, then resumes the watch. */
@@ -260,6 +266,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
     await checkForRestore(this.pipeline, state.revision)
+    if (this.end !== undefined) return
     const isSame = created === 0 || state.created === created
     if (isSame && (await this.sharing?.clear(state.revision)) === false) return
     // Our first commit has overtaken this response, which may predate the document.
@@ -272,7 +279,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   private async absorb(state: DocumentState): Promise<void> {
     const { pipeline } = this
     const { copy } = pipeline
-    if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone()
+    if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone(state.revision)
     pipeline.created = state.created
     if (state.base === undefined) {
       if (state.updates.length > 0)
@@ -294,15 +301,23 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.persistence?.adoptOrphans()
   }
 
-  /** The document was deleted. */
-  private gone(): void {
+  private keep(copy: Doc, loss: Loss, isMissing: boolean): void {
+    const { stored } = this.parts
+    if (stored === undefined) return warn(this.parts, loss.reason, loss.error, copy)
+    stored.keep({ created: this.createRevision, revision: this.reached, isMissing, document: copy.encode() }, loss)
+  }
+
+  /** The document was deleted, or a read at `revision` has not found it. */
+  private gone(revision?: number): void {
     if (this.end !== undefined) return
     const error = goneError()
     this.end = error
     const { changes, copy } = this.pipeline
     const lost = changes.all.flatMap(({ receipts }) => receipts)
     const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.persistence?.untaken() ?? [])]
-    if (copies.length > 0 && this.parts.isBackground) {
+    const isLost = revision !== undefined && mayHaveLost(Math.max(this.reached, this.createRevision), revision)
+    if (isLost) for (const one of new Set([...copies, copy.doc])) this.keep(one, lossByRestore(), true)
+    else if (copies.length > 0 && this.parts.isBackground) {
       // Leave the changes on the device, so that the next application to open the document gets them.
       this.pipeline.end(error)
       return this.watcher.close()
@@ -311,7 +326,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     for (const receipt of lost) receipt.fail(error)
     this.pipeline.end(error)
     this.watcher.close()
-    const forgotten = this.persistence?.forget()
+    const forgotten = this.persistence?.forget(isLost)
     for (const one of copies) this.reportLost(one, error)
     // Clean the device first. A page may reload on this event, and anything still stored would then be reported as
     // refused.
@@ -372,6 +387,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   async refresh(revision: number): Promise<void> {
     await this.reach(revision, { timeoutMs: timerMsMax })
     await this.pipeline.drained()
+    await this.trimmer?.check()
     await this.persistence?.save()
   }
 

@@ -2,8 +2,7 @@
  * Implements the store's API for collaborative documents (open, list, delete, presence) on any engine, client or
  * embedded node.
  */
-import { NitroError, isBytes, isNitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
-import { defaultLimits } from '../../execution/codec.ts'
+import { NitroError, isNitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import type { RelayConnection } from '../../net/gossip/codec.ts'
 import type {
   BytesLike,
@@ -12,12 +11,13 @@ import type {
   DocumentStore,
   DocumentsOptions,
   Engine,
+  KeepDocumentsOptions,
   KeptDocuments,
   LiveDocument,
   OpenPresence,
   RequestOptions,
 } from '../api/index.ts'
-import { checkDocumentOptions, checkListOptions } from './checks.ts'
+import { checkDocumentOptions, checkListOptions, keyOf, toBytes } from './checks.ts'
 import { forget } from './forget.ts'
 import { initialOf } from './initial-content.ts'
 import { DocumentHandle } from './document-handle.ts'
@@ -54,7 +54,8 @@ export class Documents implements DocumentStore {
     const log = new DocumentLog(engine)
     this.log = log
     this.ports = ports
-    const openInBackground = (name: string): Promise<DocumentHandle> => this.open(text(fromLatin1(name)), {}, true)
+    const openInBackground = (name: string, options: DocumentOptions): Promise<DocumentHandle> =>
+      this.open(text(fromLatin1(name)), options, true)
     const { handles, wanted } = this
     this.maintenance = maintenance?.({ log, ports, handles, wanted, openInBackground })
     this.retryNow()
@@ -62,7 +63,7 @@ export class Documents implements DocumentStore {
 
   async doc(given: BytesLike, options: DocumentOptions = {}): Promise<LiveDocument> {
     const key = keyOf(given)
-    checkDocumentOptions(options, this.maintenance !== undefined)
+    checkDocumentOptions(options)
     const name = latin1(utf8(key))
     this.wanted.push(name)
     try {
@@ -153,9 +154,10 @@ export class Documents implements DocumentStore {
     return forget(this.log, this.ports, name, options)
   }
 
-  keepDocs({ prefix }: { readonly prefix: BytesLike }): KeptDocuments {
+  keepDocs({ prefix, history }: KeepDocumentsOptions): KeptDocuments {
     if (this.maintenance === undefined) throw new NitroError('InvalidArgument', 'keepDocs needs the option storage')
-    return this.maintenance.keep(latin1(toBytes(prefix)))
+    checkDocumentOptions({ history })
+    return this.maintenance.keep(latin1(toBytes(prefix)), history === 'recent')
   }
 
   /**
@@ -165,6 +167,7 @@ export class Documents implements DocumentStore {
   retryNow(): void {
     for (const handle of this.handles) handle.retryNow()
     void this.maintenance?.sweep()
+    void this.maintenance?.checkForLosses()
   }
 
   /** Closes all documents. */
@@ -178,23 +181,4 @@ export class Documents implements DocumentStore {
     this.rooms?.close()
     await this.maintenance?.close()
   }
-}
-
-function toBytes(given: BytesLike): Uint8Array {
-  if (typeof given === 'string') return utf8(given)
-  if (isBytes(given)) return given
-  throw new NitroError('InvalidArgument', 'the key of a document is text, or bytes of text')
-}
-
-/** The key as text. Throws `KeyTooLarge`, `InvalidArgument`. */
-function keyOf(given: BytesLike): string {
-  const bytes = toBytes(given)
-  const most = defaultLimits.keyBytes
-  if (bytes.length === 0 || bytes.length > most) {
-    throw new NitroError('KeyTooLarge', `the key of a document has ${bytes.length} bytes, not 1 to ${most}`)
-  }
-  if (bytes[0] === 0) throw new NitroError('InvalidArgument', 'keys that begin with a zero byte are reserved')
-  const key = text(bytes)
-  if (typeof given === 'string' ? key === given : latin1(utf8(key)) === latin1(bytes)) return key
-  throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
 }

@@ -7,6 +7,7 @@ import { isNitroError } from '../../base/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { openState } from './log.ts'
+import type { DocumentPersistence } from './offline/persistence.ts'
 import { mayBeRestored } from './offline/restored.ts'
 import { rebuildCopy } from './recovery.ts'
 import { countOf } from './shared-changes.ts'
@@ -18,14 +19,23 @@ export class HistoryTrimmer {
   private readonly pipeline: CommitPipeline
   private intervalBytes = intervalBytesMin
   private dueAtBytes = intervalBytesMin
+  private readonly persistence: DocumentPersistence | undefined
+  private trimming: Promise<void> | undefined
 
-  constructor(pipeline: CommitPipeline) {
+  /** `storedBytes` is the size of the document that the device had. Its history counts, or short sessions would never drop any. */
+  constructor(pipeline: CommitPipeline, persistence: DocumentPersistence | undefined, storedBytes = 0) {
     this.pipeline = pipeline
+    this.persistence = persistence
+    if (storedBytes === 0) return
+    const { doc } = pipeline.copy
+    const historyBytes = doc.since(doc.compactedAt).length
+    this.dueAtBytes = Math.max(intervalBytesMin, storedBytes - historyBytes) - historyBytes
   }
 
-  /** Call this when the working copy has followed the log. */
-  check(): void {
-    if (this.pipeline.committedBytes >= this.dueAtBytes) void this.readAndTrim()
+  /** Call this when the working copy has followed the log. Returns the latest attempt to drop history. */
+  check(): Promise<void> | undefined {
+    if (this.pipeline.committedBytes >= this.dueAtBytes) this.trimming = this.readAndTrim()
+    return this.trimming
   }
 
   private async readAndTrim(): Promise<void> {
@@ -35,7 +45,10 @@ export class HistoryTrimmer {
     try {
       const state = await log.read(name, 0)
       this.intervalBytes = Math.max(intervalBytesMin, state.base?.document.length ?? 0)
-      if (this.mayTrim(state)) this.trim(state)
+      // A request that is being sent relies on what it has written to the journal.
+      await pipeline.sender.whilePaused(async () => {
+        if (this.mayTrim(state)) this.trim(state)
+      })
     } catch (error) {
       // The cluster is away, or a pending change needs the old history to be rebased. The next attempt catches up.
       if (!isNitroError(error)) throw error
@@ -49,7 +62,7 @@ export class HistoryTrimmer {
     const { pipeline } = this
     if (pipeline.ended !== undefined || created !== pipeline.created || base === undefined) return false
     if (mayBeRestored(pipeline, revision) || pipeline.changes.isShared || pipeline.copy.doc.pending > 0) return false
-    return base.upTo <= pipeline.parts.owner.revision()
+    return this.persistence?.needsHistory !== true && base.upTo <= pipeline.parts.owner.revision()
   }
 
   private trim(state: DocumentState): void {
@@ -59,7 +72,10 @@ export class HistoryTrimmer {
     const doc = openState({ base: state.base, updates: [] }, pipeline.optionsOf())
     doc.load([old.since(doc.version())])
     if (doc.pending > 0 || doc.events >= old.events) return
-    if (countOf(doc, old.replica) === countOf(old, old.replica)) return copy.put(doc.fork(old.replica))
+    if (countOf(doc, old.replica) === countOf(old, old.replica)) {
+      copy.put(doc.fork(old.replica))
+      return this.persistence?.trimmed()
+    }
     // The cluster has forgotten this writer, so the document needs a new one.
     if (changes.size === 0 && state.revision >= parts.owner.revision()) rebuildCopy(pipeline, state)
   }

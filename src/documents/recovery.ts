@@ -9,8 +9,8 @@ import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt } from '../api/index.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { openState } from './log.ts'
-import { mayBeRestored, requeueLost, warnOfRestore } from './offline/restored.ts'
-import { warn } from './offline/warnings.ts'
+import { lossByRestore } from './offline/kept-copies.ts'
+import { mayBeRestored, reportDropped, requeueLost } from './offline/restored.ts'
 import { isForContent, mustOutdate, outdate } from './outdate.ts'
 import type { PendingChange, MergeRequest, Writer } from './pending-changes.ts'
 import { rebase, sameEvents } from './rebase.ts'
@@ -104,7 +104,7 @@ function giveBack(pipeline: CommitPipeline, state: DocumentState): boolean {
   if (!isRestored && log.settledAt.size > 0) return false
   const outcome = requeueLost(pipeline, log)
   if (outcome !== 'compacted') return outcome === 'requeued'
-  warnOfRestore(pipeline)
+  pipeline.parts.owner.keep(pipeline.copy.doc, lossByRestore())
   rebuildCopy(pipeline, state)
   return true
 }
@@ -141,8 +141,7 @@ async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise
   const { created, ended } = pipeline
   if (ended !== undefined) return undefined
   if (state.created === created || created === 0) return state
-  if (mayBeRestored(pipeline, state.revision)) warnOfRestore(pipeline)
-  owner.gone()
+  owner.gone(state.revision)
   return undefined
 }
 
@@ -201,7 +200,7 @@ export function rebuildCopy(
   if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
   const isDropped = ({ writer, upTo }: PendingChange): boolean =>
     writer.isForeign && upTo > countOf(doc, writer.replica)
-  if (changes.all.some(isDropped)) warn(parts, 'dropped', dropped(error), old)
+  if (changes.all.some(isDropped)) reportDropped(pipeline, state.revision, dropped(error))
   // A change that predates the compaction frontier need not be barred: the copy refuses it anyway, and notifies its
   // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0

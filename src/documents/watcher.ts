@@ -5,6 +5,7 @@
 import { fromLatin1, isNitroError } from '../../base/index.ts'
 import { documentBounds, documentEventOf, documentWatchFilters } from '../../execution/format/document-codec.ts'
 import type { Engine, WatchDelivery, WatchHandle } from '../api/index.ts'
+import { spansRestore } from './restore-gap.ts'
 
 /** Receives the events of a {@link DocumentWatcher}. */
 export interface DocumentWatchListener {
@@ -36,6 +37,8 @@ export class DocumentWatcher {
   private handle: WatchHandle | undefined
   /** Bytes received while catching up; undefined once the watch has reached the end of the log. */
   private backlog: number | undefined = 0
+  /** The latest revision that was reported. A backup without documents has no history that could end the watch. */
+  private revision = 0
 
   constructor(engine: Engine, name: string, owner: DocumentWatchListener) {
     this.engine = engine
@@ -47,6 +50,7 @@ export class DocumentWatcher {
   follow(revision: number): void {
     this.close()
     this.backlog = 0
+    this.revision = revision
     const [start, end] = documentBounds(this.name)
     try {
       const handle = this.engine.watch(
@@ -61,6 +65,7 @@ export class DocumentWatcher {
           opened: () => handle.requestProgress(),
           delivered: (delivery) => this.delivered(handle, delivery),
           progress: (reached) => {
+            if (!this.advance(reached)) return
             this.backlog = undefined
             this.owner.reached(reached)
           },
@@ -88,6 +93,7 @@ export class DocumentWatcher {
       updates = []
     }
     for (const { revision, events } of delivery.revisions()) {
+      if (!this.advance(revision)) return
       for (const event of events) {
         const documentEvent = documentEventOf(event)
         if (documentEvent?.type === 'merged') updates.push(documentEvent.update)
@@ -108,6 +114,14 @@ export class DocumentWatcher {
     if (this.handle !== handle) return
     owner.reached(last)
     handle.consumed(delivery.sizeBytes)
+  }
+
+  /** Returns false, and ends the watch, if the cluster may have been restored. */
+  private advance(revision: number): boolean {
+    const isRestored = spansRestore(this.revision, revision)
+    this.revision = revision
+    if (isRestored) this.fallBehind()
+    return !isRestored
   }
 
   private fallBehind(): void {

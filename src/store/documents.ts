@@ -9,6 +9,7 @@ import type {
   DocumentWarning,
   DocumentsOptions,
   Engine,
+  KeepDocumentsOptions,
   KeptDocuments,
   LiveDocument,
   OpenPresence,
@@ -104,7 +105,7 @@ export class LazyDocuments implements DocumentStore {
     return (await this.load()).forgetDoc(key, options)
   }
 
-  keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments {
+  keepDocs(options: KeepDocumentsOptions): KeptDocuments {
     keepDocsRules.check(options, 'keepDocs')
     if (this.ports.storage === undefined) {
       throw new NitroError(

@@ -18,6 +18,7 @@ import type {
   DeleteRangeOptions,
   DocumentOptions,
   DocumentsOptions,
+  KeepDocumentsOptions,
   FollowOptions,
   GetOptions,
   HistoryOptions,
@@ -301,8 +302,8 @@ export const docsRules = new OptionRules<DocumentsOptions>(
   { prefix: 'bytes!', limit: 'number', ...read },
   { unsupported: [onlyPrefix] },
 )
-export const keepDocsRules = new OptionRules<Pick<DocumentsOptions, 'prefix'>>(
-  { prefix: 'bytes!' },
+export const keepDocsRules = new OptionRules<KeepDocumentsOptions>(
+  { prefix: 'bytes!', history: 'string' },
   { unsupported: [onlyPrefix] },
 )
 export const deleteDocRules = new OptionRules<RequestOptions>(request, {

@@ -45,6 +45,7 @@ import type {
   FollowOptions,
   GetOptions,
   HistoryOptions,
+  KeepDocumentsOptions,
   KeptDocuments,
   KeyHistory,
   KeyRange,
@@ -339,7 +340,7 @@ export class EngineStore implements Store {
     return this.documents.presence(key)
   }
 
-  keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments {
+  keepDocs(options: KeepDocumentsOptions): KeptDocuments {
     return this.documents.keepDocs(options)
   }
 

@@ -104,9 +104,67 @@ test.each([1, 2, 3, 4, 5, 6])('each edit counts once through outages and compact
   expect(results).toEqual(notes.map(() => [200, 201, true]))
 })
 
-test('a wrong value and a client with storage are refused', async () => {
-  const { fixture, open } = setUp()
-  const { documents } = fixture.process()
-  await expect(open('latest')).rejects.toThrow("'all' or 'recent'")
-  await expect(documents.doc('n', { history: 'recent' })).rejects.toThrow('storage')
+test('a wrong value is refused', async () => {
+  await expect(setUp().open('latest')).rejects.toThrow("'all' or 'recent'")
+})
+
+const bytesOn = ({ records, lists }) =>
+  [...records.values(), ...[...lists].flatMap(({ items }) => items)].reduce((sum, { length }) => sum + length, 0)
+const rewrite = (doc) => {
+  doc.counter('n').add(1)
+  doc.map('m').set('image', image.subarray(0, 20_000).with(0, Number(doc.counter('n').value)))
+}
+
+test.each(['stays open', 'is opened briefly', 'is under a kept prefix'])(
+  'the storage of a document that %s levels off',
+  async (how) => {
+    const { fixture, log, open, wait, commit } = setUp()
+    const { documents } = fixture.process()
+    const writer = await open()
+    if (how === 'is under a kept prefix') documents.keepDocs({ prefix: '', history: 'recent' })
+    let note
+    for (let edit = 0; edit < 40; edit++) {
+      if (how === 'is opened briefly' || (how === 'stays open' && edit === 0)) {
+        await fixture.time.until(Promise.resolve(note?.close()))
+        note = await fixture.time.until(documents.doc('n', { history: 'recent' }))
+      }
+      await commit(writer, rewrite)
+      await wait(6_000)
+      log.fold('n', forgetAll)
+    }
+    expect(bytesOn(fixture.disk)).toBeLessThan(300_000)
+    log.network = 'down'
+    expect((await fixture.open(fixture.process().documents)).value().n).toBe(40)
+  },
+)
+
+test.each([1, 2, 3, 4])('each stored edit counts once through crashes and compactions, seed %i', async (seed) => {
+  const { fixture, log, wait } = setUp(seed)
+  const random = seededRandom(seed)
+  for (let run = 0; run < 6; run++) {
+    const { documents, crash } = fixture.process()
+    const note = await fixture.time.until(documents.doc('n', { history: 'recent' }))
+    for (let edit = 0; edit < 20; edit++) {
+      if (edit === 18) log.network = ['up', 'down', 'deaf'][random.u32() % 3]
+      note.change(rewrite)
+      await wait(1 + (random.u32() % 60))
+      if (log.documents.has('n') && random.u32() % 3 === 0) log.fold('n', forgetAll)
+    }
+    await crash()
+    fixture.reconnect()
+  }
+  fixture.process()
+  await wait(5_000)
+  expect([log.value('n').n, fixture.warnings]).toEqual([120, []])
+})
+
+test('the journal of a writer who never pauses levels off', async () => {
+  const { fixture, log, wait } = setUp()
+  const note = await fixture.time.until(fixture.process().documents.doc('n', { history: 'recent' }))
+  for (let edit = 0; edit < 1_000; edit++) {
+    note.change((doc) => doc.map('m').set('image', image.subarray(0, 1_000)))
+    await wait(1)
+    if (edit % 50 === 49) log.fold('n', forgetAll)
+  }
+  expect(bytesOn({ records: [], lists: fixture.disk.lists })).toBeLessThan(400_000)
 })

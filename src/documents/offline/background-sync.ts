@@ -19,6 +19,7 @@ export class BackgroundSync {
   /** By name, why the last sync has failed. */
   readonly failures = new Map<string, unknown>()
   private readonly visits = new Map<string, SyncRun>()
+  private isClosed = false
 
   /**
    * `open` opens a document in the background. `isOpen` reports whether an application has it open, in which case it is
@@ -35,7 +36,7 @@ export class BackgroundSync {
     const work = async (): Promise<void> => {
       for (let name = rest.pop(); name !== undefined; name = rest.pop()) {
         for (let visit = this.visits.get(name); visit !== undefined; visit = this.visits.get(name)) await visit.over
-        if (!this.isOpen(name)) await this.begin(name, revision).over
+        if (!this.isClosed && !this.isOpen(name)) await this.begin(name, revision).over
       }
     }
     await Promise.all(Array.from({ length: concurrency }, work))
@@ -75,6 +76,7 @@ export class BackgroundSync {
   }
 
   async close(): Promise<void> {
+    this.isClosed = true
     await Promise.all([...this.visits.keys()].map((name) => this.release(name)))
   }
 }

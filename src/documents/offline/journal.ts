@@ -173,6 +173,14 @@ export class Journal {
     return this.replace(items)
   }
 
+  /** Drops everything but the pending `updates`. A record with all that they build on must have been passed to {@link after}. */
+  shorten(updates: readonly Uint8Array[]): void {
+    this.updates = []
+    this.recording = []
+    void this.replace(updates.length + this.instead.size === 0 ? [] : [this.item(updates)])
+    void this.flush()
+  }
+
   /** Later additions must not join a write that is already queued, because this replacement would erase them. */
   private replace(items: readonly Uint8Array[]): Promise<void> {
     this.queued = undefined

@@ -4,11 +4,12 @@
  */
 import { NitroError, isNitroError, latin1, utf8 } from '../../../base/index.ts'
 import type { Logger, Timer } from '../../../base/index.ts'
-import type { KeptDocuments, RequestOptions } from '../../api/index.ts'
+import type { DocumentOptions, KeptDocuments, RequestOptions } from '../../api/index.ts'
 import { startStateOnDevice } from './start-state.ts'
 import type { InitialContent } from '../initial-content.ts'
 import { BackgroundSync } from './background-sync.ts'
 import { PrefixSync } from './prefix-sync.ts'
+import { syncAfterRestore } from './restore-check.ts'
 import type { DocumentHandle } from '../document-handle.ts'
 import type { StartState, DocumentLog } from '../log.ts'
 import type { DocumentPorts } from '../sender.ts'
@@ -28,7 +29,7 @@ export interface MaintenanceHost {
   /** The names of documents that applications are opening. Those handles take over orphaned journals themselves. */
   readonly wanted: readonly string[]
   /** Opens a document in the background, with no application to notify. */
-  readonly openInBackground: (name: string) => Promise<DocumentHandle>
+  readonly openInBackground: (name: string, options: DocumentOptions) => Promise<DocumentHandle>
 }
 
 export class DeviceMaintenance {
@@ -40,11 +41,14 @@ export class DeviceMaintenance {
   private readonly reported = new Set<string>()
   private sweeping: Timer | undefined
   private isStopped = false
+  private hasCheckFailed = false
 
   constructor(host: MaintenanceHost, storage: DocumentStorage, logger: Logger) {
     this.host = host
-    this.device = new Device(storage, logger, host.ports)
-    this.backgroundSync = new BackgroundSync(host.openInBackground, (name) => this.isOpen(name))
+    this.device = new Device(storage, logger, host.ports, host.log)
+    const open = (name: string): Promise<DocumentHandle> =>
+      host.openInBackground(name, { history: [...this.kept].some((kept) => kept.trims(name)) ? 'recent' : 'all' })
+    this.backgroundSync = new BackgroundSync(open, (name) => this.isOpen(name))
   }
 
   private isOpen(name: string): boolean {
@@ -76,10 +80,10 @@ export class DeviceMaintenance {
     return this.backgroundSync.release(name)
   }
 
-  keep(prefix: string): KeptDocuments {
+  keep(prefix: string, trimsHistory: boolean): KeptDocuments {
     const { device, backgroundSync } = this
     const { log, ports } = this.host
-    const kept = new PrefixSync({ prefix, log, ports, device, backgroundSync })
+    const kept = new PrefixSync({ prefix, trimsHistory, log, ports, device, backgroundSync })
     this.kept.add(kept)
     return kept
   }
@@ -90,6 +94,7 @@ export class DeviceMaintenance {
     const { ports, handles } = this.host
     this.sweeping?.cancel()
     this.sweeping = ports.scheduler.after(sweepMs, () => void this.sweep())
+    if (this.hasCheckFailed) void this.checkForLosses()
     const isOffline = ports.network?.isUp() === false
     const refusal = ports.network?.refusal
     if (isOffline && refusal === undefined) return
@@ -102,6 +107,18 @@ export class DeviceMaintenance {
       if (names.length > 0) this.reportUnsent((await device.storage.left()).filter((name) => names.includes(name)))
     } catch {
       // The storage is closed or failing. The next attempt to open a document reports that.
+    }
+  }
+
+  /** Reports the kept copies, and looks for documents that the cluster has lost. Call this on each new connection. */
+  async checkForLosses(): Promise<void> {
+    const { log, ports } = this.host
+    this.hasCheckFailed = false
+    try {
+      await this.device.copies.remind()
+      if (ports.network?.isUp() !== false) await syncAfterRestore(this.device, log, this.backgroundSync)
+    } catch {
+      this.hasCheckFailed = true
     }
   }
 

@@ -5,13 +5,15 @@
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { Doc, Redoer } from '../../../crdt/index.ts'
-import { hasPastOf, spansIn } from '../../../crdt/internal.ts'
+import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { JournalContent } from './journal.ts'
+import { lossByRestore } from './kept-copies.ts'
 import { newWriter, rangeOf } from '../pending-changes.ts'
 import type { PendingChange } from '../pending-changes.ts'
 import { joined } from '../rebase.ts'
 import { ChangeReceipt } from '../receipt.ts'
+import { mayHaveLost } from '../restore-gap.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { countOf, takeShared } from '../shared-changes.ts'
 import { StoredChanges } from './stored-changes.ts'
@@ -224,6 +226,9 @@ export class DocumentPersistence {
   private takeLost(one: OrphanedJournal): void {
     if (this.isBackground) return
     const lost = this.copyWith(one.content)
+    const { created } = one.content
+    if (lost !== undefined && mayHaveLost(created, Math.max(this.pipeline.certainRevision, this.pipeline.created)))
+      this.stored.keep({ created, revision: created, isMissing: true, document: lost.copy.encode() }, lossByRestore())
     this.stored.drop(one)
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }
@@ -244,6 +249,24 @@ export class DocumentPersistence {
     this.isRewritten = true
     void this.save()
     this.changed()
+  }
+
+  /** Whether changes of earlier handles are not committed yet. They may build on any part of the history. */
+  get needsHistory(): boolean {
+    const { changes, writer } = this.pipeline
+    return changes.writers().some((one) => one !== writer) || this.untakenLists().some((one) => !this.stranded.has(one))
+  }
+
+  /** Drops the history that the working copy has dropped. The journal has it too, if changes were pending at every save. */
+  trimmed(): void {
+    const { changes, copy } = this.pipeline
+    this.stuck = undefined
+    this.rewritten()
+    const updates = changes.all.map(
+      ({ update, writer, from, upTo }) =>
+        update ?? updateOfSpans(copy.doc, spansOfWriter(copy.doc, writer.replica, from, upTo)),
+    )
+    this.stored.journal.shorten(updates)
   }
 
   /**
@@ -297,7 +320,12 @@ export class DocumentPersistence {
     const { changes, copy, created } = this.pipeline
     const beganMs = this.ports.clock.monotonicMs()
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
-    const record = { created, revision: this.pipeline.certainRevision, document: doc.encode() }
+    const record = {
+      created,
+      revision: this.pipeline.certainRevision,
+      document: doc.encode(),
+      seen: copy.doc.version(),
+    }
     this.encodingMs = Math.min(60_000, this.ports.clock.monotonicMs() - beganMs)
     const open = new Set(changes.writers().map(({ replica }) => replica))
     // A journal may hold the only copy of a peer's changes.
@@ -312,12 +340,12 @@ export class DocumentPersistence {
     await this.stored.save(record, rewrittenAt, done, () => isClean && journal.added === added)
   }
 
-  /** Removes a deleted document from the device. */
-  forget(): Promise<void> {
+  /** Removes a document from the device. `isLost` says that a restore may have removed it from the cluster. */
+  forget(isLost: boolean): Promise<void> {
     this.isOver = true
     this.timer?.cancel()
     this.waiting?.cancel()
-    return this.stored.forget()
+    return this.stored.forget(isLost ? this.pipeline.created : undefined)
   }
 
   async close(): Promise<void> {

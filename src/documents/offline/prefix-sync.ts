@@ -18,6 +18,7 @@ const pageDocuments = 1_000
 
 export interface PrefixSyncParts {
   readonly prefix: string
+  readonly trimsHistory: boolean
   readonly log: DocumentLog
   readonly ports: DocumentPorts
   readonly device: Device
@@ -39,6 +40,11 @@ export class PrefixSync implements KeptDocuments {
     this.fresh.catch(() => undefined)
   }
 
+  /** Whether this document is kept with only its recent history. */
+  trims(name: string): boolean {
+    return !this.isClosed && this.parts.trimsHistory && name.startsWith(this.parts.prefix)
+  }
+
   private async begin(): Promise<void> {
     await new RetryLoop(this.parts.ports, () => this.isClosed).run(() => this.syncAll())
     if (!this.isClosed) this.follow()
@@ -47,7 +53,7 @@ export class PrefixSync implements KeptDocuments {
   /** Syncs every document whose stored record is missing or out of date. */
   private async syncAll(): Promise<void> {
     const { prefix, log, device, backgroundSync } = this.parts
-    const gone = new Set(await device.storage.names(prefix))
+    const gone = new Set(await device.names(prefix))
     const differing: string[] = []
     let revision = 0
     for (let after = '', more = true; more;) {

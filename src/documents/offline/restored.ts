@@ -2,21 +2,18 @@
  * Gives a cluster that was restored from a backup the committed changes that only devices still have. They become pending
  * again under their own event ids, so they take effect once however many devices send them.
  */
-import { NitroError } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
 import { spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import { newWriter } from '../pending-changes.ts'
+import { spansRestore } from '../restore-gap.ts'
 import { markShared } from '../shared-changes.ts'
 import { warn } from './warnings.ts'
-
-/** A restored cluster continues at least 10^9 revisions after its backup, and a device may have been ahead of the backup. */
-const restoreGap = 500_000_000
 
 /** Whether a cluster that is at `revision` may have been restored since the working copy last followed it. */
 export function mayBeRestored({ created, parts }: CommitPipeline, revision: number): boolean {
   const reached = parts.owner.revision()
-  return created !== 0 && reached > 0 && revision - reached >= restoreGap
+  return created !== 0 && reached > 0 && spansRestore(reached, revision)
 }
 
 /**
@@ -51,9 +48,11 @@ export function requeueLost(pipeline: CommitPipeline, log: Doc): 'requeued' | 'n
   return 'requeued'
 }
 
-/** Hands the application the working copy, which is about to be replaced by an older state or by none. */
-export function warnOfRestore({ copy, parts }: CommitPipeline): void {
-  const message =
-    'the cluster was restored from a backup, and cannot take back the newer changes that this device has; the copy has them'
-  warn(parts, 'restored', new NitroError('PastMissing', message), copy.doc)
+/**
+ * Reports that changes of other writers are about to leave the working copy. If the document has been through a restore,
+ * they may be ones that this device was giving back, and that no other has.
+ */
+export function reportDropped({ copy, created, parts }: CommitPipeline, revision: number, error: Error): void {
+  if (created !== 0 && spansRestore(created, revision)) parts.owner.keep(copy.doc, { reason: 'dropped', error })
+  else warn(parts, 'dropped', error, copy.doc)
 }

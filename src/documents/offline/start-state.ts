@@ -9,7 +9,8 @@ import type { InitialContent } from '../initial-content.ts'
 import { startStateOf } from '../log.ts'
 import type { StartState, DocumentLog } from '../log.ts'
 import type { DocumentPorts } from '../sender.ts'
-import type { StoredDocument } from './stored-document.ts'
+import type { StoredCopy } from './kept-copies.ts'
+import type { DocumentRecord, StoredDocument } from './stored-document.ts'
 
 /** Transient errors, after which the document is opened offline. */
 const transientCodes: ReadonlySet<string> = new Set([
@@ -26,7 +27,7 @@ interface LogAccess {
 }
 
 /**
- * Prefers the device's record, then the log, and starts empty if the log is unreachable. The initial content `filling`
+ * Prefers the device's record, then the log, then a kept copy, and otherwise starts empty. The initial content `filling`
  * is stored only if no document is known to exist and there are no orphaned journals.
  */
 export async function startStateOnDevice(
@@ -37,19 +38,27 @@ export async function startStateOnDevice(
   options: RequestOptions,
 ): Promise<StartState> {
   const { record: kept, orphans: left } = stored
-  if (kept !== undefined) {
-    const { created, revision, document } = kept
-    return { created, revision, open: (writer) => Doc.decode(document, writer) }
+  const hasNothing = (kept?.created ?? 0) === 0 && left.length === 0
+  if (kept !== undefined && !(hasNothing && (await stored.missingCopy()) !== undefined)) return startStateFrom(kept)
+  const committed = await readLog(access, name, options)
+  const copy = committed === undefined && hasNothing ? await stored.missingCopy() : undefined
+  if (copy !== undefined) {
+    await stored.removeEmptyRecord()
+    return startStateFrom(copy)
   }
   // Orphaned journals may name the create revision of their document.
   const created = Math.max(0, ...left.map(({ content }) => content.created))
-  const startState = (await readLog(access, name, options)) ?? {
+  const startState = committed ?? {
     created,
     revision: 0,
     open: (writer) => new Doc(writer),
   }
   if (filling !== undefined && startState.created === 0 && left.length === 0) await stored.fill(filling)
   return startState
+}
+
+function startStateFrom({ created, revision, document }: DocumentRecord | StoredCopy): StartState {
+  return { created, revision, open: (writer) => Doc.decode(document, writer) }
 }
 
 async function readLog(

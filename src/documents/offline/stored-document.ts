@@ -17,10 +17,15 @@ import {
   messageOf,
 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
+import type { Version } from '../../../crdt/index.ts'
 import type { InitialContent } from '../initial-content.ts'
+import type { DocumentLog } from '../log.ts'
+import { spansRestore } from '../restore-gap.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { Journal, encodeItem, readJournal } from './journal.ts'
 import type { JournalContent } from './journal.ts'
+import { KeptCopies, isWithin, lossByRestore } from './kept-copies.ts'
+import type { Loss, StoredCopy } from './kept-copies.ts'
 import type { DocumentStorage } from './storage.ts'
 import { warn } from './warnings.ts'
 
@@ -45,7 +50,10 @@ export interface DocumentRecord {
   readonly rewrittenAt: number
 }
 
-type CurrentState = Omit<DocumentRecord, 'older' | 'rewrittenAt'>
+interface CurrentState extends Omit<DocumentRecord, 'older' | 'rewrittenAt'> {
+  /** The version of the working copy, with its pending changes. */
+  readonly seen: Version
+}
 
 /** A journal whose document handle has closed or crashed. */
 export interface OrphanedJournal {
@@ -57,11 +65,18 @@ export class Device {
   readonly storage: DocumentStorage
   readonly logger: Logger
   readonly ports: DocumentPorts
+  readonly copies: KeptCopies
 
-  constructor(storage: DocumentStorage, logger: Logger, ports: DocumentPorts) {
+  constructor(storage: DocumentStorage, logger: Logger, ports: DocumentPorts, log: DocumentLog) {
     this.ports = ports
     this.storage = storage
     this.logger = logger
+    this.copies = new KeptCopies({ storage, log, ports, removeRecord: (name, created) => this.remove(name, created) })
+  }
+
+  /** The names of the stored documents under a prefix. Other data has names that begin with a zero byte. */
+  async names(prefix: string): Promise<string[]> {
+    return (await this.storage.names(prefix)).filter((name) => !name.startsWith('\0'))
   }
 
   async read(name: string): Promise<DocumentRecord | undefined> {
@@ -88,11 +103,14 @@ export class Device {
    */
   async write(
     name: string,
-    { created, revision, document }: CurrentState,
+    { created, revision, document, seen }: CurrentState,
     rewrittenAt: number | undefined,
   ): Promise<void> {
     const there = await this.read(name)
     if (there !== undefined && there.revision > revision) return
+    // Another process may have stored changes before a restore that this one has never received.
+    if (there !== undefined && spansRestore(there.revision, revision) && there.created !== 0 && !isWithin(there, seen))
+      await this.copies.add({ ...there, name, isMissing: there.created !== created }, lossByRestore())
     const writer = new ByteWriter(document.length + 32)
     writer.u8(recordFormat)
     writer.uint(created)
@@ -105,6 +123,19 @@ export class Device {
     writer.uint(rewrittenAt ?? there?.rewrittenAt ?? 0)
     for (const one of older.slice(1, olderMax)) writer.blob(one)
     await this.storage.write(name, writer.take())
+  }
+
+  /** Removes a record if it has this create revision. */
+  async remove(name: string, created: number): Promise<void> {
+    if ((await this.read(name))?.created === created) await this.storage.remove(name)
+  }
+
+  /** Turns the record of a lost document into a kept copy, since another process may have stored more than this one had. */
+  async setAside(name: string, created: number): Promise<void> {
+    const there = await this.read(name)
+    if (there?.created !== created) return
+    await this.copies.add({ ...there, name, isMissing: true }, lossByRestore())
+    await this.storage.remove(name)
   }
 
   /** Loads a document for a new handle: starts a journal, reads the record and takes over orphaned journals. */
@@ -134,7 +165,7 @@ function damagedError(): NitroError {
 
 /** The record and the journals of one document, as used by one handle. */
 export class StoredDocument {
-  readonly record: DocumentRecord | undefined
+  record: DocumentRecord | undefined
   readonly journal: Journal
   /** Orphaned journals that this handle has taken over. Each stays until all of its changes are committed. */
   orphans: OrphanedJournal[] = []
@@ -144,6 +175,8 @@ export class StoredDocument {
   /** The latest write of the record. It must not wait for a journal, since journals wait for it. */
   private writing: Promise<void> = Promise.resolve()
   private work: Promise<void> = Promise.resolve()
+  /** Copies that are not stored yet. Until they are, the record and the journals stay as they are. */
+  private readonly unkept: (readonly [StoredCopy, Loss])[] = []
 
   constructor(
     device: Device,
@@ -201,11 +234,7 @@ export class StoredDocument {
     writers: ReadonlySet<number>,
     isClean: () => boolean,
   ): Promise<void> {
-    const write = (): Promise<void> => {
-      const attempt = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
-      this.writing = attempt.catch(() => undefined)
-      return attempt
-    }
+    const write = (): Promise<void> => this.afterCopies(() => this.device.write(this.name, kept, rewrittenAt))
     const written = write()
     // Changes that build on the new history could not be loaded without this record.
     if (rewrittenAt !== undefined) this.journal.after(() => written.catch(write))
@@ -222,17 +251,46 @@ export class StoredDocument {
     })
   }
 
+  /** Keeps and reports a copy with changes that the cluster has lost. */
+  keep(copy: Omit<StoredCopy, 'name'>, loss: Loss): void {
+    this.unkept.push([{ ...copy, name: this.name }, loss])
+    void this.run(() => this.afterCopies())
+  }
+
+  private afterCopies(write?: () => Promise<void>): Promise<void> {
+    const attempt = this.writing.then(async () => {
+      for (let first = this.unkept[0]; first !== undefined; first = this.unkept[0]) {
+        await this.device.copies.add(...first)
+        this.unkept.shift()
+      }
+      await write?.()
+    })
+    this.writing = attempt.catch(() => undefined)
+    return attempt
+  }
+
+  /** The newest kept copy of a document of this key that the cluster lacks. */
+  async missingCopy(): Promise<StoredCopy | undefined> {
+    return (await this.device.copies.of(this.name)).find(({ isMissing }) => isMissing)
+  }
+
+  /** Removes a record that only says that there is no document. */
+  async removeEmptyRecord(): Promise<void> {
+    await this.device.remove(this.name, 0)
+    this.record = undefined
+  }
+
   /** Removes a journal whose changes can never be sent. */
   drop(one: OrphanedJournal): void {
     this.orphans = this.orphans.filter((other) => other !== one)
-    void one.journal.clear()
+    void this.run(() => this.afterCopies(() => one.journal.clear()))
   }
 
-  /** Removes the record and the journals of a deleted document. */
-  forget(): Promise<void> {
+  /** Removes the record and the journals of a deleted document, or of the one with the create revision `lost`. */
+  forget(lost: number | undefined): Promise<void> {
     return this.run(async () => {
-      await this.writing
-      await this.device.storage.remove(this.name)
+      const { device, name } = this
+      await this.afterCopies(() => (lost === undefined ? device.storage.remove(name) : device.setAside(name, lost)))
       await Promise.all([this.journal, ...this.orphans.map(({ journal }) => journal)].map((journal) => journal.clear()))
     })
   }
