@@ -186,6 +186,7 @@ test.each(['open', 'closed'])('a real backup without any document is noticed: %s
   let listen = '127.0.0.1:0'
   {
     await using node = await openNode({ name: 'n1', listen, dataDir: join(path, 'data') })
+    await node.store.put('k', 'v')
     await saveSnapshotFile(nodeFiles, file, node.admin.snapshot())
     listen = node.address
     await using client = await connect({ endpoints: [listen], storage })

@@ -15,7 +15,7 @@ export const slow = [
   'test/crdt/{sequence-codec,snapshot,text,tree,typing}.test.ts',
   'test/dashboard/{keys,records}.test.ts',
   'test/documents/{cluster,fold,fold-bytes,input,long-changes,parts,recent-history}.test.ts',
-  'test/documents/warnings.test.ts',
+  'test/documents/{kept-copies,warnings}.test.ts',
   'test/draws/{sharing,thread,verify}.test.ts',
   'test/execution/{damage,digest,digest-documents,document-uploads,documents,equal-seals,event-log}.test.ts',
   'test/execution/{foreign-bytes,history,modules,modules-host,program-surface,records,sessions}.test.ts',
