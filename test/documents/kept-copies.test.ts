@@ -96,13 +96,18 @@ test('each of two tabs keeps the change whose refusal told it of the restore', a
   expect((await session()).map(([, text]) => text).sort()).toEqual(['work 0', 'work 1'])
 })
 
-test('a discard in answer to the first warning is final', async () => {
-  const { fixture, log, session } = await setUp()
+test('a discard is final although the copy is open', async () => {
+  const { fixture, log, time, session } = await setUp()
   log.restore(new Map())
-  const warned = vi.spyOn(fixture.warnings, 'push').mockImplementation(({ kept }) => void kept.discard())
   await session()
-  await session()
-  expect(warned).toHaveBeenCalledOnce()
+  log.network = 'down'
+  const { documents } = fixture.process()
+  await fixture.open(documents)
+  await time.pass(100)
+  await time.until(fixture.warnings.pop().kept.discard())
+  fixture.reconnect()
+  await time.pass(3_000)
+  expect(await session()).toEqual([])
 })
 
 test('a full disk keeps the record instead', async () => {
