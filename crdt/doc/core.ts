@@ -306,7 +306,7 @@ export class DocCore {
       const missing = missingFor(this.state, prepared.update)
       if (missing !== undefined) {
         // The caller may reuse the memory of `bytes` while the update waits.
-        this.pending.add(this.read(bytes.slice(), onBase), bytes.length, missing)
+        this.pending.add(this.read(new Uint8Array(bytes), onBase), bytes.length, missing)
         return
       }
       if (!receive(this.state, prepared, patcher, touched)) return

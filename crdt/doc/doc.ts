@@ -365,7 +365,7 @@ export class Doc implements Places {
 
   /** The version at which the history begins; empty when the whole history is here. */
   get compactedAt(): Version {
-    return this.base?.version ?? new Map<ReplicaId, number>()
+    return new Map(this.base?.version)
   }
 
   /**

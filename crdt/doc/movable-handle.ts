@@ -1,5 +1,6 @@
 /** The handle through which applications read and edit a document's movable list. */
 import type { Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import { ownValue, ownValues } from '../codec/values.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { Handle } from './handle.ts'
@@ -15,12 +16,12 @@ export class DocMovableList extends Handle {
 
   /** The element at a position, or undefined beyond the end. */
   get(position: number): Value | undefined {
-    return this.content.get(position)
+    return stableCopy(this.content.get(position))
   }
 
   /** All elements. */
   values(): Value[] {
-    return this.content.toArray()
+    return this.content.toArray().map(stableCopy)
   }
 
   /** The name of the element at a position, valid for as long as the element exists. Throws `InvalidArgument` beyond the end. */

@@ -10,6 +10,7 @@ import { KeyedCell } from '../kernel/keyed-cell.ts'
 import { ElementSet } from '../types/sets.ts'
 import { rootId, trashId } from '../types/tree-move.ts'
 import { Tree } from '../types/tree.ts'
+import { copyPatch } from './copies.ts'
 import type { Doc } from './doc.ts'
 import type { Patch } from './patches.ts'
 import type { DocContent } from './sequence.ts'
@@ -23,7 +24,7 @@ type Children = ReadonlyMap<string, Place> | undefined
 export function patchesBetween(before: Doc, after: Doc): Patch[] {
   const patches: Patch[] = []
   compareAll(patches, before.core.state.forest.roots, after.core.state.forest.roots)
-  return patches
+  return patches.map(copyPatch)
 }
 
 function compareAll(patches: Patch[], before: Children, after: Children): void {

@@ -1,5 +1,6 @@
 /** Defines and computes patches: the visible changes that an update or a local bundle made to a document's values. */
 import type { Value } from '../../base/index.ts'
+import { copyValue } from '../../base/index.ts'
 import { fenceKind } from '../codec/rows.ts'
 import { elementOf, sameValue } from '../codec/values.ts'
 import type { Step } from '../kernel/container.ts'
@@ -9,6 +10,7 @@ import { ElementSet } from '../types/sets.ts'
 import type { MarkedSpan } from '../text/marks.ts'
 import type { TreePlace } from '../types/tree-move.ts'
 import { Tree, treeOps } from '../types/tree.ts'
+import { copyPatch } from './copies.ts'
 import type { Address, Place } from './state.ts'
 import type { Edit, SequenceContent } from './sequence.ts'
 import { isSequence } from './sequence.ts'
@@ -104,7 +106,7 @@ export class Patcher {
     } else if (content instanceof Tree) {
       content.log.watch()
       if (op.kind === treeOps.set) before.keys.set(op.key, null)
-    } else if (before.value === undefined) before.value = content.value()
+    } else if (before.value === undefined) before.value = copyValue(content.value())
   }
 
   /** Must be called before a sequence is edited or gets operations. */
@@ -137,7 +139,7 @@ export class Patcher {
         if (!sameValue(before.value, after)) patches.push({ type: 'value', path, before: before.value, after })
       }
     }
-    return patches
+    return patches.map(copyPatch)
   }
 
   private noteFence(place: Place, epoch: number): void {

@@ -2,6 +2,7 @@
  * Looks up the handles of a document's values by kind and name, and implements `DocMap`, which can nest other values.
  */
 import type { Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import { sortTexts } from '../codec/text.ts'
 import { noValue } from '../kernel/op.ts'
 import { boundedCounterType } from '../types/bounded-counter.ts'
@@ -74,7 +75,7 @@ export function handleAt(core: DocCore, parent: Place | undefined, kind: Kind, n
 export class DocMap extends Handle implements Places {
   /** The value set under a key, or undefined. */
   get(key: string): Value | undefined {
-    return this.cell.get(key)
+    return stableCopy(this.cell.get(key))
   }
 
   /** Whether a value is set under a key. */
@@ -94,7 +95,7 @@ export class DocMap extends Handle implements Places {
 
   /** All values of a key that nobody has replaced, in the order of their dots; more than one after concurrent sets. */
   conflicts(key: string): Value[] {
-    return this.cell.conflicts(key)
+    return this.cell.conflicts(key).map(stableCopy)
   }
 
   /** Sets the value of a key. Throws `NotCanonical` for a value that merged state can't hold. */
@@ -201,6 +202,7 @@ const handles: Readonly<Record<Kind, new (core: DocCore, place: Place) => Handle
  * several have the same name, a value set under a key takes precedence, then the kind with the smaller tag.
  */
 export function valueOf(place: Place): Value {
+  if (place.tag === listTag || place.tag === movableListTag) return (place.content.value() as Value[]).map(stableCopy)
   if (place.tag !== mapType.tag) return place.content.value()
   return valuesOf(place.children?.values() ?? [], place.content.value() as Readonly<Record<string, Value>>)
 }

@@ -1,11 +1,12 @@
 /** The handles through which applications read and edit a document's texts and lists. */
 import type { Value } from '../../base/index.ts'
-import { NitroError, OptionRules } from '../../base/index.ts'
+import { NitroError, OptionRules, stableCopy } from '../../base/index.ts'
 import { ownValues } from '../codec/values.ts'
 import type { Anchor, Side } from '../text/anchors.ts'
 import type { Dot } from '../kernel/dot.ts'
 import type { MarkedSpan } from '../text/marks.ts'
 import type { MarkOptions, RichSpan } from '../text/rich-text.ts'
+import { copySpan } from './copies.ts'
 import { Handle } from './handle.ts'
 import type { ListContent, TextContent } from './sequence-types.ts'
 import { insertLocal, deleteLocal } from './sequence.ts'
@@ -67,19 +68,19 @@ export class DocText extends Handle {
 
   /** The marked stretches, in order. */
   spans(): MarkedSpan[] {
-    return this.content.spans()
+    return this.content.spans().map((span) => copySpan(span, stableCopy))
   }
 
   /** The whole text in stretches with the same marks. */
   richText(): RichSpan[] {
-    return this.content.richText()
+    return this.content.richText().map((span) => copySpan(span, stableCopy))
   }
 
   /**
    * Returns a reference to a position that follows edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end.
    */
   anchorAt(position: number, side: Side): Anchor {
-    return this.content.anchorAt(position, side)
+    return { ...this.content.anchorAt(position, side) }
   }
 
   /** The current position of an anchor; undefined if its character has not arrived, or belongs to another text. */
@@ -101,12 +102,12 @@ export class DocList extends Handle {
 
   /** The element at a position, or undefined beyond the end. */
   get(position: number): Value | undefined {
-    return this.content.get(position)
+    return stableCopy(this.content.get(position))
   }
 
   /** All elements. */
   values(): Value[] {
-    return this.content.slice(0)
+    return this.content.slice(0).map(stableCopy)
   }
 
   /** Inserts elements before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
@@ -136,7 +137,7 @@ export class DocList extends Handle {
    * Returns a reference to a position that follows edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end.
    */
   anchorAt(position: number, side: Side): Anchor {
-    return this.content.anchorAt(position, side)
+    return { ...this.content.anchorAt(position, side) }
   }
 
   /** The current position of an anchor; undefined if its element has not arrived, or belongs to another list. */

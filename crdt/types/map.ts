@@ -9,6 +9,7 @@
  *   nested value ∥ its removal   the concurrent changes of the value stay, and nothing that was there before
  */
 import type { Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import { sortTexts } from '../codec/text.ts'
 import type { CellType } from '../kernel/cell.ts'
 import { emptyingBy } from '../kernel/cell.ts'
@@ -45,7 +46,7 @@ export class RegisterMap extends KeyedCell<Value> {
   }
 
   value(): Value {
-    return Object.fromEntries(sortTexts([...this.keys.keys()]).map((key) => [key, this.get(key) as Value]))
+    return Object.fromEntries(sortTexts([...this.keys.keys()]).map((key) => [key, stableCopy(this.get(key) as Value)]))
   }
 
   keyOf(op: Op): string | undefined {

@@ -6,6 +6,7 @@
  *   set ∥ reset    the set stays
  */
 import type { Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import type { CellType } from '../kernel/cell.ts'
 import { emptyingBy } from '../kernel/cell.ts'
 import { EntriesCell } from '../kernel/entries-cell.ts'
@@ -28,7 +29,7 @@ export class MultiValue extends EntriesCell<Value> {
   }
 
   value(): Value {
-    return this.values()
+    return this.values().map(stableCopy)
   }
 
   protected added(op: Op): Value | undefined {

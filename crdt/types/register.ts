@@ -9,6 +9,7 @@
  * that are truly concurrent.
  */
 import type { Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import type { CellType } from '../kernel/cell.ts'
 import { emptyingBy } from '../kernel/cell.ts'
 import { EntriesCell } from '../kernel/entries-cell.ts'
@@ -29,7 +30,7 @@ export class Register extends EntriesCell<Value> {
   }
 
   value(): Value {
-    return this.get() ?? null
+    return stableCopy(this.get() ?? null)
   }
 
   /** The number of the only write, if it is this replica's and at least `from`: that write can still be changed. Otherwise -1. */

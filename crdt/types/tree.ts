@@ -13,6 +13,7 @@
  * are undone and redone. Moves that every replica has seen are folded into the start of the log.
  */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
+import { stableCopy } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import type { Cell, CellType } from '../kernel/cell.ts'
 import type { Past } from '../kernel/dot.ts'
@@ -67,12 +68,12 @@ export class Tree implements Cell {
   }
 
   value(): Value {
-    return this.below(rootId, (id, children: Value[]): Value => [id, this.get(id), children])
+    return this.below(rootId, (id, children: Value[]): Value => [id, stableCopy(this.get(id)), children])
   }
 
   /** All that is below a node; of the whole tree for ''. */
   nodes(id: string = rootId): TreeNode[] {
-    return this.below(id, (id, children: TreeNode[]): TreeNode => ({ id, value: this.get(id), children }))
+    return this.below(id, (id, children: TreeNode[]): TreeNode => ({ id, value: stableCopy(this.get(id)), children }))
   }
 
   isEmpty(): boolean {

@@ -12,6 +12,7 @@ import {
   silentLogger,
   stackOf,
 } from '../../../base/index.ts'
+import { stableCopy } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
 import type { GossipContext, GossipProtocol, RelayConnection, MeshMember } from '../../../net/gossip/index.ts'
@@ -109,6 +110,8 @@ class OpenMesh implements Mesh {
     this.listener = listener
     this.revocations = runtime.trust
     const shown = new Map<string, Value>()
+    const others = (): Map<string, Value> =>
+      new Map(Array.from(shown, ([member, value]) => [member, stableCopy(value)]))
     const presenceListeners = new Set<(change: PresenceChange) => void>()
     const subscribers = new Subscribers()
     let snapshot: ReadonlyMap<string, Value> | undefined
@@ -126,7 +129,7 @@ class OpenMesh implements Mesh {
         if (value === undefined) shown.delete(member)
         else shown.set(member, value)
         snapshot = undefined
-        this.notify(presenceListeners, { id: member, value })
+        this.notify(presenceListeners, { id: member, value: stableCopy(value) })
         subscribers.notify(settings.logger)
       },
     })
@@ -134,8 +137,8 @@ class OpenMesh implements Mesh {
     this.presence = {
       id: this.id,
       set: (value) => gossip.show(value),
-      others: () => new Map(shown),
-      snapshot: () => (snapshot ??= new Map(shown)),
+      others,
+      snapshot: () => (snapshot ??= others()),
       subscribe: subscribers.subscribe,
       watch: (presenceListener) => listen(presenceListeners, presenceListener),
     }

@@ -1,0 +1,43 @@
+/** Copies stored values for an application, which may change what it gets. */
+import { equalBytes } from './bytes.ts'
+import { isBytes, isPlainObject } from './realms.ts'
+import type { Value, ValueMap } from './value.ts'
+
+/** The latest result of {@link stableCopy} for each stored value. */
+const copies = /* @__PURE__ */ new WeakMap<object, Value>()
+
+/** A deep copy. */
+export function copyValue<V extends Value | undefined>(value: V): V
+export function copyValue(value: Value | undefined): Value | undefined {
+  if (typeof value !== 'object' || value === null) return value
+  if (isBytes(value)) return new Uint8Array(value)
+  if (Array.isArray(value)) return (value as readonly Value[]).map(copyValue)
+  // Spreading makes `__proto__` a field of the copy, so that the assignment does not set its prototype.
+  const copy = { ...(value as ValueMap) }
+  for (const key of Object.keys(copy)) copy[key] = copyValue(copy[key] as Value)
+  return copy
+}
+
+/** A deep copy of a value that never changes. It is the same one, as React needs it, until somebody changes the copy. */
+export function stableCopy<V extends Value | undefined>(stored: V): V {
+  if (typeof stored !== 'object' || stored === null) return stored
+  const known = copies.get(stored)
+  if (isCopy(known, stored)) return known as V
+  const copy = copyValue(stored)
+  copies.set(stored, copy)
+  return copy
+}
+
+/** The application may have put anything into `copy`, even a cycle, so `stored` guides the comparison. */
+function isCopy(copy: unknown, stored: Value): boolean {
+  if (typeof stored !== 'object' || stored === null) return Object.is(copy, stored)
+  if (typeof copy !== 'object' || copy === null) return false
+  if (isBytes(stored)) return isBytes(copy) && equalBytes(copy, stored)
+  if (Array.isArray(stored)) {
+    const items = stored as readonly Value[]
+    return Array.isArray(copy) && copy.length === items.length && items.every((item, at) => isCopy(copy[at], item))
+  }
+  const keys = Object.keys(stored)
+  if (!isPlainObject(copy) || Object.keys(copy).length !== keys.length) return false
+  return keys.every((key) => isCopy(Reflect.get(copy, key), (stored as ValueMap)[key] as Value))
+}
