@@ -136,6 +136,7 @@ export const keyTags = {
   draw: 't',
   module: 'm',
   queue: 'q',
+  deletedWriters: 'y',
 } as const
 
 /** The tags of fields that follow a hello since protocol 2. */

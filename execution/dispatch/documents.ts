@@ -6,7 +6,8 @@ import { latin1 } from '../../base/index.ts'
 import type { documentMethods } from '../format/command.ts'
 import { decodeDocumentKey, decodeDocumentList, decodeDocumentRead, decodeMergeArgs } from '../format/document-codec.ts'
 import { decodeFinishArgs } from '../format/document-parts-codec.ts'
-import { documentsFlag, largeDocumentsFlag } from '../format/flags.ts'
+import { deletedWritersFlag, documentsFlag, largeDocumentsFlag } from '../format/flags.ts'
+import { readDeletedWriters } from '../programs/deleted-writers.ts'
 import { listDocuments, readDocument, readOutline, readParts, readSizes } from '../programs/document-queries.ts'
 import { addFoldPart, addPart, beginUpload, discardUpload, finishUpload } from '../programs/document-uploads.ts'
 import { append, fold, hold, merge, remove, replace } from '../programs/documents.ts'
@@ -25,7 +26,7 @@ const mayFinish: PermissionCheck = (gate, caller, args) => {
   gate.lease(caller, 'write', lease)
 }
 
-const mayReadParts: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', args.latin1())
+const mayReadKey: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', args.latin1())
 
 const large = { flag: largeDocumentsFlag, bft: true } as const
 
@@ -56,6 +57,7 @@ export const documentsTable: Table<typeof documentMethods> = {
     list: { flag: documentsFlag, bft: true, permission: mayList, handler: listDocuments },
     limits: { flag: documentsFlag, bft: true, permission: anyUser, handler: readSizes },
     outline: { ...large, permission: mayRead, handler: readOutline },
-    parts: { ...large, permission: mayReadParts, handler: readParts },
+    parts: { ...large, permission: mayReadKey, handler: readParts },
+    deletedWriters: { flag: deletedWritersFlag, bft: true, permission: mayReadKey, handler: readDeletedWriters },
   },
 }

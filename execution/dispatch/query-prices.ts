@@ -107,6 +107,7 @@ const queryPrices: { readonly [Name in Builtin]?: Readonly<Record<string, QueryP
     limits: oneRecord,
     outline: readDocument,
     parts: pricedByHandler,
+    deletedWriters: oneRecord,
   },
   streams: {
     read: readStream,

@@ -76,6 +76,9 @@ export const streamSettingsFlag = flagNumbers.streamSettings
 /** Methods log without guards, and their results may have fields that are `undefined`. */
 export const lenientMethodsFlag = flagNumbers.lenientMethods
 
+/** Deleting a Yjs document leaves a record of its writers. */
+export const deletedWritersFlag = flagNumbers.lenientMethods
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -154,7 +157,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: lenientMethodsFlag,
     summary:
-      'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors.',
+      'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors. The writers of deleted Yjs documents are remembered.',
   },
 ]
 

@@ -3,9 +3,10 @@
  *
  *   append    blob key, uint created, blob update     -> uint revision, uint created
  *   replace   as `fold`                               -> uint revision, u8 replaced
+ *
+ * The query `deletedWriters` takes a blob key, and answers with a uint for each writer.
  */
-import { ByteWriter } from '../../base/index.ts'
-import type { ByteReader } from '../../base/index.ts'
+import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { MergeArgs } from './document-codec.ts'
 
 export type AppendArgs = Pick<MergeArgs, 'key' | 'created' | 'update'>
@@ -23,4 +24,18 @@ export function decodeUpdateArgs(reader: ByteReader): AppendArgs {
   const args = { key: reader.blob(), created: reader.uint(), update: reader.blob() }
   reader.finish()
   return args
+}
+
+export function encodeWriters(ids: readonly number[]): Uint8Array {
+  const writer = new ByteWriter()
+  for (const id of ids) writer.uint(id)
+  return writer.view()
+}
+
+/** Throws `MalformedFrame`. */
+export function decodeWriters(bytes: Uint8Array): number[] {
+  const reader = new ByteReader(bytes)
+  const ids: number[] = []
+  while (reader.remaining > 0) ids.push(reader.uint())
+  return ids
 }

@@ -20,10 +20,11 @@ import {
 import type { FoldArgs, MergeArgs } from '../format/document-codec.ts'
 import { baseKey } from '../format/document-key.ts'
 import { isInParts, uploadPurposes } from '../format/document-parts-codec.ts'
-import { largeDocumentsFlag, signedBatchesFlag } from '../format/flags.ts'
+import { deletedWritersFlag, largeDocumentsFlag, signedBatchesFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { decodeUpdateArgs } from '../format/update-codec.ts'
+import { rememberWriters } from './deleted-writers.ts'
 import { answer, checkKind, conflict, documentGone, overloaded, uploadGone } from './document-context.ts'
 import type { DocumentContext } from './document-context.ts'
 import { checkBacklog, checkLength, checkReplacement, checkRoom, checkSize, isFreeDeletion } from './document-room.ts'
@@ -286,10 +287,14 @@ export function replaceContent(
   return answer(revision, 1)
 }
 
-export function remove({ state, documents, limits }: DocumentContext, reader: ByteReader): Uint8Array {
+export function remove(context: DocumentContext, reader: ByteReader): Uint8Array {
+  const { state, documents, limits, activation } = context
   const name = documentName(decodeDocumentKey(reader), limits)
   const key = baseKey(name)
   const revision = state.revision + 1
+  const head = documents.find(name)
+  if (head?.kind === documentKinds.yjs && activation.flagOn(deletedWritersFlag))
+    rememberWriters(context, head, revision)
   if (!documents.remove(key, revision)) return answer(state.revision, 0)
   state.revision = revision
   return answer(revision, 1)

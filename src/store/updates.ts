@@ -21,6 +21,7 @@ import {
   documentKinds,
   documentLimits,
   documentWatchFilters,
+  encodeDocumentKey,
   encodeFoldArgs,
   inPartsVersion,
   readDocumentKey,
@@ -29,7 +30,7 @@ import type { DocumentBase } from '../../execution/format/document-codec.ts'
 import { uploadPurposes } from '../../execution/format/document-parts-codec.ts'
 import { largeDocumentLimits } from '../../execution/format/document-sizes-codec.ts'
 import type { DocumentSizes } from '../../execution/format/document-sizes-codec.ts'
-import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
+import { decodeWriters, encodeUpdateArgs } from '../../execution/format/update-codec.ts'
 import type {
   AppendUpdateOptions,
   BytesLike,
@@ -78,6 +79,17 @@ export class EngineUpdates implements UpdateLog {
   /** Unlike `limit`, this tells whether a limit of 1 MiB is the setting or comes from the lack of flag 16. */
   sizes(options?: ReadOptions): Promise<DocumentSizes> {
     return new DocumentLog(this.engine).limits(options)
+  }
+
+  /** The writers of the deleted documents that had this name. A cluster without flag 22 knows none. */
+  async deletedWriters(options?: ReadOptions): Promise<number[]> {
+    const args = encodeDocumentKey(fromLatin1(this.name))
+    try {
+      return decodeWriters(await this.engine.query(program, 'deletedWriters', args, options))
+    } catch (error) {
+      if (isNitroError(error, 'UnknownMethod') || isNitroError(error, 'UnknownProgram')) return []
+      throw error
+    }
   }
 
   read(options?: ReadOptions): Promise<StoredUpdates> {

@@ -205,6 +205,7 @@ test('cursors are seen without a cluster, and go with their process', async () =
   b.note.presence.watch(({ value }) => heard.push(value))
   for (const value of [1, 2, 3, shown]) a.note.presence.set(value)
   await time.pass(100)
+  b.note.presence.others().get(a.note.presence.id).name = 'changed by its reader'
   expect([...b.note.presence.others(), ...a.note.presence.others()]).toEqual([[a.note.presence.id, shown]])
   await a.kill()
   await time.pass(20_000)

@@ -35,9 +35,10 @@ test('a goodbye is known at once, a death within 20 s, and presence ends with ea
   const { shed, time, a, b, c } = await formed(5)
   const heard: string[] = []
   a.watch(({ label, state }) => heard.push(`${label} ${state}`))
-  for (const mesh of [b, c]) mesh.presence.set('here')
+  for (const mesh of [b, c]) mesh.presence.set(['here'])
   await time.pass(10)
-  expect(a.presence.others().size).toBe(2)
+  a.presence.others().get(b.id).push('changed by its reader')
+  expect([...a.presence.others().values()]).toEqual([['here'], ['here']])
   shed.kill('c')
   await time.until(b.close())
   await time.pass(10)

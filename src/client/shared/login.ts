@@ -85,7 +85,7 @@ export class SharedLogin implements ChannelLogin, Engine {
   }
 
   /** As `store.updates`. */
-  updates(key: string): UpdateLog & Pick<EngineUpdates, 'sizes' | 'appendMeasured'> {
+  updates(key: string): UpdateLog & Pick<EngineUpdates, 'sizes' | 'appendMeasured' | 'deletedWriters'> {
     return new EngineUpdates(this, key)
   }
 

@@ -1,7 +1,7 @@
 /**
  * Publishes a presence value to its document's room at every relay, and merges the peers' values that arrive from them.
  */
-import { decodeValue, emptyBytes, stableCopy } from '../../../base/index.ts'
+import { copyValue, decodeValue, emptyBytes, stableCopy } from '../../../base/index.ts'
 import type { Scheduler, Value } from '../../../base/index.ts'
 import { decode, encode, unlessDamaged } from '../../../net/gossip/codec.ts'
 import { notifyAll } from '../../waiting/index.ts'
@@ -74,7 +74,7 @@ export class RelayedPresence implements PresenceChannel {
     const states = this.statesOf(id)
     const shown = latest(states)
     if (shown?.number === latest(states.with(at, before))?.number) return
-    notifyAll(logger, listeners, { id, value: stableCopy(shown?.value) })
+    notifyAll(logger, listeners, { id, value: copyValue(shown?.value) })
     subscribers.notify(logger)
   }
 

@@ -12,7 +12,7 @@ import {
   silentLogger,
   stackOf,
 } from '../../../base/index.ts'
-import { stableCopy } from '../../../base/index.ts'
+import { copyValue, stableCopy } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
 import type { GossipContext, GossipProtocol, RelayConnection, MeshMember } from '../../../net/gossip/index.ts'
@@ -129,7 +129,7 @@ class OpenMesh implements Mesh {
         if (value === undefined) shown.delete(member)
         else shown.set(member, value)
         snapshot = undefined
-        this.notify(presenceListeners, { id: member, value: stableCopy(value) })
+        this.notify(presenceListeners, { id: member, value: copyValue(value) })
         subscribers.notify(settings.logger)
       },
     })

@@ -423,6 +423,7 @@ function documents({ gen, machine, lease, revision, value }) {
       limits: none,
       outline: () => codec.encodeDocumentRead(either(), revision()),
       parts: () => inParts.encodePartsRead(upload(), gen.number(0, 1)),
+      deletedWriters: () => codec.encodeDocumentKey(either()),
     },
   }
 }

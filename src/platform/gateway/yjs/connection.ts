@@ -29,6 +29,8 @@ const firstMessageTicks = 2
 const reasonBytesMax = 123
 /** Longer messages are not copied to put a prefix before them. */
 const copiedBytesMax = 16 << 10
+/** A ping follows each longer message. Those of the ticks wait behind all messages, which can take minutes. */
+const unpingedBytesMax = 64 << 10
 
 export interface Protocol {
   /** A message without effect. Web pages do not see pings, and providers disconnect after 30 s without a message. */
@@ -168,13 +170,14 @@ export class Connection {
   send(message: Uint8Array, prefix?: Uint8Array): void {
     const { socket } = this
     if (socket.readyState !== socket.OPEN) return
-    if (this.isTooFarBehind) this.terminate()
-    else if (prefix === undefined) socket.send(message)
+    if (this.isTooFarBehind) return this.terminate()
+    if (prefix === undefined) socket.send(message)
     else if (message.length <= copiedBytesMax) socket.send(Buffer.concat([prefix, message]))
     else {
       socket.send(prefix, { fin: false })
       socket.send(message)
     }
+    if (message.length > unpingedBytesMax) socket.ping()
   }
 
   /** The gateway calls this every few seconds. */

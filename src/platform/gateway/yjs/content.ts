@@ -7,6 +7,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { StoredUpdates } from '../../../api/index.ts'
 import { folded } from './folding.ts'
 import { docOf, loadDocument } from './load.ts'
+import { splitUpdate } from './split.ts'
 import { checkUpdate, continues, deletionsIn, hasDeletedContent } from './updates.ts'
 
 /** What an editor wants to have stored. */
@@ -72,6 +73,21 @@ export class Content {
   /** Returns what an editor with this state vector lacks; without one, the whole document. */
   missing(stateVector?: Uint8Array): Uint8Array {
     return Y.encodeStateAsUpdate(this.doc, stateVector)
+  }
+
+  /** Returns what an editor lacks, as updates that it must get in this order. */
+  missingInParts(stateVector: Uint8Array, partBytes: number): Uint8Array[] {
+    return splitUpdate(this.missing(stateVector), partBytes)
+  }
+
+  /** Whether the document has nothing of one of these writers. */
+  lacksAny(writers: readonly number[]): boolean {
+    return writers.some((writer) => Y.getState(this.doc.store, writer) === 0)
+  }
+
+  /** Returns the writers whose insertions the updates have. Throws `MalformedFrame`. */
+  writersIn(updates: readonly Uint8Array[]): number[] {
+    return [...Y.parseUpdateMeta(checkedAndMerged(updates)).to.keys()]
   }
 
   /** Whether the document and `update` together exceed the limit, but the result is within it, or no larger than before. */

@@ -17,6 +17,8 @@ export interface Limits {
   /** The same for large documents. */
   readonly largeDocumentsBytesMax: number
   readonly messageBytesMax: number
+  /** A longer document is sent to an editor in several messages. */
+  readonly partBytes: number
   /** A connection is ended if it leaves this much more unread than the size of its documents, each counted once. */
   readonly unsentBytesMax: number
 }

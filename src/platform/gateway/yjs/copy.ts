@@ -87,9 +87,18 @@ export class Copy {
     return this.content.call('stateVector')
   }
 
-  /** Resolves with what an editor with this state vector lacks. */
-  missing(stateVector: Uint8Array): Promise<Uint8Array> {
-    return this.content.call('missing', stateVector)
+  /** Resolves with what an editor with this state vector lacks, as one update or more. */
+  missing(stateVector: Uint8Array): Promise<Uint8Array[]> {
+    return this.content.call('missingInParts', stateVector, this.context.limits.partBytes)
+  }
+
+  lacksAny(writers: readonly number[]): Promise<boolean> {
+    return this.content.call('lacksAny', writers)
+  }
+
+  writersIn({ updates }: Offer): Promise<number[]> {
+    this.content.expect(this.sizeBytes + totalBytes(updates))
+    return this.content.call('writersIn', updates)
   }
 
   /**

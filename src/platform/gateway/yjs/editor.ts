@@ -153,7 +153,7 @@ export class Editor {
     const { copy } = this.room
     let last = number
     if (message.type === 'question') this.send(copy.cursors.all())
-    else if (message.type === 'ask') await this.answer(message.bytes)
+    else if (message.type === 'ask') await this.answer(message.bytes, message.clocks.keys())
     // An answer that nobody has asked for counts as an ordinary update.
     else if (message.type === 'answer' && this.awaitsAnswer) await this.storeAnswer(message.bytes)
     else {
@@ -164,10 +164,13 @@ export class Editor {
     if (this.isSaved) this.link.saved?.(last)
   }
 
-  private async answer(stateVector: Uint8Array): Promise<void> {
-    if (this.isFinishing) return
+  private async answer(stateVector: Uint8Array, writers: Iterable<number>): Promise<void> {
+    await this.room.checkWriters(writers)
+    if (this.isFinishing || !this.hasBegun) return
     await this.connection.answers.add(this, async () => {
-      this.send(encodeMessage('answer', await this.room.copy.missing(stateVector)))
+      const parts = await this.room.copy.missing(stateVector)
+      // With the answer, a provider reports that it is in sync.
+      for (const part of parts) this.send(encodeMessage(part === parts.at(-1) ? 'answer' : 'update', part))
     })
   }
 

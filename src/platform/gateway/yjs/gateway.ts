@@ -26,6 +26,7 @@ const defaultLimits: Limits = {
   documentsBytesMax: 64 << 20,
   largeDocumentsBytesMax: 256 << 20,
   messageBytesMax: 64 << 20,
+  partBytes: 1 << 20,
   unsentBytesMax: 4 << 20,
 }
 const documentThreadsMax = 8

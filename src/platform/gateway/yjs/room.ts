@@ -33,6 +33,8 @@ export class Room implements Reader {
   private readonly ending = new AbortController()
   /** The copy's revision when the room joined it; undefined until then. Editors get updates up to it from the copy, later ones from the watch. */
   private joinedAt: number | undefined
+  /** The writers of the deleted documents that had this name. */
+  private deletedWriters: ReadonlySet<number> = new Set()
   private isOpen = false
   private hasWritten = false
 
@@ -76,7 +78,13 @@ export class Room implements Reader {
     this.copy = copy
     copy.readers.add(this)
     this.joinedAt = Math.max(copy.revision, read.revision)
-    await Promise.all([copy.opened, copy.take(read.createRevision, partsOf(read), read.revision)])
+    // They are read after the document, because a deletion from then on ends the room.
+    const [deletedWriters] = await Promise.all([
+      this.access.log.deletedWriters({ signal: this.ending.signal }),
+      copy.opened,
+      copy.take(read.createRevision, partsOf(read), read.revision),
+    ])
+    this.deletedWriters = new Set(deletedWriters)
     this.isOpen = true
     for (const editor of this.editors) editor.begin()
   }
@@ -127,7 +135,18 @@ export class Room implements Reader {
     return !isNitroError(refusal, 'PermissionDenied')
   }
 
+  /**
+   * Throws `DocumentGone` if an editor with content of these writers has a deleted document. A writer does not count if a
+   * program has put its content into the present document.
+   */
+  async checkWriters(writers: Iterable<number>): Promise<void> {
+    const deleted = [...writers].filter((writer) => this.deletedWriters.has(writer))
+    if (deleted.length === 0 || !(await this.copy.lacksAny(deleted))) return
+    throw new NitroError('DocumentGone', 'this editor has content of a deleted document: begin with an empty Y.Doc')
+  }
+
   async store(offer: Offer): Promise<Outcome> {
+    if (this.deletedWriters.size > 0) await this.checkWriters(await this.copy.writersIn(offer))
     return this.foldAfter(await this.copy.store(this.access.log, offer))
   }
 

@@ -1,0 +1,65 @@
+/** Editors that still have a document which was deleted. */
+import { afterEach, expect, test } from 'vitest'
+import * as Y from 'yjs'
+import { docOf } from '../../../src/platform/gateway/yjs/load.ts'
+import { HocuspocusPage, socketTo } from './hocuspocus-page.ts'
+import { YjsWorld } from './world.ts'
+
+const world = new YjsWorld()
+afterEach(() => world.close())
+
+function typed(text: string): Y.Doc {
+  const doc = new Y.Doc()
+  doc.clientID = 1e9 + text.charCodeAt(0)
+  doc.getText('body').insert(0, text)
+  return doc
+}
+
+const old = Y.encodeStateAsUpdate(typed('old'))
+const untilLogged = (text: string) => world.until(async () => (await world.logged('a')) === text)
+
+/** No gateway runs while the document is deleted. */
+async function afterDeletion(options = {}) {
+  await world.open(false, options)
+  const log = await world.node.store.updates('a')
+  await log.append(old)
+  await world.node.store.deleteDoc('a')
+  return { log, gateway: await world.gateway() }
+}
+
+test('they are refused in both protocols, also if they load their copy after connecting', async () => {
+  const { log, gateway } = await afterDeletion()
+  const ann = await world.page(gateway, 'a', undefined, docOf([old]))
+  expect([ann.provider.synced, ann.text]).toEqual([false, 'old'])
+  expect(await ann.closed).toBe(4410)
+  const ben = new HocuspocusPage(world, socketTo(world, gateway), 'a', { document: docOf([old]) })
+  await world.until(() => ben.refusals.length > 0)
+  expect(ben.refusals[0]).toMatch(/^DocumentGone/)
+  const late = await world.page(gateway, 'a')
+  Y.applyUpdate(late.doc, old)
+  expect([await late.closed, (await log.read()).createRevision]).toEqual([4410, 0])
+})
+
+test('a new document takes the name, and does not mix with the old one', async () => {
+  const { gateway } = await afterDeletion()
+  const ann = await world.page(gateway, 'a', undefined, typed('new'))
+  await untilLogged('new')
+  const ben = await world.page(gateway, 'a', undefined, docOf([old]))
+  expect(ben.text).toBe('old')
+  ann.type('!')
+  await untilLogged('new!')
+})
+
+test('they go on once a program has put the document back', async () => {
+  const { log, gateway } = await afterDeletion()
+  await log.append(old)
+  const ann = await world.page(gateway, 'a', undefined, docOf([old]))
+  ann.type('!')
+  await untilLogged('old!')
+})
+
+test('without flag 22 they bring the document back, as in earlier releases', async () => {
+  const { gateway } = await afterDeletion({ flagsUpTo: 21 })
+  expect((await world.page(gateway, 'a', undefined, docOf([old]))).provider.synced).toBe(true)
+  await untilLogged('old')
+})
