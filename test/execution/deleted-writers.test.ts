@@ -8,8 +8,9 @@ import { flagsUpTo } from '../../execution/format/flags.ts'
 import { decodeWriters, encodeUpdateArgs } from '../../execution/format/update-codec.ts'
 import { encodeDocumentKey, encodeFoldArgs } from '../../execution/index.ts'
 import { histories } from '../gateway/yjs/histories.ts'
+import { activateCommand } from '../support/activation.ts'
 import { DocumentHarness } from './documents-harness.ts'
-import { activateCommand, call, payloadOf } from './harness.ts'
+import { call, payloadOf } from './harness.ts'
 
 function updateBy(...writers: number[]): Uint8Array {
   const doc = new Y.Doc()

@@ -13,7 +13,7 @@ function openRoom(context) {
       take({ createRevision: 0, revision: 0, base: undefined, updates: [] })
       room.deny = () => reject(new NitroError('PermissionDenied', 'the permission is revoked'))
     })
-  new Room(context, 'a', Promise.resolve({ log: { follow } }), () => {}).enter({
+  new Room(context, 'a', Promise.resolve({ log: { follow, deletedWriters: async () => [] } }), () => {}).enter({
     begin() {},
     send: (message) => room.received.push(message),
     end: (error) => room.received.push(error.code),

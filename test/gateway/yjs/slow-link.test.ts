@@ -1,4 +1,4 @@
-/** Providers reconnect after 30 s without a whole message, in either direction (y-websocket, issue 203). */
+/** Providers reconnect after 30 s without a whole message, in either direction. */
 import { once } from 'node:events'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
