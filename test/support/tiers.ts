@@ -26,7 +26,7 @@ export const slow = [
   'test/gateway/etcd/{range-stream,watch}.test.ts',
   'test/gateway/http/{certificates,dashboard-rights,http2,sites}.test.ts',
   'test/gateway/yjs/{costly,damage,gateway,hocuspocus,large,replacing,rights}.test.ts',
-  'test/gateway/yjs/unread.test.ts',
+  'test/gateway/yjs/{slow-link,unread}.test.ts',
   'test/mesh/{long-offline,mesh,oversized,revocation}.test.ts',
   'test/net/{cluster-workers,plain-frames,sockets,tls,transport}.test.ts',
   'test/node/{audit-recorder,ending,large-answers,leases,modules,modules-hardship,modules-setup}.test.ts',

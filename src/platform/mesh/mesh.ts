@@ -6,13 +6,14 @@ import {
   NitroError,
   checkObject,
   checkTimeout,
+  copyValue,
   hex,
   isNativePromise,
   messageOf,
   silentLogger,
+  stableCopy,
   stackOf,
 } from '../../../base/index.ts'
-import { copyValue, stableCopy } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
 import type { GossipContext, GossipProtocol, RelayConnection, MeshMember } from '../../../net/gossip/index.ts'

@@ -54,6 +54,7 @@ test('they go on once a program has put the document back', async () => {
   const { log, gateway } = await afterDeletion()
   await log.append(old)
   const ann = await world.page(gateway, 'a', undefined, docOf([old]))
+  expect(ann.provider.synced).toBe(true)
   ann.type('!')
   await untilLogged('old!')
 })

@@ -91,5 +91,6 @@ describe('a gateway', () => {
     }
     socket.send(new Uint8Array())
     await world.until(async () => (await world.logged('a')) === text)
+    expect(socket.readyState).toBe(socket.OPEN)
   })
 })

@@ -22,9 +22,10 @@ export function splitUpdate(update: Uint8Array, leastPartBytes: number): Uint8Ar
   const partBytes = Math.max(leastPartBytes, update.length / partsAimedAt)
   const { structs, ds } = Y.decodeUpdate(update)
   const [following, longFirst, last] = [new Parts(partBytes), new Parts(partBytes), new Parts(Infinity)]
+  const encoder = new Y.UpdateEncoderV1()
   const add = (struct: Struct): void => {
     const isFirst = last.writer !== struct.id.client
-    const bytes = encodeStruct(struct)
+    const bytes = encodeStruct(encoder, struct)
     const isLong = bytes.length > (isFirst ? shortBytes : partBytes / 4)
     const rest = isLong ? cut(struct, isFirst ? 1 : struct.length >> 1) : undefined
     if (rest !== undefined) [struct, rest].forEach(add)
@@ -37,10 +38,13 @@ export function splitUpdate(update: Uint8Array, leastPartBytes: number): Uint8Ar
   return [...following.finish(), ...longFirst.finish(), last.encode(ds.clients)]
 }
 
-function encodeStruct(struct: Struct): Uint8Array {
-  const encoder = new Y.UpdateEncoderV1()
+/** The result is valid until the next call. A new encoder for each struct would double the time. */
+function encodeStruct(encoder: Y.UpdateEncoderV1, struct: Struct): Uint8Array {
+  encoder.restEncoder.bufs = []
+  encoder.restEncoder.cpos = 0
   struct.write(encoder, 0)
-  return encoder.toUint8Array()
+  const { bufs, cbuf, cpos } = encoder.restEncoder
+  return bufs.length === 0 ? cbuf.subarray(0, cpos) : encoder.toUint8Array()
 }
 
 /** Shortens a run of text or of elements to about this length, and returns the rest. Undefined if there is none. */
