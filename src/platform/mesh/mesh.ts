@@ -6,10 +6,12 @@ import {
   NitroError,
   checkObject,
   checkTimeout,
+  copyValue,
   hex,
   isNativePromise,
   messageOf,
   silentLogger,
+  stableCopy,
   stackOf,
 } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
@@ -109,6 +111,8 @@ class OpenMesh implements Mesh {
     this.listener = listener
     this.revocations = runtime.trust
     const shown = new Map<string, Value>()
+    const others = (): Map<string, Value> =>
+      new Map(Array.from(shown, ([member, value]) => [member, stableCopy(value)]))
     const presenceListeners = new Set<(change: PresenceChange) => void>()
     const subscribers = new Subscribers()
     let snapshot: ReadonlyMap<string, Value> | undefined
@@ -126,7 +130,7 @@ class OpenMesh implements Mesh {
         if (value === undefined) shown.delete(member)
         else shown.set(member, value)
         snapshot = undefined
-        this.notify(presenceListeners, { id: member, value })
+        this.notify(presenceListeners, { id: member, value: copyValue(value) })
         subscribers.notify(settings.logger)
       },
     })
@@ -134,8 +138,8 @@ class OpenMesh implements Mesh {
     this.presence = {
       id: this.id,
       set: (value) => gossip.show(value),
-      others: () => new Map(shown),
-      snapshot: () => (snapshot ??= new Map(shown)),
+      others,
+      snapshot: () => (snapshot ??= others()),
       subscribe: subscribers.subscribe,
       watch: (presenceListener) => listen(presenceListeners, presenceListener),
     }
