@@ -1,52 +1,50 @@
 /**
- * Differential test: sends the same random requests to etcd and to a NitroState server. Every response must match, and
- * so must all events at the end. A failing sequence is shrunk to a minimal one. Needs Debian's `etcd-server`.
+ * Differential test: does the same to the `etcd` on the PATH and to NitroState with `--etcd-compatible`. Every answer
+ * must match, or differ as the manual says. Name parts to run only those:
  *
- * `--runs`: the number of sequences, each of up to 25 requests; by default 300. `--seed`: repeats an earlier run.
+ *   keys, users                          random requests, without and with authentication
+ *   flags                                the flags of `etcd --help`
+ *   http, members, restarts, majority    fixed scripts
+ *
+ * `keys` and `flags` work with etcd 3.4; the others need 3.5.
+ * `--runs`: the number of random sequences; by default 300. `--seed`: repeats an earlier run.
  */
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import fc from 'fast-check'
-import { messageOf } from '../../base/index.ts'
-import { Pair } from './differ/pair.ts'
-import { request } from './differ/requests.ts'
-import type { Request } from './differ/requests.ts'
-import { CheckFailed, expect, main } from './harness/index.ts'
+import { flags } from './differ/flags.ts'
+import { http } from './differ/http.ts'
+import { majority } from './differ/majority.ts'
+import { members } from './differ/members.ts'
+import { compareRandom } from './differ/random.ts'
+import { restarts } from './differ/restarts.ts'
+import { compareScript, three } from './differ/scenario.ts'
+import { isEtcdBefore } from './differ/servers.ts'
+import { expect, main } from './harness/index.ts'
+import { needPrograms } from './kubernetes/programs.ts'
+
+needPrograms('etcd')
 
 await main('differ', async ({ report, directory, only }) => {
-  const { values } = parseArgs({
+  const { values, positionals } = parseArgs({
     args: [...only],
+    allowPositionals: true,
     options: { runs: { type: 'string', default: '300' }, seed: { type: 'string' } },
   })
   const [numRuns, seed] = [Number(values.runs), Number(values.seed ?? Math.floor(Math.random() * 2 ** 31))]
   expect(numRuns >= 1 && Number.isInteger(seed), `--runs ${values.runs} --seed ${values.seed}`)
-  const pair = await Pair.start(directory)
-  let asked = 0
-  /** Fails at the first request whose responses differ. */
-  const compare = async (requests: readonly Request[]): Promise<void> => {
-    const began = await pair.begin()
-    for (const one of requests) {
-      asked++
-      const difference = await pair.ask(one, began)
-      if (difference?.known === true) return
-      expect(difference === undefined, () => `began at ${began}\netcd: ${difference?.etcd}\nours: ${difference?.ours}`)
-    }
-    const difference = await pair.compareEvents()
-    expect(
-      difference === undefined,
-      () => `events of a run that began at ${began}\netcd: ${difference?.etcd}\nours: ${difference?.ours}`,
-    )
+  const parts: Record<string, (folder: string) => Promise<void>> = {
+    keys: (folder) => compareRandom(report, folder, { numRuns, seed, hasUsers: false }),
+    users: (folder) => compareRandom(report, folder, { numRuns, seed, hasUsers: true }),
+    flags: () => flags(report),
+    http: (folder) => compareScript(report, folder, ['n1'], http),
+    members: (folder) => compareScript(report, folder, three, members),
+    restarts: (folder) => compareScript(report, folder, three, restarts),
+    majority: (folder) => compareScript(report, folder, three, majority),
   }
-  try {
-    await report.check('every answer and every event is that of etcd', async () => {
-      const requests = fc.array(request, { minLength: 1, maxLength: 25, size: 'max' })
-      try {
-        await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed })
-      } catch (error) {
-        throw new CheckFailed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
-      }
-      return `${asked} requests, seed ${seed}`
-    })
-  } finally {
-    await pair.close()
+  for (const name of positionals.length > 0 ? positionals : Object.keys(parts)) {
+    expect(Object.hasOwn(parts, name), `there is no part ${name}; known are ${Object.keys(parts).join(', ')}`)
+    report.section(name)
+    if (name === 'keys' || name === 'flags' || !isEtcdBefore('3.5')) await parts[name](join(directory, name))
+    else process.stdout.write(`left out: ${name} needs etcd 3.5, which Debian 13 has\n`)
   }
 })

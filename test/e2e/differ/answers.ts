@@ -9,7 +9,7 @@ import type { Outcome } from '../../gateway/etcd/caller.ts'
  * order of validation.
  */
 export function answerText(path: string, { code, text }: Outcome, response: unknown): string {
-  if (code !== 0) return path.endsWith('/Txn') || path.endsWith('/Put') ? 'refused' : `${code} ${text}`
+  if (code !== 0) return /\/(Txn|Put)$/.test(path) && !/permission|user|auth/.test(text) ? 'refused' : `${code} ${text}`
   return JSON.stringify(response, shown)
 }
 
@@ -21,6 +21,7 @@ function shown(name: string, value: unknown): unknown {
   if (name.startsWith('response_')) return { ...(value as object), header: undefined }
   // A lease's remaining time varies.
   if (name === 'TTL') return Number(value) > 0 ? 'some' : value
+  if (name === 'token' || name === 'authRevision') return 'some'
   // Sets, in any order.
   if (name === 'keys') return (value as readonly string[]).toSorted()
   if (name === 'leases') return (value as readonly { readonly ID: string }[]).map(({ ID }) => ID).toSorted()

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import type { MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
 /**
- * Fields of a message. Strings represent bytes, and revisions are relative to the run: 2 is the revision at which it
+ * Fields of a message. Keys and values are strings of bytes, and revisions are relative to the run: 2 is the revision at which it
  * began.
  */
 export type Fields = { readonly [name: string]: Value }
@@ -17,6 +17,8 @@ export interface Request {
   readonly path: string
   readonly message: MessageName
   readonly fields: Fields
+  /** Whose token it carries. Default: root's, once there is one. */
+  readonly user?: string
 }
 
 const keys = ['a', 'b', 'c', 'ab', 'a\0', 'd', '\u00ff', '\u00ff\u00ff']
@@ -99,7 +101,7 @@ function transaction(depth: number): fc.Arbitrary<Fields> {
   return fc.record({ compare: fc.array(condition, { maxLength: 2 }), success: operations, failure: operations })
 }
 
-const call = (path: string, message: MessageName, fields: fc.Arbitrary<Fields>): fc.Arbitrary<Request> =>
+export const call = (path: string, message: MessageName, fields: fc.Arbitrary<Fields>): fc.Arbitrary<Request> =>
   fc.record({ path: fc.constant(path), message: fc.constant(message), fields })
 
 const lease = fc.record({ ID: fc.constantFrom(...leases, 99) })
@@ -129,7 +131,7 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
 /** The message to send, with the run's revisions. */
 export function messageOf(fields: Fields, began: number): object {
   const shown = (name: string, value: Value): unknown => {
-    if (typeof value === 'string') return Buffer.from(value, 'latin1')
+    if (typeof value === 'string') return ['key', 'range_end', 'value'].includes(name) ? Buffer.from(value, 'latin1') : value
     if (typeof value === 'number') return name.endsWith('revision') && value > 0 ? began + value - 2 : value
     if (Array.isArray(value)) return value.map((one: Value) => shown(name, one))
     return typeof value === 'object' ? messageOf(value as Fields, began) : value

@@ -1,0 +1,1 @@
+export const isKnown = (request, { error }) => error.includes('duplicate key')
