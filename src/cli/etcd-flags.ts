@@ -23,7 +23,7 @@ export const etcdFlags: readonly (readonly [names: string, advice: string])[] = 
     'client-crl-file peer-crl-file',
     'there are no revocation lists; delete the user, or replace the authority in --trusted-ca-file',
   ],
-  ['auth-token auth-token-ttl bcrypt-cost', 'leave it out; tokens are signed and last an hour'],
+  ['auth-token bcrypt-cost', 'leave it out; tokens are signed, and with --etcd-compatible use prolongs them'],
   ['cors', 'use --allow-origin'],
   ['heartbeat-interval', 'use --tick-ms'],
   ['election-timeout', 'use --election-timeout-ms'],

@@ -74,6 +74,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     logger,
     http: http2Routes(sources),
     allowOrigins,
+    etcdCompatible: options.etcdCompatible,
     watchProgressMs: options.watchProgressMs,
   })
   const source = host.stops(options.exitWithParent)

@@ -4,7 +4,7 @@
  */
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { homePath } from './config-file.ts'
-import { millisecondsOf } from './durations.ts'
+import { millisecondsOf, timeUnits } from './durations.ts'
 import type { SettingName } from './settings.ts'
 import { bareSizeMin, bytesOf } from './sizes.ts'
 
@@ -100,6 +100,15 @@ export function readInterval(given: SettingValue | undefined): number | undefine
   const ms = millisecondsOf(text)
   if (Number.isSafeInteger(ms) && ms >= 1000) return ms
   throw refuse(given, 'a time of at least a second with its unit, such as 12h or 7d, or off')
+}
+
+/** A time of at least a second, in milliseconds. A bare number is seconds, as in etcd. Throws `InvalidArgument`. */
+export function readLifetime(given: SettingValue | undefined): number | undefined {
+  if (given === undefined) return undefined
+  const text = typeof given.value === 'string' ? given.value.trim() : JSON.stringify(given.value)
+  const ms = millisecondsOf(/^\d+$/.test(text) ? `${text}s` : text)
+  if (ms >= timeUnits.s && ms <= 36_500 * timeUnits.d) return ms
+  throw refuse(given, 'a time from a second to 100 years, such as 300 (seconds), 30m or 12h')
 }
 
 function readWhole(

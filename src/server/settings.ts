@@ -14,6 +14,7 @@ import {
   readAddresses,
   readBoolean,
   readInterval,
+  readLifetime,
   readOrigins,
   readPath,
   readPaths,
@@ -333,6 +334,17 @@ export const settings = {
     withGroup,
     '--backup-timeout-ms <ms>',
     'time limit for one backup with its command; a backup that is due for longer is overdue (default: 3600000)',
+  ),
+  etcdCompatible: setting(
+    orElse(readBoolean, false),
+    '--etcd-compatible',
+    "serve etcd's API as etcd does: use prolongs a token, client URLs have a scheme, and any token renews a lease that came from etcd",
+  ),
+  authTokenTtl: nodeSetting(
+    'authTokenTtlMs',
+    readLifetime,
+    '--auth-token-ttl <time>',
+    'how long a login token lasts, such as 30m; a bare number is seconds (default: 1h)',
   ),
   watchProgressMs: setting(
     milliseconds(100, 86_400_000),

@@ -44,6 +44,12 @@ test('the interval of scrubbing needs a unit, or is off', () => {
   for (const wrong of ['24', '5ms', 'daily', '-1h']) expect(() => read(wrong)).toThrow('such as 12h or 7d, or off')
 })
 
+test('the lifetime of tokens is in seconds, unless it has a unit', () => {
+  const read = (authTokenTtl: unknown) => resolveServerOptions({ flags: { dataDir, authTokenTtl } }).authTokenTtl
+  expect(['300', 300, '1.5h'].map(read)).toEqual([300_000, 300_000, 5_400_000])
+  for (const wrong of ['0', '5ms', 'off', '-1', '99999d']) expect(() => read(wrong)).toThrow('such as 300 (seconds)')
+})
+
 test('an empty variable counts as not given', () => {
   expect(resolveServerOptions({ flags: { dataDir }, environment: { NITROSTATE_NAME: '' } }).name).toBe('n1')
 })
@@ -135,6 +141,8 @@ test('every setting can be given in each of its three ways, and reaches the opti
     backupEncryptTo: 'age1a,age1b',
     backupCommand: 'cp "$1" /mnt',
     backupTimeoutMs: '60000',
+    etcdCompatible: 'true',
+    authTokenTtl: '300',
     watchProgressMs: '5000',
     watchMemory: 'shared',
     flagsUpTo: '1',

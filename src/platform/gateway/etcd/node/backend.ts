@@ -64,6 +64,8 @@ export interface BackendOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly crypto: Crypto
+  /** Whether to do as etcd does where earlier releases have differed from it. Default: false. */
+  readonly etcdCompatible?: boolean | undefined
 }
 
 /** How many digits of the cluster's id clients get: as many as a number holds exactly. */
@@ -76,6 +78,7 @@ export class Backend {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly crypto: Crypto
+  readonly etcdCompatible: boolean
   /** Undefined until it is loaded. It never changes. */
   leaseIds: EtcdLeaseIds | undefined
   private readonly source: () => EtcdNode | undefined
@@ -87,12 +90,13 @@ export class Backend {
   private compacted = 0
 
   /** `drainConnection` makes a caller use a new connection for its next calls. */
-  constructor({ node, clock, scheduler, crypto }: BackendOptions, drainConnection: (peer: object) => void) {
+  constructor({ node, clock, scheduler, crypto, etcdCompatible }: BackendOptions, drainConnection: (peer: object) => void) {
     this.drainConnection = drainConnection
     this.source = node
     this.clock = clock
     this.scheduler = scheduler
     this.crypto = crypto
+    this.etcdCompatible = etcdCompatible === true
   }
 
   /** The node itself, only for requests that any caller may make. Throws RpcError while there is no node: then its process is starting. */

@@ -75,7 +75,7 @@ class ClusterService {
     const added = (await admin.members()).find((member) => member.name === name)
     if (added === undefined) throw refuse('memberNotFound')
     // The answer has the name although the member has not started, because the member must be started under this name.
-    return { header, member: { ...memberOf(added, call), name }, members }
+    return { header, member: { ...memberOf(added, call, this.backend), name }, members }
   }
 
   async remove({ ID }: Decoded<'MemberRemoveRequest'>, call: CallContext): Promise<Encodable<'MemberRemoveResponse'>> {
@@ -137,7 +137,7 @@ class ClusterService {
     call: CallContext,
   ): Promise<{ header: Encodable<'ResponseHeader'>; members: Members }> {
     const members = await admin.members()
-    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call)) }
+    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call, this.backend)) }
   }
 }
 
@@ -145,6 +145,7 @@ class ClusterService {
 function memberOf(
   { id, name, address, role, incarnation }: MemberInfo,
   { isJson, peer }: CallContext,
+  { etcdCompatible }: Backend,
 ): Encodable<'Member'> {
   const hasStarted = incarnation !== ''
   const url = `${isEncrypted(peer) ? 'https' : 'http'}://${address}`
@@ -152,8 +153,8 @@ function memberOf(
     ID: id,
     name: hasStarted ? name : '',
     peerURLs: [url],
-    // gRPC callers get the address without a scheme, as in version 0.1.0, because programs may compare addresses.
-    clientURLs: hasStarted ? [isJson ? url : address] : [],
+    // By default, gRPC callers get the address without a scheme, as in version 0.1.0, because programs may compare addresses.
+    clientURLs: hasStarted ? [isJson || etcdCompatible ? url : address] : [],
     isLearner: role === 'learner',
   }
 }
