@@ -80,10 +80,16 @@ export class Gate {
     if (id === 0 || this.leases.find(id) === undefined) return
     if (this.isRoot(caller)) return
     this.meter.reserve(prices.sort * this.state.leaseKeys.count(id))
+    // Marks (`format/sync-key.ts`) are internal keys that the sync program attaches to a lease. They need no
+    // permission.
+    const isAllowed = (key: string): boolean => isMark(key) || this.allows(caller, mode, key, `${key}\0`)
+    // Each put with a lease comes here, so one transaction could otherwise go through a large lease a hundred times.
+    if (mode === 'write' && caller.kind !== 'unsignedRole') {
+      const check = `${this.auth.revision} ${this.state.takesProductKeys()} ${caller.authRevision} ${caller.name}`
+      if (this.state.leaseKeys.passes(id, check, isAllowed)) return
+    }
     for (const key of this.state.leaseKeys.sorted(id)) {
-      // Marks (`format/sync-key.ts`) are internal keys that the sync program attaches to a lease. They need no
-      // permission.
-      if (isMark(key) || this.allows(caller, mode, key, `${key}\0`)) continue
+      if (isAllowed(key)) continue
       // The message omits the key: it may belong to another user, and messages end up in logs and on screens.
       throw denied(caller, mode, key, `all keys of lease ${id}`)
     }

@@ -12,7 +12,7 @@ import {
   quotedIfNeeded,
 } from '../../base/index.ts'
 import { documentBytesRange } from './document-sizes-codec.ts'
-import { maxValueBytes } from './limits.ts'
+import { defaultLimits, maxChangedKeys, maxPreviousBytes, maxValueBytes } from './limits.ts'
 import { moduleFuelRange } from './module-codec.ts'
 
 /** The settings of a cluster. They are stored in the log, and override the option `limits`. */
@@ -33,6 +33,12 @@ export type ClusterSettings = {
   readonly moduleFuel: number
   /** The greatest size of a document, in bytes. Beyond: `LimitExceeded`. */
   readonly documentBytes: number
+  /** How many keys can be attached to one lease. Beyond: `LimitExceeded`. */
+  readonly leaseKeys: number
+  /** How many keys one transaction or delete may change. Beyond: `LimitExceeded`. */
+  readonly transactionKeys: number
+  /** The greatest size of the previous records that one write returns, in bytes. Beyond: `RequestTooLarge`. */
+  readonly previousBytes: number
 }
 
 /** Changes of settings. `null` restores the default, and a setting that is not named stays as it is. */
@@ -51,7 +57,17 @@ export const settingNames: readonly (keyof ClusterSettings)[] = [
   'valueBytes',
   'moduleFuel',
   'documentBytes',
+  'leaseKeys',
+  'transactionKeys',
+  'previousBytes',
 ]
+
+/** The settings that need flag 19, with their usual values. Without the flag, answers leave them out. */
+export const requestSettings: Partial<ClusterSettings> = {
+  leaseKeys: defaultLimits.leaseKeys,
+  transactionKeys: defaultLimits.transactionKeys,
+  previousBytes: defaultLimits.rangeBytes,
+}
 
 /** The bounds of the settings whose limit cannot be lifted. */
 export const settingRanges: { readonly [Name in keyof ClusterSettings]?: Readonly<Record<'least' | 'most', number>> } =
@@ -59,6 +75,9 @@ export const settingRanges: { readonly [Name in keyof ClusterSettings]?: Readonl
     valueBytes: { least: 1, most: maxValueBytes },
     moduleFuel: moduleFuelRange,
     documentBytes: documentBytesRange,
+    leaseKeys: { least: defaultLimits.leaseKeys, most: maxChangedKeys },
+    transactionKeys: { least: defaultLimits.transactionKeys, most: maxChangedKeys },
+    previousBytes: { least: defaultLimits.rangeBytes, most: maxPreviousBytes },
   }
 
 /** A member's report that it is running out of disk or memory. */
@@ -127,7 +146,8 @@ function invalid(message: string): NitroError {
 /** Throws `MalformedFrame`. */
 export function decodeSettings(payload: Uint8Array): ClusterSettings {
   const fields = new Fields(decodeValue(payload), 'the settings')
-  return Object.fromEntries(settingNames.map((name) => [name, fields.count(name)])) as ClusterSettings
+  const read = (name: keyof ClusterSettings): number => (fields.has(name) ? undefined : requestSettings[name]) ?? fields.count(name)
+  return Object.fromEntries(settingNames.map((name) => [name, read(name)])) as ClusterSettings
 }
 
 /** Throws `MalformedFrame`. */

@@ -6,39 +6,53 @@
 import { keyTags, utf8 } from '../../base/index.ts'
 
 export const etcdLeaseIdsKey: Uint8Array = utf8(`\0${keyTags.product}_etcd/lease-ids`)
+/** Lists the ids that needed no substitute, in the same form. */
+export const etcdKeptLeaseIdsKey: Uint8Array = utf8(`\0${keyTags.product}_etcd/lease-ids-kept`)
 
 const firstSubstitute = 2 ** 53 - 2 ** 32
 const idBytes = 8
 
 export class EtcdLeaseIds {
   /** The table of a cluster that did not come from etcd. */
-  static readonly none: EtcdLeaseIds = new EtcdLeaseIds([])
+  static readonly none: EtcdLeaseIds = new EtcdLeaseIds([], [])
   private readonly originals: readonly bigint[]
   private readonly substitutes: ReadonlyMap<bigint, number>
+  private readonly kept: ReadonlySet<number>
 
-  private constructor(originals: readonly bigint[]) {
+  private constructor(originals: readonly bigint[], kept: readonly bigint[]) {
     this.originals = originals
     this.substitutes = new Map(originals.map((id, at) => [id, firstSubstitute + at]))
+    this.kept = new Set(kept.map(Number))
   }
 
   /** Makes the table for all leases of a snapshot. */
   static of(ids: readonly bigint[]): EtcdLeaseIds {
-    return new EtcdLeaseIds(ids.filter((id) => id < 0 || id >= firstSubstitute).sort((a, b) => (a < b ? -1 : 1)))
+    const sorted = [...ids].sort((a, b) => (a < b ? -1 : 1))
+    return new EtcdLeaseIds(sorted.filter((id) => !fits(id)), sorted.filter(fits))
   }
 
-  static decode(value: Uint8Array | undefined): EtcdLeaseIds {
-    if (value === undefined) return EtcdLeaseIds.none
-    const view = new DataView(value.buffer, value.byteOffset, value.length)
-    const length = Math.floor(value.length / idBytes)
-    return new EtcdLeaseIds(Array.from({ length }, (_, at) => view.getBigInt64(at * idBytes)))
+  static decode(originals: Uint8Array | undefined, kept?: Uint8Array): EtcdLeaseIds {
+    return new EtcdLeaseIds(decodeIds(originals), decodeIds(kept))
   }
 
-  encode(): Uint8Array {
-    const view = new DataView(new ArrayBuffer(this.originals.length * idBytes))
-    for (const [at, id] of this.originals.entries()) view.setBigInt64(at * idBytes, id)
-    return new Uint8Array(view.buffer)
+  /** The keys to store, with their values. */
+  encode(): readonly { readonly key: Uint8Array; readonly value: Uint8Array }[] {
+    return [
+      { key: etcdLeaseIdsKey, value: encodeIds(this.originals) },
+      { key: etcdKeptLeaseIdsKey, value: encodeIds(Array.from(this.kept, BigInt)) },
+    ].filter(({ value }) => value.length > 0)
   }
 
+  get hasImported(): boolean {
+    return !this.isEmpty || this.kept.size > 0
+  }
+
+  /** Whether a lease from etcd has got this id in the store. */
+  isImported(id: number): boolean {
+    return id < firstSubstitute ? this.kept.has(id) : id < firstSubstitute + this.originals.length
+  }
+
+  /** Whether no id has a substitute. */
   get isEmpty(): boolean {
     return this.originals.length === 0
   }
@@ -51,4 +65,20 @@ export class EtcdLeaseIds {
   toEtcd(id: number): number | bigint {
     return id < firstSubstitute ? id : (this.originals[id - firstSubstitute] ?? id)
   }
+}
+
+function fits(id: bigint): boolean {
+  return id >= 0 && id < firstSubstitute
+}
+
+function decodeIds(value: Uint8Array | undefined): bigint[] {
+  if (value === undefined) return []
+  const view = new DataView(value.buffer, value.byteOffset, value.length)
+  return Array.from({ length: Math.floor(value.length / idBytes) }, (_, at) => view.getBigInt64(at * idBytes))
+}
+
+function encodeIds(ids: readonly bigint[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(ids.length * idBytes))
+  for (const [at, id] of ids.entries()) view.setBigInt64(at * idBytes, id)
+  return new Uint8Array(view.buffer)
 }

@@ -64,7 +64,7 @@ export const deviceRevocationFlag = flagNumbers.deviceRevocation
 /** Stricter checks of credentials, of ranges that span the keys of the product, and of unsigned commands on BFT. */
 export const accessFlag = flagNumbers.access
 
-/** Puts with a time to live, counters, and a reserve for the leases of locks. */
+/** Puts with a time to live, counters, a reserve for the leases of locks, and settings for the size of leases and writes. */
 export const expiryFlag = flagNumbers.expiry
 
 /** Job queues. */

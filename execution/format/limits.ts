@@ -18,6 +18,12 @@ export const maxCommandBytes: number = 1536 * 1024
 /** The highest value of the setting `valueBytes`. It leaves room in a command for the key and the headers. */
 export const maxValueBytes: number = maxCommandBytes - 8 * 1024
 
+/** The highest value of the settings `leaseKeys` and `transactionKeys`. A member deletes that many keys without a pause. */
+export const maxChangedKeys = 50_000
+
+/** The highest value of the setting `previousBytes`. The answer must fit a frame of 8 MiB, after 1 MiB of other answers. */
+export const maxPreviousBytes: number = 6 * 1024 * 1024
+
 /** The size and count limits of the state machine. "Beyond" names the error for exceeding a limit. */
 export interface MachineLimits {
   /** A key, in bytes; at least one, and 65,535 at most. Beyond: `KeyTooLarge`. */

@@ -10,6 +10,10 @@ import type { KeyId, KeyTable } from './key-table.ts'
 /** The number of a key, or the name of a document's base key, which is in another table. */
 type Attached = KeyId | string
 
+/** Checks are remembered for leases with at least this many keys, until as many more have been attached. */
+const rememberedKeys = 256
+const rememberedChecksMax = 8
+
 export interface LeaseKeysListener {
   /** A lease without keys has got one. */
   attached(lease: number): void
@@ -23,6 +27,8 @@ export class LeaseKeys {
   /** Most leases have one key, and need no set. A lease is in at most one of these two maps. */
   private readonly single = new IdMap()
   private readonly sets = new Map<number, Set<Attached>>()
+  /** For each check that a large set has passed, the keys that were attached since. */
+  private readonly unchecked = new WeakMap<Set<Attached>, Map<string, Attached[]>>()
 
   constructor(keys: KeyTable) {
     this.keys = keys
@@ -36,8 +42,12 @@ export class LeaseKeys {
   attach(key: Attached, lease: number): void {
     const set = this.sets.get(lease)
     const other = this.single.get(lease) as KeyId
-    if (set !== undefined) set.add(key)
-    else if (other !== 0) {
+    if (set !== undefined) {
+      set.add(key)
+      this.unchecked.get(set)?.forEach((keys, check, checks) => {
+        if (keys.push(key) > rememberedKeys) checks.delete(check)
+      })
+    } else if (other !== 0) {
       this.single.delete(lease)
       this.sets.set(lease, new Set([other, key]))
     } else {
@@ -70,6 +80,17 @@ export class LeaseKeys {
     return this.namesOf(lease).every(holds)
   }
 
+  /** As {@link every}, but may skip the keys that have passed the same `check`, which must name all that `holds` depends on. */
+  passes(lease: number, check: string, holds: (key: string) => boolean): boolean {
+    const set = this.sets.get(lease)
+    if (set === undefined || set.size < rememberedKeys) return this.every(lease, holds)
+    const checks = this.unchecked.get(set) ?? new Map<string, Attached[]>()
+    for (const key of checks.get(check) ?? set) if (set.has(key) && !holds(this.nameOf(key))) return false
+    if (!checks.has(check) && checks.size >= rememberedChecksMax) checks.clear()
+    this.unchecked.set(set, checks.set(check, []))
+    return true
+  }
+
   /** A lease's keys in byte order. */
   sorted(lease: number): string[] {
     return this.namesOf(lease).sort()
@@ -84,6 +105,10 @@ export class LeaseKeys {
   private namesOf(lease: number): string[] {
     const only = this.single.get(lease) as KeyId
     if (only !== 0) return [this.keys.text(only)]
-    return Array.from(this.sets.get(lease) ?? [], (key) => (typeof key === 'string' ? key : this.keys.text(key)))
+    return Array.from(this.sets.get(lease) ?? [], (key) => this.nameOf(key))
+  }
+
+  private nameOf(key: Attached): string {
+    return typeof key === 'string' ? key : this.keys.text(key)
   }
 }

@@ -8,6 +8,7 @@ import type { MachineParts } from './parts.ts'
 /**
  * Expires the due leases and grants in deadline order, leases first on a tie, up to the per-entry limits on expiries
  * and keys. Automatic leases come last, so that no lock waits for data to expire. Then grants the freed resources to their waiters.
+ * `limits` are those without settings, so that a higher `transactionKeys` does not make this step longer.
  */
 export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void {
   let ends = limits.leaseExpiriesPerEntry
@@ -27,8 +28,8 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
  * Expires as many overdue automatic leases as the last command has granted. An entry can grant more of them than
  * {@link expire} ends, so under load the backlog would otherwise grow without bound.
  */
-export function expireAfterGrants({ leases, sync, limits }: MachineParts): void {
-  expireAutomatic(leases, leases.newAutomatic, limits.transactionKeys)
+export function expireAfterGrants({ leases, sync, settings }: MachineParts): void {
+  expireAutomatic(leases, leases.newAutomatic, settings.givenLimits.transactionKeys)
   leases.newAutomatic = 0
   sync.settle()
 }

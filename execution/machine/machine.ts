@@ -398,10 +398,10 @@ export class Machine {
     this.logTime = Math.max(this.logTime, logTime)
     this.wallTime = wallTime
     this.leases.logTime = this.logTime
-    const { leases, sync, limits } = this.parts
+    const { leases, sync, settings } = this.parts
     sync.wallTime = wallTime
     raiseCredentialCounters(this, wallTime)
-    expire(leases, sync, limits)
+    expire(leases, sync, settings.givenLimits)
     expireUploads(this.parts, this.logTime)
     expireForSpace(this.parts, previousLogTime, this.logTime)
     if (this.streams.delayed.nextDueMs <= wallTime) this.releaseDelayed()

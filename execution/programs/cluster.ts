@@ -2,9 +2,9 @@
 import { NitroError, decodeValue, emptyBytes, encodeValue, faultyOf } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
-import { checkedChanges, decodeShortageReport } from '../format/cluster-codec.ts'
+import { checkedChanges, decodeShortageReport, requestSettings } from '../format/cluster-codec.ts'
 import type { CheckedChanges, ShortageReport } from '../format/cluster-codec.ts'
-import { largeDocumentsFlag, programsFlag } from '../format/flags.ts'
+import { expiryFlag, largeDocumentsFlag, programsFlag } from '../format/flags.ts'
 import { readFuelOrder } from '../format/fuel-codec.ts'
 import { okResult } from '../format/result.ts'
 import type { Buckets } from '../fuel/buckets.ts'
@@ -42,6 +42,8 @@ function changesOf({ activation, state }: ClusterContext, args: ByteReader): Che
   if (changes.moduleFuel !== undefined && !state.hasProgramsFlag()) throw needsFlag('moduleFuel', programsFlag)
   if (changes.documentBytes !== undefined && !activation.flagOn(largeDocumentsFlag))
     throw needsFlag('documentBytes', largeDocumentsFlag)
+  const unknown = state.hasExpiryFlag() ? undefined : Object.keys(changes).find((name) => name in requestSettings)
+  if (unknown !== undefined) throw needsFlag(unknown, expiryFlag)
   return changes
 }
 
@@ -83,8 +85,9 @@ function harmless(shortage: ShortageReport): ShortageReport {
   return shortage.resource === undefined ? shortage : { ...shortage, blocksGrowth: false }
 }
 
-export function readSettings({ settings }: ClusterContext): Uint8Array {
-  return okResult(encodeValue(settings.values))
+export function readSettings({ settings, state }: ClusterContext): Uint8Array {
+  const known = Object.entries(settings.values).filter(([name]) => state.hasExpiryFlag() || !(name in requestSettings))
+  return okResult(encodeValue(Object.fromEntries(known)))
 }
 
 export function readUsage({ space }: ClusterContext): Uint8Array {

@@ -28,6 +28,7 @@ import type {
 } from '../format/txn.ts'
 import { QueueOperations } from '../queues/operations.ts'
 import type { Growth } from '../space/growth.ts'
+import type { Settings } from '../space/settings.ts'
 import { rangePayload, writeEntry } from './kv.ts'
 import { StreamCommands } from './streams.ts'
 import type { PreparedOperation, StreamContext } from './streams.ts'
@@ -37,6 +38,7 @@ export interface TxnContext extends StreamContext {
   readonly documents: Documents
   readonly state: State
   readonly limits: MachineLimits
+  readonly settings: Settings
 }
 
 /** Applies kv.write and returns its result. */
@@ -61,7 +63,9 @@ export function kvRemove(context: TxnContext, args: ByteReader): Uint8Array {
 export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
   const request = decodeTxnArgs(args, context.state.txnParts())
   checkTxn(request, context.limits, context.state.takesProductKeys())
-  let scanBudget = context.limits.rangeRecords
+  // Conditions can guard as many keys as the setting lets a transaction change.
+  const scanMax = Math.max(context.limits.rangeRecords, context.settings.chosen.transactionKeys ?? 0)
+  let scanBudget = scanMax
   const path = pathOf(request, (condition) => {
     context.meter.reserve(prices.operation)
     if (condition.target === 'held') return context.sync.holder(condition.grant) !== undefined
@@ -70,7 +74,7 @@ export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
     const count = context.state.index.count(start, stop)
     if (condition.target === 'exists' && !condition.exists) return count === 0
     scanBudget -= count
-    if (scanBudget < 0) throw tooMany('rangeRecords', context.limits.rangeRecords)
+    if (scanBudget < 0) throw tooMany('rangeRecords', scanMax)
     if (context.meter.isOn) reserveCondition(context, condition, count)
     return holds(context.state, condition, start, stop, count)
   })
@@ -255,12 +259,13 @@ class TxnRun {
   }
 
   private checkSums(): void {
-    const { limits } = this.context
+    const { limits, settings } = this.context
+    const { previousBytes } = settings.values
     if (this.keys > limits.transactionKeys) throw tooMany('transactionKeys', limits.transactionKeys)
     if (this.bytes > limits.transactionBytes) throw tooLong(this.bytes, limits.transactionBytes)
-    if (this.previousBytes > limits.rangeBytes) throw tooLong(this.previousBytes, limits.rangeBytes)
+    if (this.previousBytes > previousBytes) throw tooLong(this.previousBytes, previousBytes)
     this.growth?.check()
-    this.readBudget = limits.rangeBytes - this.previousBytes
+    this.readBudget = Math.max(0, limits.rangeBytes - this.previousBytes)
   }
 
   private run({ succeeded, steps }: Path): void {

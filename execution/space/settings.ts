@@ -23,14 +23,17 @@ export class Settings {
   values: ClusterSettings
   /** Undefined as long as nothing differs from `limits`. */
   stored: StoredSettings | undefined
-  /** The limits that handlers check. `valueBytes` follows its setting. */
-  readonly limits: Omit<MachineLimits, 'valueBytes'> & { valueBytes: number }
+  /** The limits that handlers check. `valueBytes`, `leaseKeys` and `transactionKeys` follow their settings. */
+  readonly limits: { -readonly [Name in keyof MachineLimits]: number }
+  /** The limits as they are without settings. */
+  readonly givenLimits: MachineLimits
   private readonly defaults: ClusterSettings
   private readonly hasOwnLimits: boolean
 
   constructor(limits: MachineLimits) {
     const { historyRevisions, historyMs, valueBytes } = limits
     this.limits = { ...limits }
+    this.givenLimits = limits
     this.hasOwnLimits = Object.entries(limits).some(([name, value]) => value !== Reflect.get(defaultLimits, name))
     this.defaults = {
       quotaBytes: 0,
@@ -41,6 +44,9 @@ export class Settings {
       valueBytes,
       moduleFuel: moduleLimits.fuel,
       documentBytes: documentBytesRange.usual,
+      leaseKeys: limits.leaseKeys,
+      transactionKeys: limits.transactionKeys,
+      previousBytes: limits.rangeBytes,
     }
     this.values = this.defaults
   }
@@ -75,5 +81,7 @@ export class Settings {
     this.stored = stored
     this.values = values
     this.limits.valueBytes = values.valueBytes
+    this.limits.leaseKeys = values.leaseKeys
+    this.limits.transactionKeys = values.transactionKeys
   }
 }

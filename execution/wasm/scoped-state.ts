@@ -32,10 +32,15 @@ export class ProgramScope {
   constructor(name: string, { state, leases, sync, limits, space }: ViewBase) {
     const ownLimits = {
       ...limits,
-      transactionKeys: Math.min(limits.transactionKeys, moduleLimits.changes),
       // The other half of the leases stays for locks and sessions.
       leases: Math.ceil(limits.leases / 2),
-      // This one is a setting, which may change while the scope lives.
+      // These are settings, which may change while the scope lives.
+      get transactionKeys(): number {
+        return Math.min(limits.transactionKeys, moduleLimits.changes)
+      },
+      get leaseKeys(): number {
+        return limits.leaseKeys
+      },
       get valueBytes(): number {
         return limits.valueBytes
       },

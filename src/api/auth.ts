@@ -201,6 +201,11 @@ export interface NodeAuth extends Auth {
    */
   keeperOf(token: string | undefined, connection?: object): Promise<Principal>
   /**
+   * Like `principalOf`, but the lifetime of a token from `authenticate` begins anew. That holds only for later calls of this
+   * method, on this node, until it restarts. Throws `InvalidAuthToken`.
+   */
+  prolong(token: string): Promise<Principal>
+  /**
    * Returns the principal named by a connection's client certificate, or the anonymous principal if there is no
    * certificate. `connection` is a socket accepted on the node's own port. Throws `CertificateInvalid`,
    * `CertificateRevoked`.

@@ -45,6 +45,9 @@ export const notations: Readonly<Record<SettingName, Notation>> = {
   valueBytes: size,
   moduleFuel: count,
   documentBytes: size,
+  leaseKeys: count,
+  transactionKeys: count,
+  previousBytes: size,
 }
 
 /** The word for the value 0. */

@@ -2,7 +2,7 @@
  * Writes a node's option `initialSettings` to the log. Only settings that have never been set take these values, so a restart
  * undoes no change by an operator. The node warns of each value that is not in force.
  */
-import { encodeValue, isNitroError, messageOf } from '../../base/index.ts'
+import { encodeValue, flagNumbers, isNitroError, messageOf } from '../../base/index.ts'
 import { decodeSettings, largeDocumentsFlag, programsFlag, settingNames, settingsFlag } from '../../execution/index.ts'
 import type { CheckedChanges, ClusterSettings } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
@@ -12,7 +12,8 @@ import { TaskLoop, type Wait, atMost } from '../waiting/index.ts'
 const retryMs = 1000
 
 /** The latest flag that some of these settings need. */
-function flagFor({ documentBytes, moduleFuel }: CheckedChanges): number {
+function flagFor({ documentBytes, moduleFuel, leaseKeys, transactionKeys, previousBytes }: CheckedChanges): number {
+  if ([leaseKeys, transactionKeys, previousBytes].some((value) => value !== undefined)) return flagNumbers.expiry
   if (documentBytes !== undefined) return largeDocumentsFlag
   return moduleFuel === undefined ? settingsFlag : programsFlag
 }

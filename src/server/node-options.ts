@@ -11,8 +11,8 @@ export function nodeOptionsOf(options: ServerOptions): NodeOptions {
     if (option !== undefined && options[name] !== undefined) passed[option] = options[name]
   }
   const { allowOrigin, discover, oidcIssuer: issuer, oidcAudience: audience } = options
-  const { quotaBytes, quotaKeys, historyRevisions, historyBytes } = options
-  const initialSettings = { quotaBytes, quotaKeys, historyRevisions, historyBytes }
+  const { quotaBytes, quotaKeys, historyRevisions, historyBytes, leaseKeys, transactionKeys, previousBytes } = options
+  const initialSettings = { quotaBytes, quotaKeys, historyRevisions, historyBytes, leaseKeys, transactionKeys, previousBytes }
   return {
     ...passed,
     ...(discover !== undefined && options.unchosen.name ? {} : { name: options.name }),
@@ -21,7 +21,7 @@ export function nodeOptionsOf(options: ServerOptions): NodeOptions {
     ...(issuer === undefined || audience === undefined
       ? {}
       : { companyLogins: { issuer, audience, user: options.oidcUser, roles: options.oidcRoles } }),
-    ...((quotaBytes ?? quotaKeys ?? historyRevisions ?? historyBytes) === undefined ? {} : { initialSettings }),
+    ...(Object.values(initialSettings).every((value) => value === undefined) ? {} : { initialSettings }),
     backup: backupOf(options),
   }
 }

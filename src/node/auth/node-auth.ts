@@ -33,6 +33,7 @@ import type { CredentialsOptions, OwnerCredential, TokenChecks } from './credent
 import { TokenCache } from './token-cache.ts'
 import type { TokenIssuer } from './token-issuer.ts'
 import { Passwords } from './passwords.ts'
+import { ProlongedTokens } from './prolonged-tokens.ts'
 import { Rights } from './rights.ts'
 import type { RightsOptions } from './rights.ts'
 import type { OwnedMember, TokenClaims } from './tokens.ts'
@@ -86,6 +87,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   private readonly makerOfOwner: CredentialMaker
   private readonly oidc: OidcUsers | undefined
   private readonly known: TokenCache
+  private readonly prolonged: ProlongedTokens
   private readonly certifiedUsers = new Map<string, Principal>()
 
   constructor(options: NodeAuthOptions) {
@@ -99,6 +101,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     super(options.engine, maker)
     this.options = options
     this.known = new TokenCache(options.tokenIssuer)
+    this.prolonged = new ProlongedTokens(options.tokenTtlMs)
     this.owner = options.engine
     this.passwords = passwords
     this.makerOfOwner = maker
@@ -237,6 +240,15 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
 
   async keeperOf(token: string | undefined, connection?: object): Promise<Principal> {
     return token || connection === undefined ? this.principalOf(token, 0, true) : this.certifiedAt(connection, true)
+  }
+
+  async prolong(token: string): Promise<Principal> {
+    if (!this.known.has(token) && this.oidc?.isFor(token) === true) return this.principalOf(token)
+    const principal = await this.principalOf(token, 0, true)
+    // A user without a password has got the token for a device.
+    const hasPassword = (this.machine().auth.users.get(nameOf(principal.user))?.credential.length ?? 0) > 0
+    const claims = hasPassword ? this.claimsOf(token) : undefined
+    return this.principalNow(token, claims !== undefined && this.prolonged.use(token, claims.endMs, this.logTime()))
   }
 
   /** As {@link principalOf}, but without waiting: uses the state that this node has applied. */

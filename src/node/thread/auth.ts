@@ -32,6 +32,7 @@ export function nodeAuthOver(client: MethodClient): NodeAuth {
     ...authOver(client),
     authenticate: (...args) => client.call(['auth', 'authenticate'], args),
     principalOf: async (token) => interned(await client.call(['auth', 'principalOf'], [token])),
+    prolong: async (token) => interned(await client.call(['auth', 'prolong'], [token])),
     keeperOf: async (token, connection) =>
       token || connection === undefined
         ? interned(await client.call(['auth', 'keeperOf'], [token]))

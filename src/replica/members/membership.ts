@@ -109,9 +109,10 @@ export function planJoin(view: MembershipView, request: JoinRequest): ConfChange
   if (member === undefined) {
     return change([{ type: 'addLearner', nodeId: place }], [{ id: place, name, address, incarnation, target, ...keys }])
   }
+  // The member stays a learner if either its reservation or its process says so.
   return change(
     [{ type: 'updateNode', nodeId: member.id }],
-    [{ ...member, name, incarnation, address, target, ...keys }],
+    [{ ...member, name, incarnation, address, target: member.target === 'learner' ? 'learner' : target, ...keys }],
   )
 }
 

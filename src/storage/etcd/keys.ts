@@ -4,7 +4,7 @@
  *   u64 big-endian revision, '_', u64 big-endian position within the revision, and 't' for a deletion
  */
 import { NitroError, fromLatin1, latin1, text } from '../../../base/index.ts'
-import { defaultLimits, maxValueBytes } from '../../../execution/index.ts'
+import { defaultLimits, maxChangedKeys, maxValueBytes } from '../../../execution/format/limits.ts'
 import type { ForeignKey } from '../../../execution/machine/foreign-state.ts'
 import { damaged, viewOf } from './bolt.ts'
 import type { BoltFile } from './bolt.ts'
@@ -96,12 +96,11 @@ function checkRevisions(change: StoredMessage, revision: number): void {
 }
 
 function checkKeysOfLeases(leases: Iterable<bigint>): void {
-  const { leaseKeys } = defaultLimits
   const counts = new Map<bigint, number>()
   for (const id of leases) counts.set(id, (counts.get(id) ?? 0) + 1)
   for (const [id, count] of counts) {
-    if (count <= leaseKeys) continue
-    const message = `the lease ${id.toString(16)} has ${count} keys, of at most ${leaseKeys}; spread them over more leases in etcd`
+    if (count <= maxChangedKeys) continue
+    const message = `the lease ${id.toString(16)} has ${count} keys, of at most ${maxChangedKeys}; spread them over more leases in etcd`
     throw new NitroError('LimitExceeded', message)
   }
 }

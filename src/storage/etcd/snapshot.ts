@@ -6,7 +6,7 @@
  */
 import { NitroError, emptyBytes, equalBytes, latin1, utf8 } from '../../../base/index.ts'
 import type { Crypto, FileHandle, Files, KvRecord } from '../../../base/index.ts'
-import { EtcdLeaseIds, etcdLeaseIdsKey } from '../../../execution/format/etcd-lease-codec.ts'
+import { EtcdLeaseIds } from '../../../execution/format/etcd-lease-codec.ts'
 import { defaultLimits } from '../../../execution/index.ts'
 import { ForeignState } from '../../../execution/machine/foreign-state.ts'
 import type { ForeignKey } from '../../../execution/machine/foreign-state.ts'
@@ -187,7 +187,6 @@ async function* keysOf(
 ): AsyncIterable<ForeignKey> {
   // A key whose lease is missing stays for ever in etcd, too.
   yield* readKeys(bolt, survey, (id) => (known.has(id) ? ids.toStore(id) : 0))
-  if (ids.isEmpty) return
-  const key = latin1(etcdLeaseIdsKey)
-  yield { key, value: ids.encode(), create: revision, mod: revision, version: 1, lease: 0, position: 0 }
+  for (const [position, { key, value }] of ids.encode().entries())
+    yield { key: latin1(key), value, create: revision, mod: revision, version: 1, lease: 0, position }
 }

@@ -41,7 +41,7 @@ describe('LeaseGrant', () => {
   })
 
   test('refuses ids that the store does not hold', async () => {
-    const text = 'etcdserver: a lease id must be positive and below 2^53'
+    const text = 'etcdserver: a lease id must be positive and below 2^53; with the id 0, the server chooses one'
     expect(await grant(10, -1)).toMatchObject({ code: 3, text })
     expect(await grant(10, 2 ** 53)).toMatchObject({ code: 3, text })
   })

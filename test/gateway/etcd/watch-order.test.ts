@@ -6,6 +6,7 @@ import type { Engine, WatchListener } from '../../../src/api/index.ts'
 import { Backend } from '../../../src/platform/gateway/etcd/node/backend.ts'
 import type { EtcdNode } from '../../../src/platform/gateway/etcd/index.ts'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
+import { OpeningWatches } from '../../../src/platform/gateway/etcd/services/opening-watches.ts'
 import { watchService } from '../../../src/platform/gateway/etcd/services/watch.ts'
 import { nodeCrypto } from '../../../src/storage/index.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
@@ -37,7 +38,7 @@ async function stream() {
   })
   const answers: Answer[] = []
   let hear: (message: Partial<Decoded<'WatchRequest'>>) => void = () => {}
-  const [method] = watchService(backend, { progressMs: 0 })
+  const [method] = watchService(backend, { progressMs: 0, opening: new OpeningWatches(backend.scheduler) })
   const call = {
     timeoutMs: 1,
     token: undefined,

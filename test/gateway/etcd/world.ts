@@ -23,6 +23,7 @@ export interface World {
   /** `host:port` of the gateway. */
   readonly address: string
   readonly caller: Caller
+  readonly etcdCompatible?: boolean
   /** While true, the node reports that it has no leader. */
   leaderless: boolean
   /** While true there is no node behind the gateway. */
@@ -41,10 +42,10 @@ export async function openWorld(options: NodeOptions = {}, first: Partial<World>
   await time.until(node.ready())
   const state = { leaderless: false, absent: false, facts: {}, ...first }
   const position = (): NodePosition => (state.leaderless ? { ...node.position(), leaderId: 0 } : node.position())
-  const { engine, auth } = node
+  const { engine, auth, leases } = node
   const status = (): NodeStatus => ({ ...node.status(), ...state.facts })
   const act: EtcdNode['act'] = (actor, deed, work) => node.act(actor, deed, work)
-  const seen: EtcdNode = { engine, auth, as: (principal) => node.as(principal), status, position, act }
+  const seen: EtcdNode = { engine, auth, leases, as: (principal) => node.as(principal), status, position, act }
   const gateway = etcdGateway({
     node: () => (state.absent ? undefined : seen),
     clock: time,
@@ -52,6 +53,7 @@ export async function openWorld(options: NodeOptions = {}, first: Partial<World>
     crypto: nodeCrypto,
     logger: silentLogger,
     watchProgressMs,
+    etcdCompatible: first.etcdCompatible,
   })
   const listener = await listen(gateway, time)
   const caller = new Caller(listener.address)

@@ -249,7 +249,7 @@ function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count:
         <strong>{counted(count, 'key')}</strong> at the moment.
       </p>
       {count > defaultLimits.transactionKeys && (
-        <p>So many keys are deleted in several revisions. Until the last one, readers see a part of them.</p>
+        <p>So many keys may be deleted in several revisions. Until the last one, readers see a part of them.</p>
       )}
     </Action>
   )

@@ -22,6 +22,7 @@ import { kvService } from './services/kv.ts'
 import { leaseService } from './services/lease.ts'
 import { lockService } from './services/lock.ts'
 import { maintenanceService } from './services/maintenance.ts'
+import { OpeningWatches } from './services/opening-watches.ts'
 import type { Method } from './rpc/methods.ts'
 import { watchService } from './services/watch.ts'
 
@@ -105,15 +106,16 @@ export function etcdGateway(options: EtcdGatewayOptions): EtcdGateway {
 }
 
 function methodsOf(backend: Backend, progressMs: number): readonly Method[] {
+  const opening = new OpeningWatches(backend.scheduler)
   return [
     ...kvService(backend),
     ...leaseService(backend),
-    ...watchService(backend, { progressMs }),
+    ...watchService(backend, { progressMs, opening }),
     ...clusterService(backend),
     ...maintenanceService(backend),
     ...authService(backend),
     ...lockService(backend),
     ...electionService(backend),
     ...healthService(backend),
-  ]
+  ].map((method) => opening.ordered(method))
 }

@@ -2,8 +2,8 @@
  * Gives the etcd gateway's services access to the node: authenticates callers, builds response headers, and provides
  * read barriers.
  */
-import { isNitroError } from '../../../../../base/index.ts'
-import type { Clock, Crypto, Scheduler } from '../../../../../base/index.ts'
+import { isNitroError, systemRandom } from '../../../../../base/index.ts'
+import type { Clock, Crypto, Random, Scheduler } from '../../../../../base/index.ts'
 import {
   decodeHistoryResult,
   decodeRangeResult,
@@ -13,7 +13,7 @@ import {
   encodeTimeToLiveArgs,
 } from '../../../../../execution/codec.ts'
 import type { KeyRange } from '../../../../../execution/codec.ts'
-import { EtcdLeaseIds, etcdLeaseIdsKey } from '../../../../../execution/format/etcd-lease-codec.ts'
+import { EtcdLeaseIds, etcdKeptLeaseIdsKey, etcdLeaseIdsKey } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type {
   Actor,
@@ -32,6 +32,7 @@ import type { CallContext } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { storeToEtcd } from '../schema/revision.ts'
 import type { Encodable } from '../schema/index.ts'
+import { NewLeases } from './new-leases.ts'
 
 /** The interfaces of a node for one caller. Every request is checked for this caller. */
 export interface EtcdNodeFor {
@@ -45,6 +46,7 @@ export interface EtcdNodeFor {
 export interface EtcdNode {
   /** The engine of the owner, which may do everything. For requests whose answers reveal nothing to callers. */
   readonly engine: Engine
+  readonly leases: Leases
   readonly auth: NodeAuth
   as(principal: Principal): EtcdNodeFor
   status(): NodeStatus
@@ -64,6 +66,8 @@ export interface BackendOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly crypto: Crypto
+  /** Default: the system's. */
+  readonly random?: Random
   /** Whether to do as etcd does where earlier releases have differed from it. Default: false. */
   readonly etcdCompatible?: boolean | undefined
 }
@@ -79,6 +83,7 @@ export class Backend {
   readonly scheduler: Scheduler
   readonly crypto: Crypto
   readonly etcdCompatible: boolean
+  readonly newLeases: NewLeases
   /** Undefined until it is loaded. It never changes. */
   leaseIds: EtcdLeaseIds | undefined
   private readonly source: () => EtcdNode | undefined
@@ -90,12 +95,13 @@ export class Backend {
   private compacted = 0
 
   /** `drainConnection` makes a caller use a new connection for its next calls. */
-  constructor({ node, clock, scheduler, crypto, etcdCompatible }: BackendOptions, drainConnection: (peer: object) => void) {
+  constructor({ node, clock, scheduler, crypto, random = systemRandom, etcdCompatible }: BackendOptions, drainConnection: (peer: object) => void) {
     this.drainConnection = drainConnection
     this.source = node
     this.clock = clock
     this.scheduler = scheduler
     this.crypto = crypto
+    this.newLeases = new NewLeases(random)
     this.etcdCompatible = etcdCompatible === true
   }
 
@@ -112,7 +118,16 @@ export class Backend {
     const { owner } = this
     // No promise here, because it would be a good part of the cost of a short call.
     if (token === undefined || token === '') return owner.as(this.certifiedAt(peer))
-    return owner.auth.principalOf(token).then((principal) => owner.as(principal))
+    return this.principalOf(token).then((principal) => owner.as(principal))
+  }
+
+  private principalOf(token: string): Promise<Principal> {
+    return this.etcdCompatible ? this.auth.prolong(token) : this.auth.principalOf(token)
+  }
+
+  /** Counts a request on an open stream as a use of its token. The stream does not depend on the outcome. */
+  prolongToken({ token }: CallContext): void {
+    if (this.etcdCompatible && token) this.auth.prolong(token).catch(() => undefined)
   }
 
   /**
@@ -152,7 +167,7 @@ export class Backend {
   async requireRoot({ token, peer }: CallContext): Promise<void> {
     const { auth } = this.owner
     const hasToken = token !== undefined && token !== ''
-    auth.requireRoot(hasToken ? await auth.principalOf(token) : this.certifiedAt(peer))
+    auth.requireRoot(hasToken ? await this.principalOf(token) : this.certifiedAt(peer))
   }
 
   /** Runs an administrative operation for the caller and logs an audit event, even if the caller is refused. */
@@ -167,7 +182,7 @@ export class Backend {
     const { auth } = this.owner
     const hasToken = token !== undefined && token !== ''
     try {
-      const { user } = hasToken ? await auth.principalOf(token) : auth.callerOf(peer)
+      const { user } = hasToken ? await this.principalOf(token) : auth.callerOf(peer)
       return { user, by: hasToken ? 'token' : user === '' ? 'nothing' : 'certificate', address }
     } catch {
       return { user: '', by: hasToken ? 'token' : 'certificate', address }
@@ -177,6 +192,11 @@ export class Backend {
   /** The node's auth, which checks logins and tokens. */
   get auth(): NodeAuth {
     return this.owner.auth
+  }
+
+  /** The leases without any check of the caller. */
+  get ownersLeases(): Leases {
+    return this.owner.leases
   }
 
   status(): NodeStatus {
@@ -266,11 +286,12 @@ export class Backend {
   async loadLeaseIds(timeoutMs: number): Promise<EtcdLeaseIds> {
     // Every state of the cluster has the table, but a member that has just joined has no state yet.
     const consistency = this.status().appliedIndex > 0 ? 'committed' : 'linearizable'
-    const args = encodeRangeArgs({ start: etcdLeaseIdsKey })
-    const { records } = decodeRangeResult(
-      await this.owner.engine.query('kv', 'range', args, { consistency, timeoutMs }),
-    )
-    return (this.leaseIds ??= EtcdLeaseIds.decode(records[0]?.value))
+    const read = async (start: Uint8Array): Promise<Uint8Array | undefined> => {
+      const page = await this.owner.engine.query('kv', 'range', encodeRangeArgs({ start }), { consistency, timeoutMs })
+      return decodeRangeResult(page).records[0]?.value
+    }
+    const values = await Promise.all([read(etcdLeaseIdsKey), read(etcdKeptLeaseIdsKey)])
+    return (this.leaseIds ??= EtcdLeaseIds.decode(...values))
   }
 
   private clusterId(): number {

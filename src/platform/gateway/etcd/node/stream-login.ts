@@ -13,7 +13,7 @@ export function isOutdatedLogin(error: unknown): boolean {
 
 export class StreamLogin {
   node: EtcdNodeFor
-  private readonly backend: Backend
+  readonly backend: Backend
   private readonly call: CallContext
 
   constructor(backend: Backend, call: CallContext, node: EtcdNodeFor) {

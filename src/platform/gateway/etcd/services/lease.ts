@@ -1,4 +1,5 @@
 /** etcd's Lease service. Times are in seconds in etcd and in milliseconds in the store. */
+import { isNitroError } from '../../../../../base/index.ts'
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
 import { StreamLogin } from '../node/stream-login.ts'
@@ -62,7 +63,7 @@ class LeaseService {
     const { timeoutMs } = call
     const { leases } = await this.backend.nodeFor(call)
     await checkRoomForLease(this.backend, call)
-    const granted = await leases.grant({ ttl, timeoutMs, ...(id === 0 ? {} : { id }) })
+    const granted = await (id === 0 ? this.backend.newLeases.grant(leases, ttl, timeoutMs) : leases.grant({ id, ttl, timeoutMs }))
     return { header: this.backend.header(), ID: granted.id, TTL: secondsOf(granted.ttlMs) }
   }
 
@@ -78,7 +79,14 @@ class LeaseService {
   async keepAlive(
     call: DuplexCall<Decoded<'LeaseKeepAliveRequest'>, Encodable<'LeaseKeepAliveResponse'>>,
   ): Promise<void> {
-    const login = new StreamLogin(this.backend, call, await this.backend.nodeForKeeper(call))
+    let login: StreamLogin | undefined
+    try {
+      login = new StreamLogin(this.backend, call, await this.backend.nodeForKeeper(call))
+    } catch (error) {
+      // A client that has outlived the move still has a token of etcd.
+      const renewsImported = this.backend.etcdCompatible && call.leaseIds.hasImported
+      if (!renewsImported || !isNitroError(error, 'InvalidAuthToken')) throw error
+    }
     await new Promise<void>((resolve, reject) => {
       let last: Promise<void> = Promise.resolve()
       let open = 0
@@ -86,7 +94,7 @@ class LeaseService {
         const before = last
         // The header is made before the renewal, so that its revision is never one at which the lease is already revoked.
         const header = this.backend.header()
-        const renewed = login.run(({ leases }) => this.renewals.renew(leases, id, call.timeoutMs))
+        const renewed = this.renew(id, login, call)
         // Prevents an unhandled rejection. The failure is reported after the earlier responses.
         renewed.catch(() => undefined)
         await before
@@ -104,6 +112,18 @@ class LeaseService {
         end: () => void last.then(resolve, () => undefined),
       })
     })
+  }
+
+  /** Resolves with the seconds to live. `login` is undefined if the caller's token is invalid. */
+  private async renew(id: number, login: StreamLogin | undefined, call: CallContext): Promise<number> {
+    const { backend, renewals } = this
+    if (login !== undefined) backend.prolongToken(call)
+    if (backend.etcdCompatible && call.leaseIds.isImported(id)) {
+      const seconds = await renewals.renewImported(id, call.timeoutMs)
+      if (seconds !== undefined) return seconds
+    }
+    if (login === undefined) throw refuse('invalidAuthToken')
+    return login.run(({ leases }) => renewals.renew(leases, id, call.timeoutMs))
   }
 
   async timeToLive(

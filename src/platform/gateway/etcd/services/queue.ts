@@ -66,7 +66,8 @@ export class Queue {
   }
 
   private async newLease(timeoutMs: number): Promise<number> {
-    const { id } = await this.login.node.leases.grant({ ttl: sessionTtlMs, timeoutMs })
+    const { backend, node } = this.login
+    const { id } = await backend.newLeases.grant(node.leases, sessionTtlMs, timeoutMs)
     return id
   }
 

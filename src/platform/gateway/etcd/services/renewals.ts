@@ -57,6 +57,21 @@ export class Renewals {
     }
   }
 
+  /**
+   * As {@link renew}, for any caller. Resolves with undefined if the lease from etcd has ended and a client has granted its id
+   * again. Such a lease has a reserve, which those from etcd lack.
+   */
+  async renewImported(id: number, timeoutMs: number): Promise<number | undefined> {
+    const leases = this.backend.ownersLeases
+    try {
+      const { grantedMs } = await leases.timeToLive(id, { timeoutMs })
+      return grantedMs % 1000 === 0 ? await this.renew(leases, id, timeoutMs) : undefined
+    } catch (error) {
+      if (isNitroError(error, 'LeaseNotFound')) return 0
+      throw error
+    }
+  }
+
   private note(id: number, renewed: Renewal, nowMs: number): void {
     this.last.delete(id)
     if (renewed.untilMs > nowMs) this.last.set(id, renewed)

@@ -6,6 +6,7 @@ import type { DuplexCall } from '../rpc/call.ts'
 import { duplex, service } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
 import { CreationOrder } from './creation-order.ts'
+import type { OpeningWatches } from './opening-watches.ts'
 import { SendQueue } from './send-queue.ts'
 import { ProgressRound } from './progress-round.ts'
 import type { Decoded, Encodable } from '../schema/index.ts'
@@ -16,13 +17,21 @@ export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResp
 export interface WatchOptions {
   /** The idle time in milliseconds after which a watcher that asked for it gets a progress notification. */
   readonly progressMs: number
+  readonly opening: OpeningWatches
 }
 
-export function watchService(backend: Backend, { progressMs }: WatchOptions): readonly Method[] {
-  const options = { progressMs, turns: new TurnBudget(backend) }
+export function watchService(backend: Backend, { progressMs, opening }: WatchOptions): readonly Method[] {
+  const options = { progressMs, opening, turns: new TurnBudget(backend) }
   return service('etcdserverpb.Watch', [
     duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
-      await new WatchStream(backend, new StreamLogin(backend, call, await backend.nodeFor(call)), call, options).run()
+      const started = StreamLogin.of(backend, call).then((login) => {
+        const stream = new WatchStream(backend, login, call, options)
+        return { ended: stream.run(), opened: stream.opened() }
+      })
+      // Requests for watches may arrive while the login is checked.
+      opening.add(call, started.then(({ opened }) => opened))
+      const { ended } = await started
+      await ended
     }),
   ])
 }
@@ -88,6 +97,11 @@ class WatchStream {
     })
   }
 
+  /** Resolves when the watchers that were requested so far have their revisions. */
+  opened(): Promise<unknown> {
+    return Promise.all(Array.from(this.watchers.values(), ({ opening }) => opening))
+  }
+
   private message({ create_request, cancel_request, progress_request }: Decoded<'WatchRequest'>): void {
     if (create_request !== null) this.create(create_request)
     else if (cancel_request !== null) this.cancel(cancel_request.watch_id)
@@ -122,6 +136,8 @@ class WatchStream {
     })
     this.watchers.set(id, watcher)
     this.progress.joined(watcher)
+    if (requested.fromRevision === 0) this.options.opening.add(call, watcher.opening)
+    backend.prolongToken(call)
     // etcd's revision 1 is before the store's first revision, so the store can't report that it was compacted.
     const start = (): void =>
       watcher.start(node.engine, requested, request.start_revision === 1 ? backend.position().compactRevision : 0)

@@ -73,6 +73,9 @@ export class Watcher {
   readonly wantsProgress: boolean
   /** The store revision up to which the watcher has delivered; undefined before it was opened. */
   reached: number | undefined
+  /** Resolves when the watcher has its revision or has ended, even if the caller does not read its answers. */
+  readonly opening: Promise<void>
+  private endOpening: () => void = () => undefined
   private readonly options: WatcherOptions
   private readonly wantsFragments: boolean
   private handle: WatchHandle | undefined
@@ -91,6 +94,7 @@ export class Watcher {
     this.wantsProgress = request.progress_notify
     this.wantsFragments = request.fragment
     this.options = options
+    this.opening = new Promise((resolve) => (this.endOpening = resolve))
   }
 
   /** Begins to watch. With a `compactRevision` above 0, the watcher is to begin in compacted history, so it ends right after `created`. */
@@ -113,6 +117,7 @@ export class Watcher {
   }
 
   private enqueue(send: () => void): void {
+    if (!this.isAnswered) this.endOpening()
     this.isAnswered = true
     this.options.sendInOrder(() => {
       if (this.isOver) return
@@ -148,6 +153,7 @@ export class Watcher {
 
   /** Ends the watcher without telling the caller. */
   close(): void {
+    this.endOpening()
     this.isOver = true
     this.handle?.close()
   }
