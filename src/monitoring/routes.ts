@@ -1,7 +1,7 @@
 /** The routes `/livez`, `/readyz` and `/metrics`, which servers and embedded nodes share. */
 import type { NodeStatus } from '../api/index.ts'
 import { plain } from './answers.ts'
-import type { Routes } from './answers.ts'
+import type { Answer, Routes } from './answers.ts'
 
 export interface MonitoringSources {
   /** Facts of the node; undefined while the node is being opened. */
@@ -10,22 +10,25 @@ export interface MonitoringSources {
 }
 
 export const monitoringRoutes: Routes<MonitoringSources> = {
-  '/livez'(sources) {
-    const status = sources.status()
-    return status?.role === 'stopped' ? plain(503, 'stopped') : plain(200, 'ok')
-  },
-  '/readyz'(sources, query) {
-    const reason = firstProblem(sources.status())
-    const code = reason === undefined ? 200 : 503
-    if (!query.has('verbose')) return plain(code, reason ?? 'ok')
-    const lines = checks(sources.status()).map(({ name, problem }) =>
-      problem === undefined ? `[+] ${name} ok` : `[-] ${name} failed: ${problem}`,
-    )
-    return plain(code, [...lines, code === 200 ? 'ready' : 'not ready'].join('\n'))
-  },
+  '/livez': liveness,
+  '/readyz': readiness,
   async '/metrics'(sources) {
     return { status: 200, type: sources.metrics.contentType, body: await sources.metrics.render() }
   },
+}
+
+export function liveness(sources: MonitoringSources): Answer {
+  return sources.status()?.role === 'stopped' ? plain(503, 'stopped') : plain(200, 'ok')
+}
+
+export function readiness(sources: MonitoringSources, query: URLSearchParams): Answer {
+  const reason = firstProblem(sources.status())
+  const code = reason === undefined ? 200 : 503
+  if (!query.has('verbose')) return plain(code, reason ?? 'ok')
+  const lines = checks(sources.status()).map(({ name, problem }) =>
+    problem === undefined ? `[+] ${name} ok` : `[-] ${name} failed: ${problem}`,
+  )
+  return plain(code, [...lines, code === 200 ? 'ready' : 'not ready'].join('\n'))
 }
 
 interface Check {

@@ -1,6 +1,7 @@
 /** The metrics on which etcd's standard alerts and dashboard are written, in Prometheus text format. */
 import type { MetricName } from '../../base/index.ts'
 import { rpcCodeName } from '../../net/grpc/index.ts'
+import { etcdVersion } from '../platform/gateway/etcd/index.ts'
 import type { MethodCounts } from '../platform/gateway/etcd/index.ts'
 
 /** etcd's names for our metrics. */
@@ -22,6 +23,12 @@ export const etcdAliases: Readonly<Record<string, MetricName>> = {
   etcd_network_peer_received_bytes_total: 'nitrostate_network_peer_received_bytes_total',
 }
 
+const versionMetric = [
+  "# HELP etcd_server_version The version of etcd's API that is served.",
+  '# TYPE etcd_server_version gauge',
+  `etcd_server_version{server_version="${etcdVersion}"} 1`,
+].join('\n')
+
 const callTypes = { unary: 'unary', stream: 'server_stream', duplex: 'bidi_stream' } as const
 
 /** Appends etcd's metrics to the text of our own, in which an empty line follows each metric. */
@@ -32,7 +39,7 @@ export function withEtcdMetrics(own: string, calls: readonly MethodCounts[]): st
   )
   // etcd's alerts would take "no quota" for a quota that is used up.
   const shown = aliases.filter((text) => !text.endsWith('\netcd_server_quota_backend_bytes 0'))
-  return `${[...families, ...shown, ...callMetrics(calls)].join('\n\n')}\n`
+  return `${[...families, ...shown, versionMetric, ...callMetrics(calls)].join('\n\n')}\n`
 }
 
 /** Methods other than those for keys appear with their first call. */

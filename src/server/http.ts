@@ -3,7 +3,7 @@
  *
  *   /livez    the process answers; restart it when this fails
  *   /readyz   the node can serve; send it traffic while this holds
- *   /health   the same as /readyz, in etcd's form: {"health":"true"}; it also fails during the alarm NOSPACE
+ *   /health   the same as /readyz, in etcd's form: {"health":"true"}; see `etcd-probes.ts`
  *   /v3/...   the JSON form of etcd's API, which the gateway answers
  *   /v1/...   logins of people and devices; see `login-routes.ts`
  *   /.well-known/jwks.json   the public keys of logins, by which others check them
@@ -14,19 +14,20 @@ import type { Scheduler } from '../../base/index.ts'
 import { headerBlock } from '../../net/http2/index.ts'
 import type { RequestHandler } from '../../net/http2/index.ts'
 import type { NodeAuth } from '../api/index.ts'
-import { answerOf, firstProblem, headersOf, json, monitoringRoutes, notFound, send } from '../monitoring/internal.ts'
-import type { Answer, MonitoringSources, RequestLine, Routes } from '../monitoring/internal.ts'
-import { noSpaceMembers } from '../platform/gateway/etcd/index.ts'
+import { answerOf, headersOf, json, monitoringRoutes, notFound, send } from '../monitoring/internal.ts'
+import type { Answer, RequestLine, Routes } from '../monitoring/internal.ts'
 import { applyCors } from './cors.ts'
+import { probeRoutes } from './etcd-probes.ts'
+import type { ProbeSources } from './etcd-probes.ts'
 import { serveLogin, isLoginPath } from './login-routes.ts'
 
-export interface HttpSources extends MonitoringSources {
+export interface HttpSources extends ProbeSources {
   readonly version: string
   /** The version of etcd's API. */
   readonly etcdVersion: string
   /** Origins of web pages that may read answers. */
   readonly allowOrigins: ReadonlySet<string>
-  /** Answers requests whose path begins with `/v3/`. */
+  /** Answers requests whose path begins with `/v3/` or `/v3beta/`. */
   readonly etcd: (request: IncomingMessage, response: ServerResponse) => void
   /** Returns the node's auth, for logins and the JWKS. Throws `Unavailable` while there is no node. */
   readonly auth: () => NodeAuth
@@ -34,17 +35,12 @@ export interface HttpSources extends MonitoringSources {
 }
 
 const routes: Routes<HttpSources> = {
-  '/health'(sources, query) {
-    const status = sources.status()
-    const hasAlarm = status !== undefined && noSpaceMembers(status).length > 0
-    const reason = hasAlarm && !query.getAll('exclude').includes('NOSPACE') ? 'ALARM NOSPACE' : firstProblem(status)
-    return reason === undefined ? json(200, { health: 'true' }) : json(503, { health: 'false', reason })
-  },
   ...monitoringRoutes,
+  ...probeRoutes,
   '/version'(sources) {
     const status = sources.status()
-    const { version, etcdVersion } = sources
-    const etcd = { etcdserver: etcdVersion, etcdcluster: etcdVersion }
+    const { version, etcdVersion, etcdCompatible } = sources
+    const etcd = { etcdserver: etcdVersion, etcdcluster: etcdCompatible === true ? etcdVersion.replace(/\d+$/, '0') : etcdVersion }
     return json(200, { version, name: status?.name ?? '', clusterId: status?.clusterId ?? '', ...etcd })
   },
   '/.well-known/jwks.json': keySet,
@@ -60,7 +56,7 @@ function keySet(sources: HttpSources): Answer {
   }
 }
 
-export const httpPaths: readonly string[] = Object.keys(routes)
+export const httpPaths: readonly string[] = Object.keys(routes).filter((path) => !/^\/(?:livez|readyz)\//.test(path))
 
 /** The request handler for `openNode({ http })`; never throws. */
 export function httpRoutes(sources: HttpSources): (request: IncomingMessage, response: ServerResponse) => void {
@@ -68,7 +64,7 @@ export function httpRoutes(sources: HttpSources): (request: IncomingMessage, res
     const page = applyCors(sources.allowOrigins, request, response)
     if (page === 'asked') return
     if (isLoginPath(request.url)) return serveLogin(sources, request, response, page === 'stranger')
-    if (request.url?.startsWith('/v3/') === true) return sources.etcd(request, response)
+    if (/^\/v3(?:beta)?\//.test(request.url ?? '')) return sources.etcd(request, response)
     void answer(sources, request).then((result) => send(response, result))
   }
 }

@@ -22,7 +22,7 @@ const scripts: Readonly<Record<string, string>> = {
   state: 'transactions, watches, leases and sessions',
   watch: 'a thousand watches while leaders are killed',
   etcd: 'clients of etcd, as they are',
-  differ: 'the same random requests to etcd and to a server of ours; needs etcd',
+  differ: 'the same requests, changes of members and failures on etcd and on our servers; needs etcd',
   moving: 'keys, leases and users move in from a real etcd, and keys and leases back out; needs etcd and etcdutl',
   kubernetes: 'a control plane of Kubernetes moves from etcd, and works through restarts; needs their programs',
   locks: 'processes fight for locks while servers and holders are killed',

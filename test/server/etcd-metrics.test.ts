@@ -23,6 +23,7 @@ test('follow the node and its calls, and have a quota only if one is set', async
   expect(text.split('\n')).toEqual(
     expect.arrayContaining([
       'etcd_server_has_leader 1',
+      `etcd_server_version{server_version="${status.version}"} 1`,
       'etcd_server_quota_backend_bytes 5000000',
       `etcd_mvcc_db_total_size_in_bytes ${status.dbSize}`,
       `grpc_server_started_total{${labels}} 3`,

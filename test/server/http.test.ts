@@ -77,6 +77,19 @@ test('a node without a leader is live but not ready, and says why', async () => 
   )
 })
 
+test("etcd's probes of one member pass without a leader, but not without a sound state", async () => {
+  const space = { bytes: 9, keys: 1, historyBytes: 0, quotaBytes: 0, quotaKeys: 0, shortages: [], reachedQuotas: [] }
+  const paths = ['/health?serializable=true', '/readyz?exclude=linearizable_read', '/readyz/serializable_read', '/readyz/data_corruption', '/readyz/linearizable_read', '/readyz/non_learner']
+  const codes = (facts) => {
+    status = nodeStatus({ role: 'follower', leader: '', ready: false, space, ...facts })
+    return Promise.all(paths.map(async (path) => (await ask(path)).status))
+  }
+  expect(await codes({})).toEqual([200, 200, 200, 200, 503, 200])
+  expect(await codes({ space: undefined })).toEqual([503, 503, 503, 200, 503, 200])
+  expect(await codes({ divergence: { index: 7 } })).toEqual([503, 503, 200, 503, 503, 200])
+  expect(await codes({ role: 'learner', leader: 'n2', ready: true })).toEqual([200, 200, 200, 200, 200, 503])
+})
+
 test('a suspended node names its suspension, although it knows no leader either', async () => {
   status = nodeStatus({ role: 'follower', leader: '', ready: false, waiting: 'this member is suspended' })
   expect(await ask('/readyz')).toMatchObject({ status: 503, body: 'no leader is known: this member is suspended\n' })

@@ -1,6 +1,6 @@
 /** Asks a new server for each HTTP path that etcd 3.5 and 3.6 have on their client port, and for values at the edges. */
 import { content, outcome } from './scenario.ts'
-import type { Script } from './scenario.ts'
+import type { Documented, Script } from './scenario.ts'
 import { isEtcdBefore } from './servers.ts'
 
 export const probes = [
@@ -57,16 +57,32 @@ const edges: Script = async (servers, see) => {
   )
 }
 
-export const http: Script = async (servers, see) => {
-  await edges(servers, see)
-  for (const path of [...probes, '/', '/v2/keys', '/debug/pprof/', '/debug/vars', '/config/local/log', '/v3/kv/range'])
+const noLeaderField = { ours: '3 "leader" field must be provided', manual: '`InvalidArgument` instead of `Unknown`' }
+const documented: Record<string, Documented> = {
+  'GET /debug/vars': { ours: 404, manual: '`/debug/vars`' },
+  'GET /config/local/log': { ours: 404, manual: '`/config/local/log`' },
+  'GET /readyz/non_learner': { ours: 200, manual: '`non_learner` of etcd 3.6' },
+  'GET /v3/kv/range': { ours: 405, manual: 'Other methods than `POST` get 405' },
+  'the text of /livez?verbose': { ours: 'ok', manual: '`?verbose` adds nothing' },
+  '/v3/cluster/member/update': { ours: '3 etcdserver: given member URLs are invalid', manual: 'with two faults' },
+  '/v3/maintenance/downgrade': { ours: '5 Not Found', manual: '`/v3/maintenance/downgrade`' },
+  '/v3/election/proclaim': noLeaderField,
+  '/v3/election/resign': noLeaderField,
+  '/v3/lock/unlock': { ...noLeaderField, ours: '3 etcdserver: key is not provided' },
+}
+
+export const http: Script = async (servers, note) => {
+  const see = (what: string, seen: unknown) => note(what, seen, documented[what])
+  await edges(servers, note)
+  for (const path of [...probes, '/readyz/non_learner', '/', '/v2/keys', '/debug/pprof/', '/debug/vars', '/config/local/log', '/v3/kv/range'])
     see(`GET ${path}`, (await servers.get('n1', path)).status)
   for (const path of ['/health', '/readyz', '/version', '/v3beta/kv/range', '/v3alpha/kv/range', '/v3/unknown'])
     see(`POST ${path}`, (await servers.get('n1', path, { method: 'POST', body: JSON.stringify({ key }) })).status)
-  for (const path of ['/livez', '/livez?verbose', '/readyz', '/readyz/linearizable_read?verbose', '/health', '/version'])
-    see(`the text of ${path}`, (await servers.get('n1', path)).text)
-  for (const path of methods) see(`an empty request to /v3/${path}`, outcome(await servers.call('n1', path)))
-  const { etcdserver } = JSON.parse((await servers.get('n1', '/version')).text)
+  for (const path of ['/livez', '/livez?verbose', '/readyz', '/readyz/linearizable_read?verbose', '/health'])
+    see(`the text of ${path}`, (await servers.get('n1', path)).text.trim())
+  for (const path of methods) see(`/v3/${path}`, outcome(await servers.call('n1', path)))
+  const { etcdserver, etcdcluster } = JSON.parse((await servers.get('n1', '/version')).text)
+  see('the version of the cluster', etcdcluster === etcdserver.replace(/\d+$/, '0'))
   const { text } = await servers.get('n1', '/metrics')
   see('the version in the metrics', text.includes(`\netcd_server_version{server_version="${etcdserver}"} 1\n`))
 }

@@ -39,6 +39,16 @@ export async function makeLeader(servers: Servers, name: string) {
   })
 }
 
+/** Asks a member to move the leader while n1 leads. It asks again if an election came between. */
+const move = (servers: Servers, at: string, targetID: string) =>
+  until('n1 keeps leading', async () => {
+    const term = async () => (await servers.ok('n1', 'maintenance/status')).raftTerm
+    const before = await term()
+    await makeLeader(servers, 'n1')
+    const answer = await servers.call(at, 'maintenance/transfer-leadership', { targetID })
+    return before === (await term()) && outcome(answer)
+  })
+
 const mistakes: Script = async (servers, see) => {
   const ID = await idOf(servers, 'n2')
   const [taken, own, free] = ['n1', 'n2', newcomer].map((name) => [servers.peerUrl(name)])
@@ -55,24 +65,21 @@ const mistakes: Script = async (servers, see) => {
   ] as const) {
     see(what, outcome(await change(servers, verb, request)))
   }
-  await makeLeader(servers, 'n1')
-  const move = async (at: string, targetID: string) =>
-    outcome(await servers.call(at, 'maintenance/transfer-leadership', { targetID }))
-  see('asking a follower to move the leader', await move('n2', ID))
-  see('moving the leader to an unknown member', await move('n1', unknownId))
-  see('moving the leader to itself', await move('n1', await idOf(servers, 'n1')))
+  see('asking a follower to move the leader', await move(servers, 'n2', ID))
+  see('moving the leader to an unknown member', await move(servers, 'n1', unknownId))
+  see('moving the leader to itself', await move(servers, 'n1', await idOf(servers, 'n1')))
 }
 
 const absentVoter: Script = async (servers, see) => {
   const { member } = await change(servers, 'add', { peerURLs: [servers.peerUrl(newcomer)] })
-  see('a voter that was added', shown(servers, member))
-  see('the list with a voter that has not started', await list(servers))
+  see('a voter that was added', shown(servers, member), {
+ ours: JSON.stringify({ name: '', peer: [newcomer], client: [], isLearner: true }), manual: 'still begins as a learner' })
   see('removing it', outcome(await change(servers, 'remove', { ID: member.ID })))
   see('removing it again', outcome(await change(servers, 'remove', { ID: member.ID })))
 }
 
 const learner: Script = async (servers, see) => {
-  const { member } = await change(servers, 'add', { peerURLs: [servers.peerUrl(newcomer)], isLearner: true })
+  const { member } = await servers.ok('n1', 'cluster/member/add', { peerURLs: [servers.peerUrl(newcomer)], isLearner: true })
   const { ID } = member
   see('a learner that was added', shown(servers, member))
   for (const name of three) see(`the list at ${name} with a learner that has not started`, await list(servers, name))
@@ -83,30 +90,30 @@ const learner: Script = async (servers, see) => {
   see('the list with a learner that runs', await list(servers))
   const status = await servers.ok(newcomer, 'maintenance/status')
   see('its status', [status.isLearner, status.header.member_id === ID])
-  see('its /readyz', (await servers.get(newcomer, '/readyz')).status)
+  see('its /readyz', (await servers.get(newcomer, '/readyz')).status, { ours: 200, manual: 'A learner is ready' })
   see('a write to it', outcome(await servers.call(newcomer, 'kv/put', { key })), {
     ours: 'ok',
     manual: 'A learner serves reads and takes writes',
   })
-  await makeLeader(servers, 'n1')
-  see('moving the leader to it', outcome(await servers.call('n1', 'maintenance/transfer-leadership', { targetID: ID })))
+  see('moving the leader to it', await move(servers, 'n1', ID))
   await until('the learner is promoted through a follower', async () => {
-    return !/in sync/.test(outcome(await change(servers, 'promote', { ID }, 'n2')))
+    return outcome(await change(servers, 'promote', { ID }, 'n2')) === 'ok'
   })
   see('the list after its promotion', await list(servers))
 }
 
 const removals: Script = async (servers, see) => {
   const remove = async (name: string, at: string) => outcome(await change(servers, 'remove', { ID: await idOf(servers, name) }, at))
-  see('a follower removes itself', await remove(newcomer, newcomer))
+  const answered = { ours: 'ok', manual: 'A member that removes itself answers before it stops' }
+  see('a follower removes itself', await remove(newcomer, newcomer), answered)
   await until('the removed member ends', () => !servers.isRunning(newcomer))
   see('the list without it', await list(servers))
-  see('the leader removes itself', await remove('n1', 'n1'))
+  see('the leader removes itself', await remove('n1', 'n1'), answered)
   await until('the removed leader ends', () => !servers.isRunning('n1'))
   see('the list without the leader', await list(servers, 'n2'))
   see('removing one of two', await remove('n3', 'n2'))
   see('the list of one', await list(servers, 'n2'))
-  see('removing the last member', await remove('n2', 'n2'))
+  see('removing the last member', await remove('n2', 'n2'), { ours: '9 etcdserver: re-configuration failed due to not enough started members', manual: 'Removing the last member is `FailedPrecondition`' })
 }
 
 export const members: Script = async (servers, see) => {

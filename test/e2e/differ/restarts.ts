@@ -58,6 +58,7 @@ const users: Script = async (servers, see) => {
   await restart(servers)
   const { token: authorization } = await servers.ok('n2', 'auth/authenticate', root)
   see('a read without a login', outcome(await servers.call('n2', 'kv/range', all)))
+  see('a login of an unknown user', outcome(await servers.call('n2', 'auth/authenticate', { ...root, name: 'eve' })))
   const read = (request: object) => servers.ok('n3', 'kv/range', request, { authorization })
   await until('a lease that nobody renews ends', async () => (await read({ key: c })).kvs === undefined)
   see('a read with the token of another member', content(await read(all)))

@@ -6,7 +6,7 @@ import type { Report } from '../harness/index.ts'
 import { Servers } from './servers.ts'
 
 /** A difference that is meant: what NitroState answers, and words of the manual that say so. */
-interface Documented {
+export interface Documented {
   readonly ours: unknown
   readonly manual: string
 }

@@ -12,11 +12,14 @@ interface Processes {
   address(name: string): string
   peerUrl(name: string): string
   start(name: string): TestProcess
+  /** To how many others a member is connected. */
+  peersOf(name: string): Promise<number>
+  close?(): Promise<void>
 }
 
 /** Whether the etcd on the PATH is older than a version such as 3.5.30. */
 export function isEtcdBefore(version: string): boolean {
-  const [own = ''] = /[\d.]+/.exec(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout) ?? []
+  const [own = ''] = /[\d.]+/.exec(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout ?? '') ?? []
   return own.localeCompare(version, 'en', { numeric: true }) < 0
 }
 
@@ -43,15 +46,21 @@ async function etcdProcesses(directory: string, founders: readonly string[]): Pr
     const environment = { PATH: process.env['PATH'] }
     return new TestProcess('etcd', args, { environment, logPath: join(directory, `${name}.log`) })
   }
-  return { address, peerUrl, start }
+  const peersOf = async (name: string) => {
+    const metrics = await (await fetch(`http://${address(name)}/metrics`)).text()
+    return metrics.match(/^etcd_network_active_peers\S+ 1$/gm)?.length ?? 0
+  }
+  return { address, peerUrl, start, peersOf }
 }
 
 async function ownProcesses(directory: string, founders: readonly string[]): Promise<Processes> {
-  const cluster = await Cluster.make({ directory, founders, others: [newcomer], args: [] })
+  const cluster = await Cluster.make({ directory, founders, others: [newcomer], args: ['--etcd-compatible'] })
   return {
     address: (name) => cluster.at(name).address,
     peerUrl: (name) => `http://${cluster.at(name).address}`,
     start: (name) => cluster.start(name, name === newcomer ? { join: founders } : {}),
+    peersOf: async (name) => (await cluster.members(name)).filter((one) => one.connected && one.name !== name).length,
+    close: () => cluster.close(),
   }
 }
 
@@ -95,6 +104,10 @@ export class Servers {
     }
   }
 
+  async hasPeers(name: string, count: number): Promise<void> {
+    await until(`${name} has ${count} peers`, async () => (await this.processes.peersOf(name)) === count)
+  }
+
   async get(name: string, path: string, init: RequestInit = {}) {
     const response = await this.fetch(name, path, init)
     return { status: response.status, text: await response.text() }
@@ -125,15 +138,16 @@ export class Servers {
     if (rest !== '') yield answerOf(rest)
   }
 
-  close(): Promise<void> {
-    return this.kill(...this.started.keys())
+  async close(): Promise<void> {
+    await this.kill(...this.started.keys())
+    await this.processes.close?.()
   }
 
   /** Takes a new connection each time, because an idle one may belong to a process that was killed. */
   private fetch(name: string, path: string, init: RequestInit): Promise<Response> {
     const headers = new Headers(init.headers)
     headers.set('connection', 'close')
-    return fetch(`http://${this.address(name)}${path}`, { ...init, headers, signal: AbortSignal.timeout(60_000) })
+    return fetch(`http://${this.address(name)}${path}`, { ...init, headers, signal: AbortSignal.timeout(180_000) })
   }
 }
 

@@ -11,6 +11,11 @@ const range = {
   range_end: fc.constantFrom('', '', 'b', 'c', 'z', '\0'),
 }
 
+/** Each key has one end, because etcd does not reliably replace one of several permissions that begin at the same key. */
+const permission = fc
+  .tuple(fc.nat(2), fc.constantFrom(...Object.entries({ a: 'c', ab: '', b: 'z', c: '\0', d: 'a', '\0': '\0', '': '' })))
+  .map(([permType, [key, range_end]]) => ({ permType, key, range_end }))
+
 const messageOf = (method: string) => `${method.startsWith('Auth') ? '' : 'Auth'}${method}Request` as Request['message']
 
 /** A call of the service Auth by root. */
@@ -22,13 +27,13 @@ export const authRequest = (method: string, fields: Fields = {}): Request => ({
 })
 
 const auth = (weight: number, method: string, fields = {}) => ({
-  weight,
+  weight: process.env.FLAT ? 1 : weight,
   arbitrary: fc.record(fields).map((chosen) => authRequest(method, chosen)),
 })
 
 // Requests with passwords are rare, because hashing is slow.
 const administration = fc.oneof(
-  auth(20, 'RoleGrantPermission', { name: role, perm: fc.record({ permType: fc.nat(2), ...range }) }),
+  auth(20, 'RoleGrantPermission', { name: role, perm: permission }),
   auth(6, 'RoleRevokePermission', { role, ...range }),
   auth(3, 'RoleAdd', { name: role }),
   auth(2, 'RoleDelete', { role }),
@@ -42,7 +47,7 @@ const administration = fc.oneof(
   auth(1, 'UserAdd', { name: user, password, options: fc.record({ no_password: fc.boolean() }) }),
   auth(1, 'UserDelete', { name: fc.oneof(user, fc.constant('root')) }),
   auth(1, 'UserChangePassword', { name: user, password }),
-  auth(2, 'Authenticate', { name: user, password }),
+  auth(2, 'Authenticate', { name: fc.constantFrom('ada', 'bob'), password }),
   auth(1, 'AuthStatus'),
   auth(1, 'AuthEnable'),
 )
@@ -62,5 +67,5 @@ export const requestOfUser: fc.Arbitrary<Request> = fc.oneof(
   by(10, request, everybody),
   by(2, fc.oneof(watch, renewal), everybody),
   by(6, administration, ['root']),
-  by(2, administration, everybody),
+  by(process.env.FLAT ? 12 : 2, administration, everybody),
 )

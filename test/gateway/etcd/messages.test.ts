@@ -119,7 +119,7 @@ describe.each(names)('%s', (name) => {
 
 describe('the tables', () => {
   test('give every field of a message a number of its own and a type that there is', () => {
-    const scalars = ['bytes', 'string', 'bool', 'int64', 'leaseId', 'uint64', 'uint32']
+    const scalars = ['bytes', 'string', 'bool', 'int64', 'leaseId', 'watchId', 'uint64', 'uint32']
     for (const name of names) {
       const specs = Object.values(fieldsOf(name) ?? {}) as readonly FieldSpec[]
       expect(new Set(specs.map(([id]) => id)).size).toBe(specs.length)

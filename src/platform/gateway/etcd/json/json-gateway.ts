@@ -70,7 +70,7 @@ export class JsonGateway {
   }
 
   private methodOf({ url = '/' }: IncomingMessage): Method | undefined {
-    return this.byPath.get(url.split('?', 1)[0] as string)
+    return this.byPath.get(url.replace(/^\/v3beta\//, '/v3/').split('?', 1)[0] as string)
   }
 
   private wireOf({ handler }: Method, source: JsonSource, sink: JsonSink, hasEnd: boolean): JsonWire {

@@ -6,7 +6,11 @@ import { refuse } from '../rpc/errors.ts'
 
 /** The first key of users. Keys below it belong to the store itself, and are invisible to clients of the gateway. */
 const firstKey = Uint8Array.of(1)
-export const noKeys: KeyRange = { start: firstKey, end: firstKey }
+
+/** An empty range. The caller needs a permission for the key at which it lies. */
+export function noKeysAt(key: Uint8Array): KeyRange {
+  return { start: key, end: key }
+}
 
 /**
  * The range for a key and a range end. Without an end it is the key alone. With the end `\0` it is all keys from the key on. Otherwise it
@@ -15,10 +19,10 @@ export const noKeys: KeyRange = { start: firstKey, end: firstKey }
 export function keyRangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   if (key.length === 0) throw refuse('emptyKey')
   const isReserved = key[0] === 0
-  if (rangeEnd.length === 0) return isReserved ? noKeys : { start: key }
+  if (rangeEnd.length === 0) return isReserved ? noKeysAt(firstKey) : { start: key }
   const start = isReserved ? firstKey : key
   if (rangeEnd.length === 1 && rangeEnd[0] === 0) return { start, fromKey: true }
-  return compareBytes(rangeEnd, start) <= 0 ? noKeys : { start, end: rangeEnd }
+  return compareBytes(rangeEnd, start) <= 0 ? noKeysAt(start) : { start, end: rangeEnd }
 }
 
 /** Checks a key that is to be written. Throws RpcError for an empty or a reserved key. */

@@ -1,7 +1,7 @@
 /**
  * The messages of the etcd v3 API as tables: field name, field number, type. Names and numbers are the wire interface; codecs, the
  * TypeScript types and the JSON forms all follow from these tables. The type `leaseId` is an `int64` that the codecs translate between
- * etcd's ids and the store's.
+ * etcd's ids and the store's. The type `watchId` is an `int64` that is never rounded.
  */
 import { authEnums, authMessages } from './auth.ts'
 import { clusterEnums, clusterMessages } from './cluster.ts'
@@ -41,6 +41,9 @@ export function enumOf(name: string): readonly string[] | undefined {
   return Object.hasOwn(enums, name) ? enums[name as keyof Enums] : undefined
 }
 
+/** A bigint only where a number would be inexact, so that each id has one form. */
+export type WatchId = number | bigint
+
 /** The TypeScript type of a scalar field. 64-bit numbers are exact up to 2^53 and rounded above, so code can detect inexact values. */
 type Scalar<T> = T extends 'bytes'
   ? Uint8Array
@@ -50,7 +53,7 @@ type Scalar<T> = T extends 'bytes'
       ? boolean
       : T extends 'int64' | 'leaseId' | 'uint64' | 'uint32' | keyof Enums
         ? number
-        : never
+        : T extends 'watchId' ? WatchId : never
 
 type Single<T> = T extends MessageName ? Decoded<T> : Scalar<T>
 

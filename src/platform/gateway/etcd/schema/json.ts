@@ -37,7 +37,7 @@ function valueToJson(type: string, value: unknown, leaseIds: EtcdLeaseIds): Json
   if (fieldsOf(type) !== undefined) return toJson(type, value, leaseIds)
   const names = enumOf(type)
   if (names !== undefined) return names[value as number] ?? (value as number)
-  if (type === 'int64' || type === 'uint64') return String(value)
+  if (type === 'int64' || type === 'uint64' || type === 'watchId') return String(value)
   if (isBytes(value)) return Buffer.from(value).toString('base64')
   return value as Json
 }
@@ -50,8 +50,9 @@ function isDeeper(json: unknown, depth: number): boolean {
   return depth === 0 || Object.values(json).some((value) => isDeeper(value, depth - 1))
 }
 
-/** A lease id that is written as a number, and that `JSON.parse` would round. */
+/** An id that is written as a number, and that `JSON.parse` would round. */
 const longLeaseId = /("(?:ID|lease)"\s*:\s*)(-?\d{16,19})(?=\s*[,}])/g
+const longWatchId = /("(?:watch_id|watchId)"\s*:\s*)(-?\d{16,19})(?=\s*[,}])/g
 
 /** Reads a message from JSON text, and fills in defaults. Throws RpcError. */
 export function fromJsonText<Name extends MessageName>(
@@ -59,9 +60,10 @@ export function fromJsonText<Name extends MessageName>(
   text: string,
   leaseIds: EtcdLeaseIds = EtcdLeaseIds.none,
 ): Decoded<Name> {
+  const longId = name === 'WatchRequest' ? longWatchId : leaseIds.isEmpty ? undefined : longLeaseId
   let json: unknown
   try {
-    json = text.trim() === '' ? {} : JSON.parse(leaseIds.isEmpty ? text : text.replaceAll(longLeaseId, '$1"$2"'))
+    json = text.trim() === '' ? {} : JSON.parse(longId === undefined ? text : text.replaceAll(longId, '$1"$2"'))
   } catch (error) {
     throw invalid(isError(error) ? error.message : String(error))
   }
@@ -123,6 +125,10 @@ function valueOf(type: string, value: unknown, field: string, leaseIds: EtcdLeas
       throw invalid(`${field} must be true or false`)
     case 'leaseId':
       return integer(value, field, 'int64', (exact) => leaseIds.toStore(exact))
+    case 'watchId': {
+      const id = integer(value, field, 'int64')
+      return typeof value === 'string' ? BigInt(value) : id
+    }
     default:
       return integer(value, field, type)
   }

@@ -3,37 +3,54 @@ import protobuf from 'protobufjs/light.js'
 import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { encodeHeaderAlone, encodeLeaseList, encodeRangeResponse, encodeSnapshotResponse } from './range-encoder.ts'
 import { enumOf, enums, fieldsOf, messages } from './index.ts'
-import type { Decoded, Encodable, FieldSpec, MessageName } from './index.ts'
+import type { Decoded, Encodable, FieldSpec, MessageName, WatchId } from './index.ts'
 
 class NumberReader extends protobuf.BufferReader {
   override readonly discardUnknown: boolean = true
   leaseIds: EtcdLeaseIds = EtcdLeaseIds.none
 }
 
-/** etcd's API has no field of this type, so its methods in the reader and the writer are free to translate lease ids. */
+/** etcd's API has no fields of these types, so their methods in the reader and the writer are free to handle ids. */
 const leaseIdType = 'sint64'
+const watchIdType = 'sint32'
+const idTypes: Readonly<Record<string, string>> = { leaseId: leaseIdType, watchId: watchIdType }
 
-class LeaseIdWriter extends protobuf.BufferWriter {
+class IdWriter extends protobuf.BufferWriter {
   leaseIds: EtcdLeaseIds = EtcdLeaseIds.none
 
   override [leaseIdType](storeId: number): protobuf.Writer {
-    const id = this.leaseIds.toEtcd(storeId)
-    return this.int64(
-      typeof id === 'number' ? id : { low: Number(id & 0xffff_ffffn), high: Number(id >> 32n), unsigned: false },
-    )
+    return this.int64(longOf(this.leaseIds.toEtcd(storeId)))
   }
+
+  override [watchIdType](id: WatchId): protobuf.Writer {
+    return this.int64(longOf(id))
+  }
+}
+
+function longOf(id: number | bigint): number | protobuf.Long {
+  return typeof id === 'number' ? id : { low: Number(id & 0xffff_ffffn), high: Number(id >> 32n), unsigned: false }
 }
 
 function readLeaseId(this: NumberReader): number {
   const start = this.pos
   const id = readSigned.call(this)
-  if (id === 0 || this.leaseIds.isEmpty) return id
-  const bits = this.buf.subarray(start, this.pos).reduceRight((high, byte) => (high << 7n) | BigInt(byte & 0x7f), 0n)
-  return this.leaseIds.toStore(BigInt.asIntN(64, bits))
+  return id === 0 || this.leaseIds.isEmpty ? id : this.leaseIds.toStore(exactSince(this, start))
+}
+
+function readWatchId(this: NumberReader): WatchId {
+  const start = this.pos
+  const id = readSigned.call(this)
+  return Number.isSafeInteger(id) ? id : exactSince(this, start)
+}
+
+/** The `int64` that the reader has just read. */
+function exactSince({ buf, pos }: NumberReader, start: number): bigint {
+  const bits = buf.subarray(start, pos).reduceRight((high, byte) => (high << 7n) | BigInt(byte & 0x7f), 0n)
+  return BigInt.asIntN(64, bits)
 }
 
 /** Reads `int64` and `uint64` as numbers, which are exact up to 2^53 and rounded above. */
-Object.assign(NumberReader.prototype, { int64: readSigned, uint64: readUnsigned, [leaseIdType]: readLeaseId })
+Object.assign(NumberReader.prototype, { int64: readSigned, uint64: readUnsigned, [leaseIdType]: readLeaseId, [watchIdType]: readWatchId })
 
 function readSigned(this: protobuf.Reader): number {
   let low = 0
@@ -76,7 +93,7 @@ function descriptorOf(table: Readonly<Record<string, FieldSpec>>): protobuf.ITyp
   const fields: Record<string, protobuf.IField> = {}
   const exclusive: string[] = []
   for (const [field, [id, type, rule]] of Object.entries(table)) {
-    fields[field] = { id, type: type === 'leaseId' ? leaseIdType : type, ...(rule === 'repeated' ? { rule } : {}) }
+    fields[field] = { id, type: idTypes[type] ?? type, ...(rule === 'repeated' ? { rule } : {}) }
     if (rule === 'oneof') exclusive.push(field)
   }
   return { fields, ...(exclusive.length > 0 ? { oneofs: { which: { oneof: exclusive } } } : {}) }
@@ -130,7 +147,7 @@ export function codecOf<Name extends MessageName>(name: Name): MessageCodec<Deco
     encode(message, leaseIds = EtcdLeaseIds.none) {
       const encoded = encodeFast?.(message, leaseIds)
       if (encoded !== undefined) return encoded
-      const writer = new LeaseIdWriter()
+      const writer = new IdWriter()
       writer.leaseIds = leaseIds
       return type.encode(message, writer).finish()
     },

@@ -74,14 +74,28 @@ class ClusterService {
     const { header, members } = await this.answer(node, call)
     const added = (await admin.members()).find((member) => member.name === name)
     if (added === undefined) throw refuse('memberNotFound')
-    // The answer has the name although the member has not started, because the member must be started under this name.
-    return { header, member: { ...memberOf(added, call, this.backend), name }, members }
+    const member = memberOf(added, call, this.backend)
+    // Programs written against earlier releases start the member under the name in this answer.
+    return { header, member: this.backend.etcdCompatible ? member : { ...member, name }, members }
   }
 
   async remove({ ID }: Decoded<'MemberRemoveRequest'>, call: CallContext): Promise<Encodable<'MemberRemoveResponse'>> {
     const node = await this.nodeForRoot(call)
     const { timeoutMs } = call
-    await node.admin.removeMember(await this.nameOf(node, ID, timeoutMs), { timeoutMs })
+    const name = await this.nameOf(node, ID, timeoutMs)
+    const before = await node.admin.members()
+    try {
+      await node.admin.removeMember(name, { timeoutMs })
+    } catch (error) {
+      const lacksVoter = before.some(({ role, connected }) => role === 'voter' && !connected)
+      const isUnhealthy = lacksVoter && isNitroError(error, 'UnsafeMembershipChange')
+      throw isUnhealthy && this.backend.etcdCompatible ? refuse('unhealthy') : error
+    }
+    if (ID === this.backend.position().id) {
+      // This node is stopping, and can read nothing any more.
+      const members = before.filter(({ id }) => id !== ID).map((member) => memberOf(member, call, this.backend))
+      return { header: this.backend.header(), members }
+    }
     await this.backend.barrier(timeoutMs)
     return this.answer(node, call)
   }

@@ -17,7 +17,7 @@ import type {
 import { defaultLimits } from '../../../../../execution/codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { refuse } from '../rpc/errors.ts'
-import { keyRangeOf, noKeys, writableKey } from '../node/key-range.ts'
+import { keyRangeOf, noKeysAt, writableKey } from '../node/key-range.ts'
 import { leaseIdOf } from '../node/lease-id.ts'
 import { etcdToStore, storeToEtcd } from '../schema/revision.ts'
 import type { Decoded, Encodable } from '../schema/index.ts'
@@ -36,7 +36,7 @@ export function rangeRequestOf(request: Decoded<'RangeRequest'>): RangeRequest {
   if (sort === undefined || order < orders.none || order > orders.descend) throw refuse('invalidSort')
   const range = keyRangeOf(request.key, request.range_end)
   // At etcd's revision 1 the store is empty.
-  const { start, end, fromKey } = request.revision === 1 ? noKeys : range
+  const { start, end, fromKey } = request.revision === 1 ? noKeysAt(range.start) : range
   return {
     start,
     end,

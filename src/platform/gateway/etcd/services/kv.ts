@@ -209,12 +209,18 @@ class KvService {
   }
 
   async compact(request: Decoded<'CompactionRequest'>, call: CallContext): Promise<Encodable<'CompactionResponse'>> {
-    if (request.revision <= 0) throw refuse('compacted')
+    if (request.revision < 0) throw refuse('compacted')
     const revision = etcdToStore(Math.min(request.revision, Number.MAX_SAFE_INTEGER))
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
-    const payload = await engine.command('kv', 'compact', encodeCompactArgs(revision), { timeoutMs })
-    this.backend.compactedTo(revision)
-    return { header: this.backend.header(decodeCompactResult(payload).revision) }
+    try {
+      const payload = await engine.command('kv', 'compact', encodeCompactArgs(revision), { timeoutMs })
+      this.backend.compactedTo(revision)
+      return { header: this.backend.header(decodeCompactResult(payload).revision) }
+    } catch (error) {
+      // A store that was never compacted refuses its revision 0. etcd takes that request, which removes nothing.
+      if (!isNitroError(error, 'Compacted') || error.details['compactRevision'] !== 0) throw error
+      return { header: this.backend.header() }
+    }
   }
 }

@@ -3,13 +3,14 @@ import { TurnBudget } from '../../../../../base/index.ts'
 import type { Backend } from '../node/backend.ts'
 import { StreamLogin } from '../node/stream-login.ts'
 import type { DuplexCall } from '../rpc/call.ts'
+import { refuse } from '../rpc/errors.ts'
 import { duplex, service } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
 import { CreationOrder } from './creation-order.ts'
 import type { OpeningWatches } from './opening-watches.ts'
 import { SendQueue } from './send-queue.ts'
 import { ProgressRound } from './progress-round.ts'
-import type { Decoded, Encodable } from '../schema/index.ts'
+import type { Decoded, Encodable, WatchId } from '../schema/index.ts'
 import { Watcher, noWatcher, watchRequestOf } from './watcher.ts'
 
 export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResponse'>>
@@ -45,7 +46,7 @@ class WatchStream {
   private readonly login: StreamLogin
   private readonly call: WatchCall
   private readonly options: StreamOptions
-  private readonly watchers = new Map<number, Watcher>()
+  private readonly watchers = new Map<WatchId, Watcher>()
   private readonly creationOrder: CreationOrder
   private readonly progress: ProgressRound
   /** Ends the stream with an error. */
@@ -117,7 +118,8 @@ class WatchStream {
 
   private create(request: Decoded<'WatchCreateRequest'>): void {
     const { backend, call } = this
-    const requested = watchRequestOf(request, this.options)
+    const isBeforeHistory = request.start_revision < 0 && backend.etcdCompatible
+    const requested = isBeforeHistory ? refuse('compacted').message : watchRequestOf(request, this.options)
     const id = typeof requested === 'string' ? undefined : this.idFor(request.watch_id)
     if (id === undefined || typeof requested === 'string') {
       const cancel_reason = typeof requested === 'string' ? requested : duplicateId
@@ -146,13 +148,13 @@ class WatchStream {
   }
 
   /** The id of a new watcher: the requested id, or undefined if that is taken. If none was requested, the next free id. */
-  private idFor(requested: number): number | undefined {
-    if (requested !== 0) return this.watchers.has(requested) || !Number.isSafeInteger(requested) ? undefined : requested
+  private idFor(requested: WatchId): WatchId | undefined {
+    if (requested !== 0) return this.watchers.has(requested) ? undefined : requested
     while (this.watchers.has(this.nextId)) this.nextId++
     return this.nextId++
   }
 
-  private cancel(id: number): void {
+  private cancel(id: WatchId): void {
     const watcher = this.watchers.get(id)
     if (watcher === undefined) return
     watcher.cancel()

@@ -17,7 +17,7 @@ import { fragmentsOf } from './fragments.ts'
 import type { OrderedSender } from './creation-order.ts'
 import { keyValueOf } from './kv-requests.ts'
 import { storeToEtcd } from '../schema/revision.ts'
-import type { Decoded, Encodable } from '../schema/index.ts'
+import type { Decoded, Encodable, WatchId } from '../schema/index.ts'
 
 /** How many bytes of events may wait to be sent for one watcher. */
 const creditBytes = 256 << 10
@@ -69,7 +69,7 @@ export function watchRequestOf(
 }
 
 export class Watcher {
-  readonly id: number
+  readonly id: WatchId
   readonly wantsProgress: boolean
   /** The store revision up to which the watcher has delivered; undefined before it was opened. */
   reached: number | undefined
@@ -89,7 +89,7 @@ export class Watcher {
   /** Whether the caller has canceled the watcher before it got the first answer. */
   private isCanceled = false
 
-  constructor(id: number, request: Decoded<'WatchCreateRequest'>, options: WatcherOptions) {
+  constructor(id: WatchId, request: Decoded<'WatchCreateRequest'>, options: WatcherOptions) {
     this.id = id
     this.wantsProgress = request.progress_notify
     this.wantsFragments = request.fragment
