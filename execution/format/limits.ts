@@ -19,7 +19,7 @@ export const maxCommandBytes: number = 1536 * 1024
 export const maxValueBytes: number = maxCommandBytes - 8 * 1024
 
 /** The highest value of the settings `leaseKeys` and `transactionKeys`. A member deletes that many keys without a pause. */
-export const maxChangedKeys = 50_000
+export const maxChangedKeys = 25_000
 
 /** The highest value of the setting `previousBytes`. The answer must fit a frame of 8 MiB, after 1 MiB of other answers. */
 export const maxPreviousBytes: number = 6 * 1024 * 1024

@@ -37,6 +37,12 @@ export class KeyChunk {
     return ~low
   }
 
+  /** The position of a key, or -1. Unlike {@link search}, it takes no longer for keys with a long common prefix. */
+  positionOf(key: KeyId): number {
+    for (let position = 0; position < this.size; position++) if (this.at(position) === key) return position
+    return -1
+  }
+
   insert(position: number, key: KeyId): void {
     this.pairs.copyWithin(2 * position + 2, 2 * position, 2 * this.size++)
     this.write(position, key)

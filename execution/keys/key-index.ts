@@ -83,7 +83,7 @@ export class KeyIndex {
     const start = this.keys.start(key)
     const end = start + this.keys.length(key)
     const at = this.chunkOf(bytes, start, end)
-    const position = this.chunk(at).search(bytes, start, end)
+    const position = this.chunk(at).positionOf(key)
     assert(position >= 0, 'a removed key was in the index')
     this.chunk(at).remove(position)
     const bucket = hashOf(bytes, start, end) & (this.recent.length - 4)

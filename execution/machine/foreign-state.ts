@@ -21,6 +21,7 @@ import type { MachineParts } from './parts.ts'
 
 export type { Auth } from '../auth/auth.ts'
 export { credentialFormats } from '../format/credential-codec.ts'
+export { maxChangedKeys } from '../format/limits.ts'
 export { accessCodes, isRange, type StoredPermission } from '../format/permission.ts'
 
 export interface ForeignKey extends Omit<RecordFields, 'kind'> {

@@ -101,6 +101,9 @@ await main('kubernetes', async ({ report, directory }) => {
   const settings = {
     'founding-secret': secret,
     'trusted-ca-user': 'root',
+    'lease-keys': 25_000,
+    'transaction-keys': 25_000,
+    'previous-bytes': '6M',
     'watch-progress-ms': 5000,
     'history-revisions': 0,
     'history-bytes': '2G',
@@ -109,7 +112,7 @@ await main('kubernetes', async ({ report, directory }) => {
   const cluster = await Cluster.make({
     directory,
     founders: ['n1', 'n2', 'n3'],
-    args: [...files, ...flags(settings)],
+    args: [...files, '--etcd-compatible', ...flags(settings)],
     entering,
   })
   const urls = cluster.endpoints().map((address) => `https://${address}`)

@@ -89,6 +89,15 @@ describe('joining', () => {
     ])
   })
 
+  test.each([
+    ['learner', 'voter'],
+    ['voter', 'learner'],
+  ])('a place for a %s that is claimed as a %s gets no vote', (reserved, target) => {
+    const table = withLearner({ incarnation: unclaimed, target: reserved })
+    const plan = planJoin(view(table), { ...joining, address: 'n4:1', target })
+    expect(decodeMemberChange(plan.context).upsert).toMatchObject([{ id: 4, target: 'learner' }])
+  })
+
   test('a place that was reserved for an address is claimed by whoever comes from there, under its own name', () => {
     const reserved = withLearner({ incarnation: unclaimed })
     const plan = planJoin(view(reserved), { ...joining, address: 'n4:1' })

@@ -23,7 +23,7 @@ export const slow = [
   'test/execution/auth/gate.test.ts',
   'test/execution/signed/leases.test.ts',
   'test/gateway/etcd/{acts,auth,kv,kv-range,messages,moved,protocol}.test.ts',
-  'test/gateway/etcd/{range-stream,watch}.test.ts',
+  'test/gateway/etcd/{compatible,range-stream,watch}.test.ts',
   'test/gateway/http/{certificates,dashboard-rights,http2,sites}.test.ts',
   'test/gateway/yjs/{costly,damage,gateway,hocuspocus,large,replacing,rights}.test.ts',
   'test/gateway/yjs/unread.test.ts',

@@ -26,7 +26,7 @@ import { survey } from './status-survey.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it
-becomes a voter by itself, unless it was started with --learner.
+becomes a voter by itself, unless it was added or started as a learner.
 
 Examples:
   # add n4: start it with --join

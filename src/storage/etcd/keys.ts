@@ -4,7 +4,8 @@
  *   u64 big-endian revision, '_', u64 big-endian position within the revision, and 't' for a deletion
  */
 import { NitroError, fromLatin1, latin1, text } from '../../../base/index.ts'
-import { defaultLimits, maxChangedKeys, maxValueBytes } from '../../../execution/format/limits.ts'
+import { defaultLimits, maxValueBytes } from '../../../execution/index.ts'
+import { maxChangedKeys } from '../../../execution/machine/foreign-state.ts'
 import type { ForeignKey } from '../../../execution/machine/foreign-state.ts'
 import { damaged, viewOf } from './bolt.ts'
 import type { BoltFile } from './bolt.ts'

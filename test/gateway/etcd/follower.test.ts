@@ -3,6 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Backend } from '../../../src/platform/gateway/etcd/node/backend.ts'
 import type { CallContext } from '../../../src/platform/gateway/etcd/rpc/call.ts'
 import { kvService } from '../../../src/platform/gateway/etcd/services/kv.ts'
+import { OpeningWatches } from '../../../src/platform/gateway/etcd/services/opening-watches.ts'
+import { watchService } from '../../../src/platform/gateway/etcd/services/watch.ts'
 import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import type { Node } from '../../../src/node/index.ts'
@@ -15,6 +17,8 @@ let world: World
 let nodes: Node[]
 let follower: Node
 let backend: Backend
+/** Opens a stream whose request to watch `k` has arrived already. */
+let watch
 let call: <Out>(method: string, request: unknown) => Promise<Out>
 
 beforeEach(async () => {
@@ -23,7 +27,8 @@ beforeEach(async () => {
   follower = followerOf(nodes)
   const { time } = world
   backend = new Backend({ node: () => follower, clock: time, scheduler: time, crypto: nodeCrypto })
-  const methods = kvService(backend)
+  const opening = new OpeningWatches(time)
+  const methods = kvService(backend).map((method) => opening.ordered(method))
   const context: CallContext = {
     timeoutMs: 7_000,
     token: undefined,
@@ -31,6 +36,20 @@ beforeEach(async () => {
     isJson: true,
     reply: () => {},
     signal: new AbortController().signal,
+  }
+  watch = () => {
+    const codec = codecOf('WatchRequest')
+    const stream = { values: [], controller: new AbortController() }
+    void watchService(backend, { progressMs: 0, opening })[0].handler.run({
+      ...context,
+      signal: stream.controller.signal,
+      send: ({ events = [] }) => stream.values.push(...events.map(({ kv }) => Buffer.from(kv.value).toString())),
+      receive: ({ message }) => {
+        stream.create = () => message(codec.decode(codec.encode({ create_request: { key: bytes('k') } })))
+        stream.create()
+      },
+    })
+    return stream
   }
   call = async <Out>(name: string, request: unknown) => {
     const { handler } = methods.find(({ path }) => path.endsWith(`/${name}`))!
@@ -97,4 +116,27 @@ test('history that was forgotten through a member is gone there', async () => {
     const codec = codecOf('RangeRequest')
     await expect(call('Range', codec.decode(codec.encode(before)))).rejects.toMatchObject({ code: 'Compacted' })
   }
+})
+
+test('a watch reports the put that is sent right after it, and not the one before', async () => {
+  await put('before')
+  const stream = watch()
+  await put('first')
+  stream.create()
+  await put('second')
+  await world.pass(1_000)
+  expect(stream.values).toEqual(['first', 'second', 'second'])
+  stream.controller.abort()
+})
+
+test('a put behind a watch that cannot open times out without effect, and the end of the stream frees later puts', async () => {
+  const { name } = follower.status()
+  for (const other of members.filter((one) => one !== name)) world.network.partition(name, other)
+  const stream = watch()
+  await expect(put('held')).rejects.toThrow('request timed out')
+  stream.controller.abort()
+  world.network.healAll()
+  await world.pass(5_000)
+  expect(await serializable()).toBeUndefined()
+  await put('free')
 })

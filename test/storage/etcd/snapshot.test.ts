@@ -134,8 +134,8 @@ describe('a refusal', () => {
     [/name of the user "uuu/, snapshot({ authUsers: [['u'.repeat(300), '']] })],
     [/name of the role .* is not UTF-8/, snapshot({ authRoles: [[[0xff], '']] })],
     [
-      /lease 1f has 10001 keys/,
-      snapshot({ key: Array.from({ length: 10_001 }, (_, at) => put(at + 2, `k${at}`, '', { lease: 31n })) }),
+      /lease 1f has 25001 keys/,
+      snapshot({ key: Array.from({ length: 25_001 }, (_, at) => put(at + 2, `k${at}`, '', { lease: 31n })) }),
     ],
     [/compressed with gzip/, gzipSync(sound)],
     [/of etcd "4.0.0"/, snapshot({ meta: [['storageVersion', '4.0.0']] })],
