@@ -146,7 +146,8 @@ function invalid(message: string): NitroError {
 /** Throws `MalformedFrame`. */
 export function decodeSettings(payload: Uint8Array): ClusterSettings {
   const fields = new Fields(decodeValue(payload), 'the settings')
-  const read = (name: keyof ClusterSettings): number => (fields.has(name) ? undefined : requestSettings[name]) ?? fields.count(name)
+  const read = (name: keyof ClusterSettings): number =>
+    (fields.has(name) ? undefined : requestSettings[name]) ?? fields.count(name)
   return Object.fromEntries(settingNames.map((name) => [name, read(name)])) as ClusterSettings
 }
 

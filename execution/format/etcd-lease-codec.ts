@@ -28,7 +28,10 @@ export class EtcdLeaseIds {
   /** Makes the table for all leases of a snapshot. */
   static of(ids: readonly bigint[]): EtcdLeaseIds {
     const sorted = [...ids].sort((a, b) => (a < b ? -1 : 1))
-    return new EtcdLeaseIds(sorted.filter((id) => !fits(id)), sorted.filter(fits))
+    return new EtcdLeaseIds(
+      sorted.filter((id) => !fits(id)),
+      sorted.filter(fits),
+    )
   }
 
   static decode(originals: Uint8Array | undefined, kept?: Uint8Array): EtcdLeaseIds {

@@ -12,7 +12,15 @@ export function nodeOptionsOf(options: ServerOptions): NodeOptions {
   }
   const { allowOrigin, discover, oidcIssuer: issuer, oidcAudience: audience } = options
   const { quotaBytes, quotaKeys, historyRevisions, historyBytes, leaseKeys, transactionKeys, previousBytes } = options
-  const initialSettings = { quotaBytes, quotaKeys, historyRevisions, historyBytes, leaseKeys, transactionKeys, previousBytes }
+  const initialSettings = {
+    quotaBytes,
+    quotaKeys,
+    historyRevisions,
+    historyBytes,
+    leaseKeys,
+    transactionKeys,
+    previousBytes,
+  }
   return {
     ...passed,
     ...(discover !== undefined && options.unchosen.name ? {} : { name: options.name }),

@@ -296,8 +296,16 @@ export const settings = {
     'first value of how much history the cluster keeps (default: 256M in a new cluster)',
   ),
   leaseKeys: setting(count(), '--lease-keys <n>', 'first value of how many keys one lease can have (default: 10000)'),
-  transactionKeys: setting(count(), '--transaction-keys <n>', 'first value of how many keys one transaction may change (default: 10000)'),
-  previousBytes: setting(readSize, '--previous-bytes <bytes>', 'first value of the size of the previous records that one write may return (default: 4M)'),
+  transactionKeys: setting(
+    count(),
+    '--transaction-keys <n>',
+    'first value of how many keys one transaction may change (default: 10000)',
+  ),
+  previousBytes: setting(
+    readSize,
+    '--previous-bytes <bytes>',
+    'first value of the size of the previous records that one write may return (default: 4M)',
+  ),
   backupDir: setting(
     withGroup,
     '--backup-dir <dir>',

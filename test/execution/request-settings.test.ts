@@ -1,7 +1,13 @@
 /** The settings `leaseKeys`, `transactionKeys` and `previousBytes`, and permissions on large leases. */
 import { expect, test } from 'vitest'
 import { decodeValue, encodeValue, flagNumbers, utf8 } from '../../base/index.ts'
-import { decodeSettings, encodeDeleteArgs, encodeLeaseGrantArgs, encodeTxnArgs, encodeWriteArgs } from '../../execution/index.ts'
+import {
+  decodeSettings,
+  encodeDeleteArgs,
+  encodeLeaseGrantArgs,
+  encodeTxnArgs,
+  encodeWriteArgs,
+} from '../../execution/index.ts'
 import { ProgramScope } from '../../execution/wasm/scoped-state.ts'
 import { activateCommand } from '../support/activation.ts'
 import { AuthHarness } from './auth/harness.ts'

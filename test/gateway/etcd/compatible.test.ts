@@ -69,23 +69,26 @@ async function openMoved(isOn, id) {
   return open(isOn, { dataDir: 'data', ports: { files, kv: new MemoryKvFactory(files) } })
 }
 
-test.each([0x694d_77aa_9e38_2601n, 7n])('any token renews the lease %s from etcd, and does nothing else', async (id) => {
-  const { post, protect, time } = await openMoved(true, id)
-  const [root, old, ID] = [await protect(), 'old.53', String(id)]
-  for (const token of [old, '']) {
-    await time.pass(3_000)
-    expect(await post('lease/keepalive', { ID }, token)).toMatchObject({ ID, TTL: '600' })
-    expect(Number((await post('lease/timetolive', { ID }, root)).TTL)).toBeGreaterThanOrEqual(599)
-  }
-  for (const path of ['lease/revoke', 'lease/timetolive', 'kv/range', 'kv/put'])
-    expect(await post(path, { ID, key, lease: ID }, old)).toBe(invalid)
-  const own = await post('lease/grant', { TTL: 600 }, root)
-  expect(await post('lease/keepalive', { ID: own.ID }, old)).toBe(invalid)
-  await post('lease/revoke', { ID }, root)
-  expect(await post('lease/keepalive', { ID }, old)).toEqual({ header: expect.anything(), ID })
-  await post('lease/grant', { ID, TTL: 600 }, root)
-  expect(await post('lease/keepalive', { ID }, old)).toBe(invalid)
-})
+test.each([0x694d_77aa_9e38_2601n, 7n])(
+  'any token renews the lease %s from etcd, and does nothing else',
+  async (id) => {
+    const { post, protect, time } = await openMoved(true, id)
+    const [root, old, ID] = [await protect(), 'old.53', String(id)]
+    for (const token of [old, '']) {
+      await time.pass(3_000)
+      expect(await post('lease/keepalive', { ID }, token)).toMatchObject({ ID, TTL: '600' })
+      expect(Number((await post('lease/timetolive', { ID }, root)).TTL)).toBeGreaterThanOrEqual(599)
+    }
+    for (const path of ['lease/revoke', 'lease/timetolive', 'kv/range', 'kv/put'])
+      expect(await post(path, { ID, key, lease: ID }, old)).toBe(invalid)
+    const own = await post('lease/grant', { TTL: 600 }, root)
+    expect(await post('lease/keepalive', { ID: own.ID }, old)).toBe(invalid)
+    await post('lease/revoke', { ID }, root)
+    expect(await post('lease/keepalive', { ID }, old)).toEqual({ header: expect.anything(), ID })
+    await post('lease/grant', { ID, TTL: 600 }, root)
+    expect(await post('lease/keepalive', { ID }, old)).toBe(invalid)
+  },
+)
 
 test('without the option, a lease from etcd needs a valid token', async () => {
   const { post, protect } = await openMoved(false, 7n)

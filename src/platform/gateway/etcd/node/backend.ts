@@ -95,7 +95,10 @@ export class Backend {
   private compacted = 0
 
   /** `drainConnection` makes a caller use a new connection for its next calls. */
-  constructor({ node, clock, scheduler, crypto, random = systemRandom, etcdCompatible }: BackendOptions, drainConnection: (peer: object) => void) {
+  constructor(
+    { node, clock, scheduler, crypto, random = systemRandom, etcdCompatible }: BackendOptions,
+    drainConnection: (peer: object) => void,
+  ) {
     this.drainConnection = drainConnection
     this.source = node
     this.clock = clock

@@ -11,5 +11,8 @@ export function leaseIdOf(id: number): number {
 /** Checks the id that a new lease is to have; 0 means any id. Throws RpcError. */
 export function newLeaseIdOf(id: number): number {
   if (Number.isSafeInteger(id) && id >= 0) return id
-  throw new RpcError('invalidArgument', 'etcdserver: a lease id must be positive and below 2^53; with the id 0, the server chooses one')
+  throw new RpcError(
+    'invalidArgument',
+    'etcdserver: a lease id must be positive and below 2^53; with the id 0, the server chooses one',
+  )
 }

@@ -63,7 +63,9 @@ class LeaseService {
     const { timeoutMs } = call
     const { leases } = await this.backend.nodeFor(call)
     await checkRoomForLease(this.backend, call)
-    const granted = await (id === 0 ? this.backend.newLeases.grant(leases, ttl, timeoutMs) : leases.grant({ id, ttl, timeoutMs }))
+    const granted = await (id === 0
+      ? this.backend.newLeases.grant(leases, ttl, timeoutMs)
+      : leases.grant({ id, ttl, timeoutMs }))
     return { header: this.backend.header(), ID: granted.id, TTL: secondsOf(granted.ttlMs) }
   }
 

@@ -29,7 +29,10 @@ export function watchService(backend: Backend, { progressMs, opening }: WatchOpt
         return { ended: stream.run(), opened: stream.opened() }
       })
       // Requests for watches may arrive while the login is checked.
-      opening.add(call, started.then(({ opened }) => opened))
+      opening.add(
+        call,
+        started.then(({ opened }) => opened),
+      )
       const { ended } = await started
       await ended
     }),
