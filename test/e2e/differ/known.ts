@@ -1,4 +1,4 @@
-/** The differences that random requests can meet. docs/reference/etcd-compatibility.md has each of them. */
+/** The differences that random requests can meet. docs/reference/etcd-compatibility.md describes them. */
 import type { Difference } from './pair.ts'
 import type { Request } from './requests.ts'
 import { isEtcdBefore } from './servers.ts'
@@ -7,7 +7,7 @@ const refusesCaller = (text: string) => /permission denied|user name is empty|in
 const refusesRequest = (text: string) => /^refused|too large lease TTL|watcher range is empty|has been compacted/.test(text)
 const checksLess = isEtcdBefore('3.5.30')
 
-export function isKnown({ path, fields, user }: Request, { etcd, ours, error }: Difference & { error: string }): boolean {
+export function isKnown({ path, fields, user }: Request, { etcd, ours, error }: Difference & { error: string }, earlier: readonly Request[]): boolean {
   const [, method] = path.split('/')
   // No transaction changes a key twice.
   if (error.includes('duplicate key')) return true
@@ -22,6 +22,9 @@ export function isKnown({ path, fields, user }: Request, { etcd, ours, error }: 
     // A watch from a key on needs permission for all these keys.
     return fields['create_request'].range_end === '\0' && user !== 'root' && ours.includes('permission denied')
   }
+  // A renewal that soon follows the same user's last one is not checked again.
+  if (method === 'LeaseKeepAlive' && etcd.includes('permission denied'))
+    return earlier.some((one) => one.path === path && one.user === user && one.fields['ID'] === fields['ID'])
   // etcd takes a caller without a login for the user with the empty name.
   if (method === 'UserGet') return user === 'nobody' && fields['name'] === '' && refusesCaller(ours)
   // Earlier versions of etcd check fewer permissions.

@@ -16,12 +16,11 @@ export async function compareRandom(report: Report, directory: string, { numRuns
   const compare = async (requests: readonly Request[]): Promise<void> => {
     if (hasUsers) await Promise.all(pair.clients.map((client) => client.resetUsers()))
     const began = await pair.begin()
-    for (const one of requests) {
+    for (const [at, one] of requests.entries()) {
       asked++
       const difference = await pair.ask(one, began)
       if (difference === undefined) continue
-      if (process.env.ALL) { if (!isKnown(one, difference)) console.log('DIFF', one.path.split('/')[1], '|', difference.etcd.replace(/"header":"\d+"/,'').slice(0,150), '|', difference.ours.replace(/"header":"\d+"/,'').slice(0,150), '@', one.user, JSON.stringify(one.fields).slice(0,250)) } else
-      expect(isKnown(one, difference), () => `began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`)
+      expect(isKnown(one, difference, requests.slice(0, at)), () => `began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`)
       // If only one server has made a change, the two differ from here on.
       const isRead = /(\/Range|Get|List|Status|Watch|KeepAlive|TimeToLive|Leases)$/.test(one.path)
       if (!isRead && difference.etcd.startsWith('{') !== difference.ours.startsWith('{')) return
@@ -35,7 +34,7 @@ export async function compareRandom(report: Report, directory: string, { numRuns
   await report.check('every answer and every event is that of etcd', async () => {
     const requests = fc.array(hasUsers ? requestOfUser : request, { minLength: 1, maxLength: hasUsers ? 50 : 25, size: 'max' })
     try {
-      await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed, endOnFailure: !!process.env.ALL })
+      await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed })
     } catch (error) {
       throw new CheckFailed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
     }

@@ -62,6 +62,9 @@ const users: Script = async (servers, see) => {
   const read = (request: object) => servers.ok('n3', 'kv/range', request, { authorization })
   await until('a lease that nobody renews ends', async () => (await read({ key: c })).kvs === undefined)
   see('a read with the token of another member', content(await read(all)))
+  const empty = { name: 'root', password: '' }
+  await servers.ok('n3', 'auth/user/changepw', empty, { authorization })
+  see('a login after a change to the empty password', outcome(await servers.call('n3', 'auth/authenticate', empty)))
 }
 
 export const restarts: Script = async (servers, see) => {

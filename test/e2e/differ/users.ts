@@ -27,7 +27,7 @@ export const authRequest = (method: string, fields: Fields = {}): Request => ({
 })
 
 const auth = (weight: number, method: string, fields = {}) => ({
-  weight: process.env.FLAT ? 1 : weight,
+  weight,
   arbitrary: fc.record(fields).map((chosen) => authRequest(method, chosen)),
 })
 
@@ -67,5 +67,5 @@ export const requestOfUser: fc.Arbitrary<Request> = fc.oneof(
   by(10, request, everybody),
   by(2, fc.oneof(watch, renewal), everybody),
   by(6, administration, ['root']),
-  by(process.env.FLAT ? 12 : 2, administration, everybody),
+  by(2, administration, everybody),
 )

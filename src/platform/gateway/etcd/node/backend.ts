@@ -83,6 +83,7 @@ export class Backend {
   readonly scheduler: Scheduler
   readonly crypto: Crypto
   readonly etcdCompatible: boolean
+  readonly random: Random
   readonly newLeases: NewLeases
   /** Undefined until it is loaded. It never changes. */
   leaseIds: EtcdLeaseIds | undefined
@@ -104,6 +105,7 @@ export class Backend {
     this.clock = clock
     this.scheduler = scheduler
     this.crypto = crypto
+    this.random = random
     this.newLeases = new NewLeases(random)
     this.etcdCompatible = etcdCompatible === true
   }

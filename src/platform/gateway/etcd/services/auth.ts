@@ -1,6 +1,7 @@
 /**
  * etcd's Auth service. It translates between etcd's messages and the store's own users, roles, permissions and tokens.
  */
+import { hex } from '../../../../../base/index.ts'
 import type { Access, Auth, Permission, RequestOptions } from '../../../../api/index.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { addressOf } from '../node/backend.ts'
@@ -90,7 +91,10 @@ class AuthRows {
       ),
       this.change('UserChangePassword', 'AuthUserChangePasswordRequest', 'user/changepw', (auth, request, options) => {
         if (request.hashedPassword !== '') throw noHashes()
-        return auth.userChangePassword(request.name, request.password, options)
+        // In etcd, no password is right after a change to the empty one.
+        const locksOut = request.password === '' && this.backend.etcdCompatible
+        const password = locksOut ? hex(this.backend.random.bytes(32)) : request.password
+        return auth.userChangePassword(request.name, password, options)
       }),
       this.change('UserGrantRole', 'AuthUserGrantRoleRequest', 'user/grant', (auth, { user, role }, options) =>
         auth.userGrantRole(user, role, options),
