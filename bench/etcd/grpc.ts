@@ -123,7 +123,7 @@ async function openWatches(addresses: readonly string[], { clients, connections 
     connection.stream(paths.watch, {
       message: (bytes) => {
         const response = watchResponse.decode(bytes)
-        const client = response.watch_id - 1
+        const client = Number(response.watch_id) - 1
         if (response.canceled) events.failed(client, new Error(`a watch ended: ${response.cancel_reason}`))
         if (response.created) created.get(client)?.()
         for (const { kv } of response.events) if (kv !== null) events.arrived(client, kv.value)

@@ -13,7 +13,8 @@ export interface ProbeSources extends MonitoringSources {
 const checks = {
   data_corruption: (status) => (status?.divergence === undefined ? undefined : 'alarm activated: CORRUPT'),
   // Only a node that has a state reports its space.
-  serializable_read: (status) => (status?.space === undefined || status.role === 'stopped' ? firstProblem(status) : undefined),
+  serializable_read: (status) =>
+    status?.space === undefined || status.role === 'stopped' ? firstProblem(status) : undefined,
   linearizable_read: firstProblem,
   non_learner: (status) => (status?.role === 'learner' ? 'the member is a learner' : undefined),
 } satisfies Record<string, (status: NodeStatus | undefined) => string | undefined>
@@ -49,7 +50,9 @@ export const probeRoutes: Routes<ProbeSources> = {
 function answerChecks(names: readonly CheckName[], sources: ProbeSources, query: URLSearchParams): Answer {
   const status = sources.status()
   const results = names.map((name) => ({ name, problem: checks[name](status) }))
-  const lines = results.map(({ name, problem }) => (problem === undefined ? `[+]${name} ok` : `[-]${name} failed: ${problem}`))
+  const lines = results.map(({ name, problem }) =>
+    problem === undefined ? `[+]${name} ok` : `[-]${name} failed: ${problem}`,
+  )
   if (results.some(({ problem }) => problem !== undefined)) return plain(503, lines.join('\n'))
   return plain(200, [...(query.has('verbose') ? lines : []), 'ok'].join('\n'))
 }

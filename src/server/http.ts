@@ -40,7 +40,10 @@ const routes: Routes<HttpSources> = {
   '/version'(sources) {
     const status = sources.status()
     const { version, etcdVersion, etcdCompatible } = sources
-    const etcd = { etcdserver: etcdVersion, etcdcluster: etcdCompatible === true ? etcdVersion.replace(/\d+$/, '0') : etcdVersion }
+    const etcd = {
+      etcdserver: etcdVersion,
+      etcdcluster: etcdCompatible === true ? etcdVersion.replace(/\d+$/, '0') : etcdVersion,
+    }
     return json(200, { version, name: status?.name ?? '', clusterId: status?.clusterId ?? '', ...etcd })
   },
   '/.well-known/jwks.json': keySet,

@@ -79,7 +79,14 @@ test('a node without a leader is live but not ready, and says why', async () => 
 
 test("etcd's probes of one member pass without a leader, but not without a sound state", async () => {
   const space = { bytes: 9, keys: 1, historyBytes: 0, quotaBytes: 0, quotaKeys: 0, shortages: [], reachedQuotas: [] }
-  const paths = ['/health?serializable=true', '/readyz?exclude=linearizable_read', '/readyz/serializable_read', '/readyz/data_corruption', '/readyz/linearizable_read', '/readyz/non_learner']
+  const paths = [
+    '/health?serializable=true',
+    '/readyz?exclude=linearizable_read',
+    '/readyz/serializable_read',
+    '/readyz/data_corruption',
+    '/readyz/linearizable_read',
+    '/readyz/non_learner',
+  ]
   const codes = (facts) => {
     status = nodeStatus({ role: 'follower', leader: '', ready: false, space, ...facts })
     return Promise.all(paths.map(async (path) => (await ask(path)).status))

@@ -40,16 +40,23 @@ const key = btoa('key')
 
 const edges: Script = async (servers, see) => {
   const ask = async (path: string, request: object) => content(await servers.call('n1', path, request))
-  for (const revision of [-1, 0, 1, 2]) see(`compacting a new store at ${revision}`, await ask('kv/compaction', { revision }))
+  for (const revision of [-1, 0, 1, 2])
+    see(`compacting a new store at ${revision}`, await ask('kv/compaction', { revision }))
   see('a read at revision 1 after that', await ask('kv/range', { key, revision: 1 }))
   for (const value of ['', key]) await servers.ok('n1', 'kv/put', { key, value })
   see('a read at revision -1', await ask('kv/range', { key, revision: -1 }))
   see('a read with limit -1', await ask('kv/range', { key, limit: -1 }))
   await servers.ok('n1', 'kv/compaction', { revision: 3 })
-  for (const revision of [0, 1]) see(`compacting at ${revision} after a later compaction`, await ask('kv/compaction', { revision }))
+  for (const revision of [0, 1])
+    see(`compacting at ${revision} after a later compaction`, await ask('kv/compaction', { revision }))
   for (const watch_id of ['9007199254740993', '9223372036854775807', '-9223372036854775808'])
     see(`a watch with the id ${watch_id}`, await ask('watch', { create_request: { key, watch_id } }))
-  const refusal = { watch_id: '-1', created: true, canceled: true, cancel_reason: 'etcdserver: mvcc: required revision has been compacted' }
+  const refusal = {
+    watch_id: '-1',
+    created: true,
+    canceled: true,
+    cancel_reason: 'etcdserver: mvcc: required revision has been compacted',
+  }
   see(
     'a watch from revision -1',
     await ask('watch', { create_request: { key, start_revision: -1 } }),
@@ -74,7 +81,16 @@ const documented: Record<string, Documented> = {
 export const http: Script = async (servers, note) => {
   const see = (what: string, seen: unknown) => note(what, seen, documented[what])
   await edges(servers, note)
-  for (const path of [...probes, '/readyz/non_learner', '/', '/v2/keys', '/debug/pprof/', '/debug/vars', '/config/local/log', '/v3/kv/range'])
+  for (const path of [
+    ...probes,
+    '/readyz/non_learner',
+    '/',
+    '/v2/keys',
+    '/debug/pprof/',
+    '/debug/vars',
+    '/config/local/log',
+    '/v3/kv/range',
+  ])
     see(`GET ${path}`, (await servers.get('n1', path)).status)
   for (const path of ['/health', '/readyz', '/version', '/v3beta/kv/range', '/v3alpha/kv/range', '/v3/unknown'])
     see(`POST ${path}`, (await servers.get('n1', path, { method: 'POST', body: JSON.stringify({ key }) })).status)

@@ -4,10 +4,15 @@ import type { Request } from './requests.ts'
 import { isEtcdBefore } from './servers.ts'
 
 const refusesCaller = (text: string) => /permission denied|user name is empty|invalid auth token/.test(text)
-const refusesRequest = (text: string) => /^refused|too large lease TTL|watcher range is empty|has been compacted/.test(text)
+const refusesRequest = (text: string) =>
+  /^refused|too large lease TTL|watcher range is empty|has been compacted/.test(text)
 const checksLess = isEtcdBefore('3.5.30')
 
-export function isKnown({ path, fields, user }: Request, { etcd, ours, error }: Difference & { error: string }, earlier: readonly Request[]): boolean {
+export function isKnown(
+  { path, fields, user }: Request,
+  { etcd, ours, error }: Difference & { error: string },
+  earlier: readonly Request[],
+): boolean {
   const [, method] = path.split('/')
   // No transaction changes a key twice.
   if (error.includes('duplicate key')) return true

@@ -40,7 +40,8 @@ const withoutLeader: Script = async (servers, see) => {
     ...calls.map(async ([what, path, request, headers]) => {
       const answer = await servers.call('n1', path, request, headers)
       // etcd has several errors for a call that has waited in vain, depending on which of its timers ends first.
-      const hasWaited = headers === undefined && /timed out|deadline exceeded|no leader|leader changed/.test(answer.message)
+      const hasWaited =
+        headers === undefined && /timed out|deadline exceeded|no leader|leader changed/.test(answer.message)
       see(what, hasWaited ? 'no majority' : outcome(answer), documented[what])
     }),
     ...probes.map(async (path) => see(path, (await servers.get('n1', path)).status)),
@@ -53,14 +54,20 @@ export const majority: Script = async (servers, see) => {
   await servers.ok('n1', 'lease/grant', { ID: 7, TTL: 900 })
   await servers.ok('n1', 'kv/put', { key, lease: 7 })
   await makeLeader(servers, 'n1')
-  const [patient, impatient] = [{}, needsLeader].map((headers) => servers.stream('n1', 'watch', { create_request: { key } }, headers))
+  const [patient, impatient] = [{}, needsLeader].map((headers) =>
+    servers.stream('n1', 'watch', { create_request: { key } }, headers),
+  )
   await Promise.all([patient.next(), impatient.next()])
   const ID = await idOf(servers, 'n2')
   await servers.hasPeers('n1', 2)
   await servers.kill('n3')
   await servers.hasPeers('n1', 1)
   see('removing a member that the majority needs', outcome(await servers.call('n1', 'cluster/member/remove', { ID })))
-  see('adding a member while one is away', outcome(await servers.call('n1', 'cluster/member/add', { peerURLs: [servers.peerUrl(newcomer)] })), { ours: 'ok', manual: 'can be added while another is away' })
+  see(
+    'adding a member while one is away',
+    outcome(await servers.call('n1', 'cluster/member/add', { peerURLs: [servers.peerUrl(newcomer)] })),
+    { ours: 'ok', manual: 'can be added while another is away' },
+  )
   await servers.kill('n2')
   see('a watch that asks for a leader ends', outcome((await impatient.next()).value))
   const late = servers.stream('n1', 'watch', { create_request: { key } })

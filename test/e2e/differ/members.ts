@@ -21,7 +21,8 @@ async function list(servers: Servers, at = 'n1') {
   return members.map((member) => shown(servers, member)).toSorted()
 }
 
-export const idOf = async (servers: Servers, name: string) => (await servers.ok(name, 'maintenance/status')).header.member_id
+export const idOf = async (servers: Servers, name: string) =>
+  (await servers.ok(name, 'maintenance/status')).header.member_id
 
 /** etcd refuses changes until all members have been connected for five seconds. */
 const change = (servers: Servers, verb: string, request: object, at = 'n1') =>
@@ -73,19 +74,27 @@ const mistakes: Script = async (servers, see) => {
 const absentVoter: Script = async (servers, see) => {
   const { member } = await change(servers, 'add', { peerURLs: [servers.peerUrl(newcomer)] })
   see('a voter that was added', shown(servers, member), {
- ours: JSON.stringify({ name: '', peer: [newcomer], client: [], isLearner: true }), manual: 'still begins as a learner' })
+    ours: JSON.stringify({ name: '', peer: [newcomer], client: [], isLearner: true }),
+    manual: 'still begins as a learner',
+  })
   see('removing it', outcome(await change(servers, 'remove', { ID: member.ID })))
   see('removing it again', outcome(await change(servers, 'remove', { ID: member.ID })))
 }
 
 const learner: Script = async (servers, see) => {
-  const { member } = await servers.ok('n1', 'cluster/member/add', { peerURLs: [servers.peerUrl(newcomer)], isLearner: true })
+  const { member } = await servers.ok('n1', 'cluster/member/add', {
+    peerURLs: [servers.peerUrl(newcomer)],
+    isLearner: true,
+  })
   const { ID } = member
   see('a learner that was added', shown(servers, member))
   for (const name of three) see(`the list at ${name} with a learner that has not started`, await list(servers, name))
   see('promoting it too early', outcome(await change(servers, 'promote', { ID })))
   servers.start(newcomer)
-  await until('the learner has the data', async () => (await servers.call(newcomer, 'kv/range', { key, serializable: true })).kvs)
+  await until(
+    'the learner has the data',
+    async () => (await servers.call(newcomer, 'kv/range', { key, serializable: true })).kvs,
+  )
   await servers.healthy(newcomer)
   see('the list with a learner that runs', await list(servers))
   const status = await servers.ok(newcomer, 'maintenance/status')
@@ -103,7 +112,8 @@ const learner: Script = async (servers, see) => {
 }
 
 const removals: Script = async (servers, see) => {
-  const remove = async (name: string, at: string) => outcome(await change(servers, 'remove', { ID: await idOf(servers, name) }, at))
+  const remove = async (name: string, at: string) =>
+    outcome(await change(servers, 'remove', { ID: await idOf(servers, name) }, at))
   const answered = { ours: 'ok', manual: 'A member that removes itself answers before it stops' }
   see('a follower removes itself', await remove(newcomer, newcomer), answered)
   await until('the removed member ends', () => !servers.isRunning(newcomer))
@@ -113,7 +123,10 @@ const removals: Script = async (servers, see) => {
   see('the list without the leader', await list(servers, 'n2'))
   see('removing one of two', await remove('n3', 'n2'))
   see('the list of one', await list(servers, 'n2'))
-  see('removing the last member', await remove('n2', 'n2'), { ours: '9 etcdserver: re-configuration failed due to not enough started members', manual: 'Removing the last member is `FailedPrecondition`' })
+  see('removing the last member', await remove('n2', 'n2'), {
+    ours: '9 etcdserver: re-configuration failed due to not enough started members',
+    manual: 'Removing the last member is `FailedPrecondition`',
+  })
 }
 
 export const members: Script = async (servers, see) => {

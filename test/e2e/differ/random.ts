@@ -20,7 +20,10 @@ export async function compareRandom(report: Report, directory: string, { numRuns
       asked++
       const difference = await pair.ask(one, began)
       if (difference === undefined) continue
-      expect(isKnown(one, difference, requests.slice(0, at)), () => `began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`)
+      expect(
+        isKnown(one, difference, requests.slice(0, at)),
+        () => `began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`,
+      )
       // If only one server has made a change, the two differ from here on.
       const isRead = /(\/Range|Get|List|Status|Watch|KeepAlive|TimeToLive|Leases)$/.test(one.path)
       if (!isRead && difference.etcd.startsWith('{') !== difference.ours.startsWith('{')) return
@@ -32,7 +35,11 @@ export async function compareRandom(report: Report, directory: string, { numRuns
     )
   }
   await report.check('every answer and every event is that of etcd', async () => {
-    const requests = fc.array(hasUsers ? requestOfUser : request, { minLength: 1, maxLength: hasUsers ? 50 : 25, size: 'max' })
+    const requests = fc.array(hasUsers ? requestOfUser : request, {
+      minLength: 1,
+      maxLength: hasUsers ? 50 : 25,
+      size: 'max',
+    })
     try {
       await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed })
     } catch (error) {

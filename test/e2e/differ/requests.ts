@@ -131,7 +131,8 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
 /** The message to send, with the run's revisions. */
 export function messageOf(fields: Fields, began: number): object {
   const shown = (name: string, value: Value): unknown => {
-    if (typeof value === 'string') return ['key', 'range_end', 'value'].includes(name) ? Buffer.from(value, 'latin1') : value
+    if (typeof value === 'string')
+      return ['key', 'range_end', 'value'].includes(name) ? Buffer.from(value, 'latin1') : value
     if (typeof value === 'number') return name.endsWith('revision') && value > 0 ? began + value - 2 : value
     if (Array.isArray(value)) return value.map((one: Value) => shown(name, one))
     return typeof value === 'object' ? messageOf(value as Fields, began) : value

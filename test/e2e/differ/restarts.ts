@@ -16,7 +16,9 @@ async function restart(servers: Servers) {
 
 /** The answer of a watch after `created`. */
 async function watched(servers: Servers, start_revision: number) {
-  for await (const answer of servers.stream('n3', 'watch', { create_request: { ...all, start_revision, prev_kv: true } }))
+  for await (const answer of servers.stream('n3', 'watch', {
+    create_request: { ...all, start_revision, prev_kv: true },
+  }))
     if (answer.created !== true) return content(answer)
 }
 
@@ -43,7 +45,10 @@ const data: Script = async (servers, see) => {
   see('the leases', content(await servers.ok('n1', 'lease/leases')))
   for (const ID of [7, 8]) see(`renewing lease ${ID}`, content(await servers.ok('n2', 'lease/keepalive', { ID })))
   see('the keys of a lease', (await servers.ok('n3', 'lease/timetolive', { ID: 7, keys: true })).keys.toSorted())
-  see('the holder still has its lock', (await servers.ok('n2', 'lock/lock', { name: btoa('lock'), lease: 7 })).key === lock)
+  see(
+    'the holder still has its lock',
+    (await servers.ok('n2', 'lock/lock', { name: btoa('lock'), lease: 7 })).key === lock,
+  )
   const hashes = await Promise.all(three.map((name) => servers.ok(name, 'maintenance/hash', { revision: 8 })))
   see('the members have one hash', new Set(hashes.map(({ hash }) => hash)).size)
   see('the next revision', (await servers.ok('n1', 'kv/put', { key: a })).header.revision)

@@ -52,7 +52,11 @@ const administration = fc.oneof(
   auth(1, 'AuthEnable'),
 )
 
-const renewal = call('etcdserverpb.Lease/LeaseKeepAlive', 'LeaseKeepAliveRequest', fc.record({ ID: fc.constantFrom(1, 2) }))
+const renewal = call(
+  'etcdserverpb.Lease/LeaseKeepAlive',
+  'LeaseKeepAliveRequest',
+  fc.record({ ID: fc.constantFrom(1, 2) }),
+)
 const watch = call('etcdserverpb.Watch/Watch', 'WatchRequest', fc.record({ create_request: fc.record(range) }))
 
 const by = (weight: number, requests: fc.Arbitrary<Request>, users: string[]) => ({

@@ -15,7 +15,8 @@ const key = bytes('key')
 const put = () => world.caller.ok('etcdserverpb.KV/Put', 'PutRequest', { key })
 
 test('revisions 0 and 1 can be compacted until a later one is', async () => {
-  const compact = async (revision: number) => (await world.caller.call('etcdserverpb.KV/Compact', 'CompactionRequest', { revision })).code
+  const compact = async (revision: number) =>
+    (await world.caller.call('etcdserverpb.KV/Compact', 'CompactionRequest', { revision })).code
   expect([await compact(0), await compact(1)]).toEqual([0, 0])
   await put()
   expect([await compact(2), await compact(1), await compact(0)]).toEqual([0, 11, 11])
@@ -56,7 +57,8 @@ test.skipIf(without('users'))('a user may read an empty range, and revision 1, w
   await auth.userGrantRole('ada', 'app')
   await auth.enable()
   const { token } = await auth.authenticate('ada', 'secret')
-  const read = async (request) => (await world.caller.call('etcdserverpb.KV/Range', 'RangeRequest', request, { token })).code
+  const read = async (request) =>
+    (await world.caller.call('etcdserverpb.KV/Range', 'RangeRequest', request, { token })).code
   for (const rest of [{ range_end: bytes('a') }, { revision: 1 }])
     expect([await read({ key, ...rest }), await read({ key: bytes('other'), ...rest })]).toEqual([0, 7])
 })

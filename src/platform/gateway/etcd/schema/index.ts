@@ -53,7 +53,9 @@ type Scalar<T> = T extends 'bytes'
       ? boolean
       : T extends 'int64' | 'leaseId' | 'uint64' | 'uint32' | keyof Enums
         ? number
-        : T extends 'watchId' ? WatchId : never
+        : T extends 'watchId'
+          ? WatchId
+          : never
 
 type Single<T> = T extends MessageName ? Decoded<T> : Scalar<T>
 

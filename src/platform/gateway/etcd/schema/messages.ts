@@ -50,7 +50,12 @@ function exactSince({ buf, pos }: NumberReader, start: number): bigint {
 }
 
 /** Reads `int64` and `uint64` as numbers, which are exact up to 2^53 and rounded above. */
-Object.assign(NumberReader.prototype, { int64: readSigned, uint64: readUnsigned, [leaseIdType]: readLeaseId, [watchIdType]: readWatchId })
+Object.assign(NumberReader.prototype, {
+  int64: readSigned,
+  uint64: readUnsigned,
+  [leaseIdType]: readLeaseId,
+  [watchIdType]: readWatchId,
+})
 
 function readSigned(this: protobuf.Reader): number {
   let low = 0
