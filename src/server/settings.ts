@@ -354,7 +354,7 @@ export const settings = {
   authTokenTtl: nodeSetting(
     'authTokenTtlMs',
     readLifetime,
-    '--auth-token-ttl <time>',
+    '--auth-token-ttl <seconds|time>',
     'how long a login token lasts, such as 30m; a bare number is seconds (default: 1h)',
   ),
   watchProgressMs: setting(
