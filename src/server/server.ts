@@ -57,6 +57,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     status: () => statusOf(node),
     version,
     etcdVersion,
+    etcdCompatible: options.etcdCompatible,
     allowOrigins,
     etcd: (request, response) => etcd.request(request, response),
     auth: () => running(node).auth,
@@ -74,6 +75,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     logger,
     http: http2Routes(sources),
     allowOrigins,
+    etcdCompatible: options.etcdCompatible,
     watchProgressMs: options.watchProgressMs,
   })
   const source = host.stops(options.exitWithParent)

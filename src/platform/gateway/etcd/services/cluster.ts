@@ -74,14 +74,28 @@ class ClusterService {
     const { header, members } = await this.answer(node, call)
     const added = (await admin.members()).find((member) => member.name === name)
     if (added === undefined) throw refuse('memberNotFound')
-    // The answer has the name although the member has not started, because the member must be started under this name.
-    return { header, member: { ...memberOf(added, call), name }, members }
+    const member = memberOf(added, call, this.backend)
+    // Programs written against earlier releases start the member under the name in this answer.
+    return { header, member: this.backend.etcdCompatible ? member : { ...member, name }, members }
   }
 
   async remove({ ID }: Decoded<'MemberRemoveRequest'>, call: CallContext): Promise<Encodable<'MemberRemoveResponse'>> {
     const node = await this.nodeForRoot(call)
     const { timeoutMs } = call
-    await node.admin.removeMember(await this.nameOf(node, ID, timeoutMs), { timeoutMs })
+    const name = await this.nameOf(node, ID, timeoutMs)
+    const before = await node.admin.members()
+    try {
+      await node.admin.removeMember(name, { timeoutMs })
+    } catch (error) {
+      const lacksVoter = before.some(({ role, connected }) => role === 'voter' && !connected)
+      const isUnhealthy = lacksVoter && isNitroError(error, 'UnsafeMembershipChange')
+      throw isUnhealthy && this.backend.etcdCompatible ? refuse('unhealthy') : error
+    }
+    if (ID === this.backend.position().id) {
+      // This node is stopping, and can read nothing any more.
+      const members = before.filter(({ id }) => id !== ID).map((member) => memberOf(member, call, this.backend))
+      return { header: this.backend.header(), members }
+    }
     await this.backend.barrier(timeoutMs)
     return this.answer(node, call)
   }
@@ -137,7 +151,7 @@ class ClusterService {
     call: CallContext,
   ): Promise<{ header: Encodable<'ResponseHeader'>; members: Members }> {
     const members = await admin.members()
-    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call)) }
+    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call, this.backend)) }
   }
 }
 
@@ -145,6 +159,7 @@ class ClusterService {
 function memberOf(
   { id, name, address, role, incarnation }: MemberInfo,
   { isJson, peer }: CallContext,
+  { etcdCompatible }: Backend,
 ): Encodable<'Member'> {
   const hasStarted = incarnation !== ''
   const url = `${isEncrypted(peer) ? 'https' : 'http'}://${address}`
@@ -152,8 +167,8 @@ function memberOf(
     ID: id,
     name: hasStarted ? name : '',
     peerURLs: [url],
-    // gRPC callers get the address without a scheme, as in version 0.1.0, because programs may compare addresses.
-    clientURLs: hasStarted ? [isJson ? url : address] : [],
+    // By default, gRPC callers get the address without a scheme, as in version 0.1.0, because programs may compare addresses.
+    clientURLs: hasStarted ? [isJson || etcdCompatible ? url : address] : [],
     isLearner: role === 'learner',
   }
 }

@@ -3,12 +3,14 @@ import { TurnBudget } from '../../../../../base/index.ts'
 import type { Backend } from '../node/backend.ts'
 import { StreamLogin } from '../node/stream-login.ts'
 import type { DuplexCall } from '../rpc/call.ts'
+import { refuse } from '../rpc/errors.ts'
 import { duplex, service } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
 import { CreationOrder } from './creation-order.ts'
+import type { OpeningWatches } from './opening-watches.ts'
 import { SendQueue } from './send-queue.ts'
 import { ProgressRound } from './progress-round.ts'
-import type { Decoded, Encodable } from '../schema/index.ts'
+import type { Decoded, Encodable, WatchId } from '../schema/index.ts'
 import { Watcher, noWatcher, watchRequestOf } from './watcher.ts'
 
 export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResponse'>>
@@ -16,13 +18,24 @@ export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResp
 export interface WatchOptions {
   /** The idle time in milliseconds after which a watcher that asked for it gets a progress notification. */
   readonly progressMs: number
+  readonly opening: OpeningWatches
 }
 
-export function watchService(backend: Backend, { progressMs }: WatchOptions): readonly Method[] {
-  const options = { progressMs, turns: new TurnBudget(backend) }
+export function watchService(backend: Backend, { progressMs, opening }: WatchOptions): readonly Method[] {
+  const options = { progressMs, opening, turns: new TurnBudget(backend) }
   return service('etcdserverpb.Watch', [
     duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
-      await new WatchStream(backend, new StreamLogin(backend, call, await backend.nodeFor(call)), call, options).run()
+      const started = StreamLogin.of(backend, call).then((login) => {
+        const stream = new WatchStream(backend, login, call, options)
+        return { ended: stream.run(), opened: stream.opened() }
+      })
+      // Requests for watches may arrive while the login is checked.
+      opening.add(
+        call,
+        started.then(({ opened }) => opened),
+      )
+      const { ended } = await started
+      await ended
     }),
   ])
 }
@@ -36,7 +49,7 @@ class WatchStream {
   private readonly login: StreamLogin
   private readonly call: WatchCall
   private readonly options: StreamOptions
-  private readonly watchers = new Map<number, Watcher>()
+  private readonly watchers = new Map<WatchId, Watcher>()
   private readonly creationOrder: CreationOrder
   private readonly progress: ProgressRound
   /** Ends the stream with an error. */
@@ -88,6 +101,11 @@ class WatchStream {
     })
   }
 
+  /** Resolves when the watchers that were requested so far have their revisions. */
+  opened(): Promise<unknown> {
+    return Promise.all(Array.from(this.watchers.values(), ({ opening }) => opening))
+  }
+
   private message({ create_request, cancel_request, progress_request }: Decoded<'WatchRequest'>): void {
     if (create_request !== null) this.create(create_request)
     else if (cancel_request !== null) this.cancel(cancel_request.watch_id)
@@ -103,7 +121,8 @@ class WatchStream {
 
   private create(request: Decoded<'WatchCreateRequest'>): void {
     const { backend, call } = this
-    const requested = watchRequestOf(request, this.options)
+    const isBeforeHistory = request.start_revision < 0 && backend.etcdCompatible
+    const requested = isBeforeHistory ? refuse('compacted').message : watchRequestOf(request, this.options)
     const id = typeof requested === 'string' ? undefined : this.idFor(request.watch_id)
     if (id === undefined || typeof requested === 'string') {
       const cancel_reason = typeof requested === 'string' ? requested : duplicateId
@@ -122,6 +141,8 @@ class WatchStream {
     })
     this.watchers.set(id, watcher)
     this.progress.joined(watcher)
+    if (requested.fromRevision === 0) this.options.opening.add(call, watcher.opening)
+    backend.prolongToken(call)
     // etcd's revision 1 is before the store's first revision, so the store can't report that it was compacted.
     const start = (): void =>
       watcher.start(node.engine, requested, request.start_revision === 1 ? backend.position().compactRevision : 0)
@@ -130,13 +151,13 @@ class WatchStream {
   }
 
   /** The id of a new watcher: the requested id, or undefined if that is taken. If none was requested, the next free id. */
-  private idFor(requested: number): number | undefined {
-    if (requested !== 0) return this.watchers.has(requested) || !Number.isSafeInteger(requested) ? undefined : requested
+  private idFor(requested: WatchId): WatchId | undefined {
+    if (requested !== 0) return this.watchers.has(requested) ? undefined : requested
     while (this.watchers.has(this.nextId)) this.nextId++
     return this.nextId++
   }
 
-  private cancel(id: number): void {
+  private cancel(id: WatchId): void {
     const watcher = this.watchers.get(id)
     if (watcher === undefined) return
     watcher.cancel()

@@ -17,7 +17,7 @@ import { fragmentsOf } from './fragments.ts'
 import type { OrderedSender } from './creation-order.ts'
 import { keyValueOf } from './kv-requests.ts'
 import { storeToEtcd } from '../schema/revision.ts'
-import type { Decoded, Encodable } from '../schema/index.ts'
+import type { Decoded, Encodable, WatchId } from '../schema/index.ts'
 
 /** How many bytes of events may wait to be sent for one watcher. */
 const creditBytes = 256 << 10
@@ -69,10 +69,13 @@ export function watchRequestOf(
 }
 
 export class Watcher {
-  readonly id: number
+  readonly id: WatchId
   readonly wantsProgress: boolean
   /** The store revision up to which the watcher has delivered; undefined before it was opened. */
   reached: number | undefined
+  /** Resolves when the watcher has its revision or has ended, even if the caller does not read its answers. */
+  readonly opening: Promise<void>
+  private endOpening: () => void = () => undefined
   private readonly options: WatcherOptions
   private readonly wantsFragments: boolean
   private handle: WatchHandle | undefined
@@ -86,11 +89,12 @@ export class Watcher {
   /** Whether the caller has canceled the watcher before it got the first answer. */
   private isCanceled = false
 
-  constructor(id: number, request: Decoded<'WatchCreateRequest'>, options: WatcherOptions) {
+  constructor(id: WatchId, request: Decoded<'WatchCreateRequest'>, options: WatcherOptions) {
     this.id = id
     this.wantsProgress = request.progress_notify
     this.wantsFragments = request.fragment
     this.options = options
+    this.opening = new Promise((resolve) => (this.endOpening = resolve))
   }
 
   /** Begins to watch. With a `compactRevision` above 0, the watcher is to begin in compacted history, so it ends right after `created`. */
@@ -113,6 +117,7 @@ export class Watcher {
   }
 
   private enqueue(send: () => void): void {
+    if (!this.isAnswered) this.endOpening()
     this.isAnswered = true
     this.options.sendInOrder(() => {
       if (this.isOver) return
@@ -148,6 +153,7 @@ export class Watcher {
 
   /** Ends the watcher without telling the caller. */
   close(): void {
+    this.endOpening()
     this.isOver = true
     this.handle?.close()
   }
