@@ -143,7 +143,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: expiryFlag,
     summary:
-      'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
+      'A put can carry its time to live or add to a counter; short leases have a reserve; leases are listed in pages; the sizes of leases and transactions are settings; old cancels of locks, and the barriers of removed consumer groups, are deleted.',
   },
   { number: queuesFlag, summary: 'The log takes the jobs of queues, also in transactions.' },
   {
