@@ -1,6 +1,7 @@
 /**
  * Tests the deployment files in docs/deploy, as far as that is possible without Docker, Kubernetes, or systemd as
  * process 1. Needs systemd's tools, Python, strace, openssl, kubectl and Prometheus, and npm's registry or cache.
+ * Some checks also need docker-compose with etcdctl, or rclone.
  *
  * `--only PART`, which can be repeated, selects parts; an unknown name lists them. KUBECTL lists the programs that
  * render the pods, separated by colons. Default: kubectl.
@@ -8,6 +9,7 @@
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { alerts } from './deploy/alerts.ts'
 import { runInBackground } from './deploy/background.ts'
+import { compose } from './deploy/compose.ts'
 import { docker } from './deploy/docker.ts'
 import { Image } from './deploy/image.ts'
 import { kubernetes } from './deploy/kubernetes.ts'
@@ -15,7 +17,7 @@ import { scraping } from './deploy/scraping.ts'
 import { systemd } from './deploy/systemd.ts'
 import { main } from './harness/index.ts'
 
-const parts = { docker, systemd, alerts, scraping, kubernetes }
+const parts = { docker, compose, systemd, alerts, scraping, kubernetes }
 
 const { only = Object.keys(parts) } = scriptArgs('test/e2e/deploy.ts', {
   options: { only: { type: 'string', multiple: true } },

@@ -51,6 +51,12 @@ export class Image {
     return image
   }
 
+  /** Puts a program of this machine on the image's PATH. */
+  async add(program: string): Promise<void> {
+    const bin = this.volume('added')
+    copyFileSync(await output({ words: ['sh', '-c', 'command -v "$0"', program] }), join(bin, program))
+  }
+
   /** A folder that programs of the image may write to. */
   volume(name: string): string {
     const path = join(this.directory, name)
@@ -64,7 +70,7 @@ export class Image {
     const user = ['--reuid', String(uid), '--regid', String(gid), '--clear-groups']
     return {
       words: ['setpriv', '--no-new-privs', ...(isRoot ? user : []), ...words],
-      env: { PATH: `${this.root}/usr/local/bin:/usr/bin:/bin`, HOME: this.root, TMPDIR: this.root, ...env },
+      env: { PATH: `${this.root}/usr/local/bin:${this.directory}/added:/usr/bin:/bin`, HOME: this.root, TMPDIR: this.root, ...env },
       cwd: this.root,
     }
   }

@@ -3,17 +3,18 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { parse } from 'yaml'
 import { expect, until } from '../harness/index.ts'
 import type { Checks } from './background.ts'
 import { uid } from './image.ts'
 import type { Image } from './image.ts'
 import { render } from './manifests.ts'
 import type { Resource, Workload } from './manifests.ts'
-import { Pods } from './pods.ts'
+import { Pods, asOwner } from './pods.ts'
 import type { Pod } from './pods.ts'
-import { runToExit, output, overTls } from './processes.ts'
+import { deployFile, hasProgram, runToExit, output, overTls } from './processes.ts'
+import { startS3 } from './s3.ts'
 
-const asOwner = '--data-dir /var/lib/nitrostate/data'
 const inviteSecret = 'nitrostate-gateway-invite'
 
 export async function kubernetes(report: Checks, image: Image): Promise<void> {
@@ -73,16 +74,39 @@ export async function kubernetes(report: Checks, image: Image): Promise<void> {
       fourth.start()
       await fourth.ready()
     })
+    if (!hasProgram('rclone')) return report.section('left out: the backup to S3 needs rclone, which conda-forge has')
+    await report.check("the manual's lines for S3 ship a continuous backup", () => backUp(pods, nodes, members))
   } finally {
     await pods.close()
   }
 }
 
-function expectFitting(resources: readonly Resource[], { kind, metadata, spec }: Workload): void {
+/** Restarts the pods with the manual's lines for S3, and gets a key back from the archive. */
+async function backUp(pods: Pods, nodes: Workload, members: readonly Pod[]): Promise<void> {
+  const s3 = await startS3(pods)
+  const [, lines] = /```yaml\n(envFrom[^]*?)```/.exec(readFileSync(deployFile('kubernetes/README.md'), 'utf8'))
+  const { envFrom, env } = parse(lines.replace('age1v0k...', s3.publicKey))
+  const [container] = nodes.spec.template.spec.containers
+  Object.assign(container, { envFrom, env: [...container.env, ...env] })
+  await Promise.all(members.map((pod) => pod.delete()))
+  for (const pod of members) pod.start()
+  for (const pod of members) await pod.ready()
+  const owner = (line: string) => members[0].exec(`nitrostate ${line} ${asOwner}`)
+  await s3.shipped(members[0])
+  await owner('put late yes')
+  await s3.shipped(members[0])
+  const file = await s3.merge(nodes.metadata.namespace)
+  await owner('del late')
+  await owner(`snapshot revert late --from ${file} --key-file ${s3.keyFile}`)
+  expect((await owner('get late')) === 'yes', 'it reads something else')
+}
+
+export function expectFitting(resources: readonly Resource[], { kind, metadata, spec }: Workload): void {
   const { labels } = spec.template.metadata
   const { containers, securityContext } = spec.template.spec
   const service = resources
     .filter((one) => one.kind === 'Service')
+    .filter((one) => one.metadata.name === (spec.serviceName ?? metadata.name))
     .find((one) => isDeepStrictEqual(one.spec.selector, labels))
   const budget = resources
     .filter((one) => one.kind === 'PodDisruptionBudget')
@@ -100,7 +124,7 @@ function expectFitting(resources: readonly Resource[], { kind, metadata, spec }:
   if (kind !== 'StatefulSet') return
   const { clusterIP, publishNotReadyAddresses } = service.spec
   const haveNames =
-    service.metadata.name === spec.serviceName && clusterIP === 'None' && publishNotReadyAddresses === true
+    spec.serviceName !== undefined && clusterIP === 'None' && publishNotReadyAddresses === true
   expect(haveNames && spec.podManagementPolicy === 'Parallel', 'founders would wait for each other for ever')
 }
 

@@ -16,6 +16,7 @@ interface Probe {
 export interface Container {
   readonly command?: readonly string[]
   readonly args?: readonly string[]
+  readonly envFrom?: readonly { readonly secretRef: { readonly name: string } }[]
   readonly env?: readonly {
     readonly name: string
     readonly value?: string

@@ -20,6 +20,14 @@ dns.lookup = (host, ...rest) => {
   process.nextTick(rest.at(-1), Object.assign(new Error('getaddrinfo ENOTFOUND ' + host), { code: 'ENOTFOUND' }))
 }`
 
+/** The environment of a process that resolves only the names in this folder. */
+export function networkOf(names: string): Environment {
+  writeFileSync(join(names, 'resolver.cjs'), resolver)
+  return { NODE_OPTIONS: `--require ${join(names, 'resolver.cjs')}` }
+}
+
+export const asOwner = '--data-dir /var/lib/nitrostate/data'
+
 type ProbeName = 'startupProbe' | 'livenessProbe' | 'readinessProbe'
 
 export class Pods {
@@ -34,8 +42,7 @@ export class Pods {
   constructor(image: Image) {
     this.image = image
     this.names = image.volume('kubernetes/names')
-    writeFileSync(join(this.names, 'resolver.cjs'), resolver)
-    this.network = { NODE_OPTIONS: `--require ${join(this.names, 'resolver.cjs')}` }
+    this.network = networkOf(this.names)
   }
 
   /** Adds a pod without starting it. */
@@ -69,15 +76,14 @@ export class Pod {
   readonly host: string
   readonly ports: ReadonlyMap<number, number>
   process: RunningProcess | undefined
+  /** What the next start runs. */
+  workload: Workload
   private starts = 0
   private readonly pods: Pods
-  private readonly workload: Workload
-  private readonly container: Container
 
   constructor(pods: Pods, workload: Workload, name: string, ports: ReadonlyMap<number, number>) {
     this.pods = pods
     this.workload = workload
-    this.container = workload.spec.template.spec.containers[0]
     this.name = name
     this.host = `${name}.${workload.spec.serviceName}.${workload.metadata.namespace}.svc`
     this.ports = ports
@@ -142,6 +148,10 @@ export class Pod {
     return this.until('startupProbe', 'livenessProbe', 'readinessProbe')
   }
 
+  private get container(): Container {
+    return this.workload.spec.template.spec.containers[0]
+  }
+
   private folder(volume: string): string {
     return join(this.pods.image.directory, 'kubernetes', this.name, volume)
   }
@@ -175,7 +185,12 @@ export class Pod {
 
   private environment(): Environment {
     const own = Object.entries(this.variables()).map(([name, value]) => [name, this.placed(value)] as const)
-    return { ...Object.fromEntries(own), ...this.pods.network }
+    const secrets = (this.container.envFrom ?? []).flatMap(({ secretRef: { name } }) => {
+      const keys = this.pods.secrets.get(name)
+      expect(keys !== undefined, `there is no Secret ${name}`)
+      return Object.entries(keys)
+    })
+    return { ...Object.fromEntries([...secrets, ...own]), ...this.pods.network }
   }
 
   /** Replaces the container's paths and ports in the text with the local ones. */
@@ -187,7 +202,7 @@ export class Pod {
   }
 }
 
-/** As in Kubernetes, a variable that has not been defined before stays as it is written. */
+/** As in Kubernetes, a variable that has not been defined before stays as it is written, and `$$` is `$`. */
 function expanded(text: string, variables: Environment): string {
-  return text.replaceAll(/\$\((\w+)\)/g, (written, name: string) => variables[name] ?? written)
+  return text.replaceAll(/\$\$|\$\((\w+)\)/g, (written, name?: string) => name === undefined ? '$' : variables[name] ?? written)
 }

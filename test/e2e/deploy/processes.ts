@@ -2,7 +2,7 @@
  * Starts child processes for the `deploy` scenario. Each gets exactly the given environment, and none outlives the
  * script.
  */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { request } from 'node:https'
@@ -22,6 +22,8 @@ export interface Launch {
 
 /** The path of a file of docs/deploy. */
 export const deployFile = (path: string): string => join(root, 'docs/deploy', path)
+
+export const hasProgram = (name: string): boolean => spawnSync('sh', ['-c', 'command -v "$0"', name]).status === 0
 
 /** Runs a program to its end. */
 export function runToExit({ words: [file = '', ...args], env, cwd }: Launch): Promise<CliRun> {

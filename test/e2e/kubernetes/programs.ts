@@ -1,17 +1,18 @@
 /** Runs the programs of etcd and Kubernetes. */
-import { execFile, spawn, spawnSync } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
+import { hasProgram } from '../deploy/processes.ts'
 import { Ctl } from '../etcd/ctl.ts'
 import { atExit, freePorts, until } from '../harness/index.ts'
 
 /** Ends the script with a line that the suites count as "left out" if a program is missing. */
 export function needPrograms(...names: string[]) {
-  const missing = names.filter((name) => spawnSync('sh', ['-c', 'command -v "$0"', name]).status !== 0)
+  const missing = names.filter((name) => !hasProgram(name))
   if (missing.length === 0) return
   const sources =
-    'Debian 13 has etcd-server, etcd-client and promtool; conda-forge has kubernetes-server and kubernetes-client'
+    'Debian 13 has etcd-server, etcd-client and promtool; conda-forge has kubernetes-server, kubernetes-client, kubernetes-helm and rclone'
   process.stdout.write(`left out: PATH lacks ${missing.join(', ')}. ${sources}\n`)
   process.exit(0)
 }

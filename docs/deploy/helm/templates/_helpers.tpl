@@ -1,0 +1,43 @@
+{{- define "nitrostate.name" -}}
+{{- $name := contains "nitrostate" .Release.Name | ternary .Release.Name (printf "%s-nitrostate" .Release.Name) -}}
+{{- /* Kubernetes accepts a StatefulSet with a longer name, and then cannot create its pods. */ -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) -}}
+{{- fail (printf "%s must begin with a letter, and have no dots and at most 52 characters: choose another name for the release" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end -}}
+
+{{/* The host name for clients. */}}
+{{- define "nitrostate.host" -}}
+{{ include "nitrostate.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* The domain in which each pod has a name. */}}
+{{- define "nitrostate.domain" -}}
+{{ include "nitrostate.name" . }}-members.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{- define "nitrostate.joinSecret" -}}
+{{ .Values.joinSecretName | default (printf "%s-join" (include "nitrostate.name" .)) }}
+{{- end -}}
+
+{{- define "nitrostate.tlsSecret" -}}
+{{ .Values.tlsSecretName | default (printf "%s-tls" (include "nitrostate.name" .)) }}
+{{- end -}}
+
+{{/* These are selectors too, which cannot change, so they have no version. */}}
+{{- define "nitrostate.labels" -}}
+app.kubernetes.io/name: nitrostate
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{/* Refuses a number of replicas that would stop a voter. */}}
+{{- define "nitrostate.checkReplicas" -}}
+{{- $replicas := int .Values.replicas -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "nitrostate.name" .) -}}
+{{- $voters := max .Values.voters (dig "metadata" "annotations" "nitrostate/voters" 0 $installed) -}}
+{{- if and (gt $replicas 0) (lt $replicas $voters) -}}
+{{- $way := empty $installed | ternary "set voters too" "lower only voters, wait for the rollout, and then lower replicas" -}}
+{{- fail (printf "replicas is %d, but %d pods vote: %s" $replicas $voters $way) -}}
+{{- end -}}
+{{- end -}}
