@@ -49,6 +49,7 @@ import type { Flush, MachineOptions, AnswerSink } from './machine-types.ts'
 import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.ts'
 import { advanceRounds } from '../programs/draws.ts'
+import { withOwnBuffer } from '../programs/kv.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
@@ -527,6 +528,11 @@ export class Machine {
     } catch (thrown) {
       return this.resultOf(thrown, true)
     }
+  }
+
+  /** As {@link query} for the owner, but even with `lendsAnswers` its answer stays valid, and so does an earlier one. */
+  isolatedQuery(program: string, method: string, args: Uint8Array): Uint8Array {
+    return withOwnBuffer(() => this.query(program, method, args))
   }
 
   /**

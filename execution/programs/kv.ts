@@ -194,7 +194,18 @@ function begin(revision: number): ByteWriter {
   results.uint(revision)
   return results
 }
-const results = new ByteWriter(1024)
+let results = new ByteWriter(1024)
+
+/** Runs a query in memory of its own, so that it overwrites no earlier answer, and no later query overwrites its answer. */
+export function withOwnBuffer(query: () => Uint8Array): Uint8Array {
+  const shared = results
+  results = new ByteWriter()
+  try {
+    return query()
+  } finally {
+    results = shared
+  }
+}
 
 function checkKey(length: number, limits: MachineLimits): void {
   if (length === 0 || length > limits.keyBytes) throw tooLarge('KeyTooLarge', length, limits.keyBytes)

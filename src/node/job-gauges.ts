@@ -25,7 +25,7 @@ export async function measureJobs(replica: Replica): Promise<void> {
 
 async function query(replica: Replica, program: string, method: string, args: Uint8Array): Promise<Uint8Array> {
   await nextTurn(replica.ports.scheduler)
-  const bytes = replica.group?.machine?.query(program, method, args)
+  const bytes = replica.group?.machine?.isolatedQuery(program, method, args)
   const result = bytes && decodeResult(bytes)
   if (result?.ok !== true) throw new NitroError('Unavailable', `this member cannot answer ${program}.${method}`)
   return result.payload

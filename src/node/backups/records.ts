@@ -37,7 +37,7 @@ export class BackupRecords {
 
   /** A key as this member has applied it. Undefined while it has no usable state. */
   read(key: string): { readonly entry: Entry | undefined } | undefined {
-    const bytes = this.replica.group?.machine?.query('kv', 'get', utf8(key))
+    const bytes = this.replica.group?.machine?.isolatedQuery('kv', 'get', utf8(key))
     const result = bytes && decodeResult(bytes)
     return result?.ok === true ? { entry: entryOfGet(result.payload) } : undefined
   }
