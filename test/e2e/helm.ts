@@ -21,7 +21,17 @@ import { defineOperatorKinds, monitoring } from './helm/monitoring.ts'
 import { Release, chart, namespace, startPlane } from './helm/release.ts'
 import { needPrograms } from './kubernetes/programs.ts'
 
-needPrograms('helm', 'kubeadm', 'kubectl', 'kube-apiserver', 'kube-controller-manager', 'etcd', 'etcdctl', 'prometheus', 'rclone')
+needPrograms(
+  'helm',
+  'kubeadm',
+  'kubectl',
+  'kube-apiserver',
+  'kube-controller-manager',
+  'etcd',
+  'etcdctl',
+  'prometheus',
+  'rclone',
+)
 
 type Etcdctl = Awaited<ReturnType<typeof etcdctlOf>>
 

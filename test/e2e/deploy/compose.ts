@@ -33,7 +33,8 @@ async function containersOf(image: Image, services) {
     const launch = (words: string[]) => image.launch(words.map(placed), { ...env, ...network })
     return {
       address,
-      start: () => new RunningProcess(launch([...entrypoint, ...command]), join(image.directory, `compose/${name}.log`)),
+      start: () =>
+        new RunningProcess(launch([...entrypoint, ...command]), join(image.directory, `compose/${name}.log`)),
       owner: (line: string) => output(launch(`nitrostate ${line} ${asOwner}`.split(' '))),
       checkHealth: () => output(launch(healthcheck.test.slice(1))),
     }

@@ -70,7 +70,12 @@ export class Image {
     const user = ['--reuid', String(uid), '--regid', String(gid), '--clear-groups']
     return {
       words: ['setpriv', '--no-new-privs', ...(isRoot ? user : []), ...words],
-      env: { PATH: `${this.root}/usr/local/bin:${this.directory}/added:/usr/bin:/bin`, HOME: this.root, TMPDIR: this.root, ...env },
+      env: {
+        PATH: `${this.root}/usr/local/bin:${this.directory}/added:/usr/bin:/bin`,
+        HOME: this.root,
+        TMPDIR: this.root,
+        ...env,
+      },
       cwd: this.root,
     }
   }

@@ -97,7 +97,7 @@ async function backUp(pods: Pods, nodes: Workload, members: readonly Pod[]): Pro
   await s3.shipped(members[0])
   const file = await s3.merge(nodes.metadata.namespace)
   await owner('del late')
-  await owner(`snapshot revert late --from ${file} --key-file ${s3.keyFile}`)
+  await owner(`snapshot revert late --from ${file} --key-file ${s3.keyFile} --work-dir /var/lib/nitrostate/`)
   expect((await owner('get late')) === 'yes', 'it reads something else')
 }
 
@@ -123,8 +123,7 @@ export function expectFitting(resources: readonly Resource[], { kind, metadata, 
   )
   if (kind !== 'StatefulSet') return
   const { clusterIP, publishNotReadyAddresses } = service.spec
-  const haveNames =
-    spec.serviceName !== undefined && clusterIP === 'None' && publishNotReadyAddresses === true
+  const haveNames = spec.serviceName !== undefined && clusterIP === 'None' && publishNotReadyAddresses === true
   expect(haveNames && spec.podManagementPolicy === 'Parallel', 'founders would wait for each other for ever')
 }
 

@@ -204,5 +204,7 @@ export class Pod {
 
 /** As in Kubernetes, a variable that has not been defined before stays as it is written, and `$$` is `$`. */
 function expanded(text: string, variables: Environment): string {
-  return text.replaceAll(/\$\$|\$\((\w+)\)/g, (written, name?: string) => name === undefined ? '$' : variables[name] ?? written)
+  return text.replaceAll(/\$\$|\$\((\w+)\)/g, (written, name?: string) =>
+    name === undefined ? '$' : (variables[name] ?? written),
+  )
 }

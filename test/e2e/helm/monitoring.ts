@@ -19,7 +19,8 @@ export async function defineOperatorKinds(plane: ControlPlane) {
     const plural = `${kind.toLowerCase()}s`
     const metadata = { name: `${plural}.${group}` }
     const spec = { group, scope: 'Namespaced', names: { kind, plural }, versions }
-    if (folder === undefined) await plane.call('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { metadata, spec })
+    if (folder === undefined)
+      await plane.call('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { metadata, spec })
     else await plane.kubectl('create', '-f', join(folder, `${group}_${plural}.yaml`))
     await until(`${plural} are served`, () => plane.kubectl('get', plural))
   }
@@ -59,7 +60,12 @@ export async function monitoring(report: Report, release: Release, load: () => P
   writeFileSync(join(cwd, 'rules.yml'), JSON.stringify(rule.spec))
   writeFileSync(join(cwd, 'config.yml'), JSON.stringify(config))
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
-  const words = ['prometheus', '--config.file=config.yml', '--storage.tsdb.path=data', `--web.listen-address=${address}`]
+  const words = [
+    'prometheus',
+    '--config.file=config.yml',
+    '--storage.tsdb.path=data',
+    `--web.listen-address=${address}`,
+  ]
   const prometheus = new RunningProcess({ words, cwd }, join(cwd, 'log'))
   const get = async (path: string) => (await (await fetch(`http://${address}/api/v1/${path}`)).json()).data
   const query = async (text: string) => (await get(`query?query=${encodeURIComponent(text)}`)).result

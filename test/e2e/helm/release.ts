@@ -84,7 +84,7 @@ export class Release {
     let list = ''
     const isAsWanted = async () => {
       list = await this.owner('member list')
-      const rows = [...list.matchAll(/^(\S+)-\w{8} .* (voter|learner) /gm)].map(([, name, role]) => `${name} ${role}`)
+      const rows = [...list.matchAll(/ ([\w-]+)\.\S+ +(voter|learner) /g)].map(([, name, role]) => `${name} ${role}`)
       return isDeepStrictEqual(rows.toSorted(), wanted)
     }
     await until(wanted.join(', '), isAsWanted, { everyMs: 2_000, why: () => list })
