@@ -85,6 +85,10 @@ spec:
             - { name: NITROSTATE_JOIN_SECRET, value: /etc/nitrostate/join/secret }
             # Below the volume's top, which belongs to root and may hold lost+found.
             - { name: NITROSTATE_DATA_DIR, value: /var/lib/nitrostate/data }
+            {{- if .Values.maintenance }}
+            # A recovery needs a temporary folder, and only the volume is writable.
+            - { name: TMPDIR, value: /var/lib/nitrostate/ }
+            {{- end }}
             - { name: NITROSTATE_ETCD_COMPATIBLE, value: "true" }
             - { name: NITROSTATE_CERT_FILE, value: /etc/nitrostate/tls/tls.crt }
             - { name: NITROSTATE_KEY_FILE, value: /etc/nitrostate/tls/tls.key }
