@@ -47,6 +47,11 @@ async function installing(report: Report, release: Release) {
     assert.deepEqual([shown.version, shown.appVersion], [version, version])
     const mistakes = {
       'image.repository=': /where you have pushed/,
+      'image.repository=images.example:5000/nitrostate:1': /give that as image.tag/,
+      'args={--quota-bytes 2G}': /write --quota-bytes=VALUE/,
+      'backup.encryptTo=AGE-SECRET-KEY-1': /give the public one/,
+      'backup.fetchCommand=fetch': /needs backup.continuous/,
+      'backup.fetchCommand=fetch,backup.continuous=10s,backup.encryptTo=age1': /set backup.keySecretName/,
       'replicas=1': /set voters too/,
       'replicaCount=5': /replicaCount.* not allowed/,
       'monitoring.alerts=alerts.yaml': /with --set-file/,
@@ -143,10 +148,14 @@ async function scaling(report: Report, release: Release, etcdctl: Etcdctl) {
 
 async function restoring(release: Release, etcdctl: Etcdctl) {
   const s3 = await startS3(release.pods)
-  const [, values] = /```yaml\n(backup[^]*?)```/.exec(readFileSync(join(chart, 'README.md'), 'utf8'))
+  const manual = readFileSync(join(chart, 'README.md'), 'utf8')
+  const [, values] = /```yaml\n(backup[^]*?)```/.exec(manual)
   const file = join(release.plane.directory, 'backup.yaml')
   writeFileSync(file, values.replace('age1v0k...', s3.publicKey))
-  await release.helm('upgrade', ...defaults, '--reset-then-reuse-values', '-f', file, '--set=backup.continuous=2s')
+  release.pods.secrets.set('nitrostate-backup', { 'backup.key': readFileSync(s3.keyFile, 'utf8') })
+  const [fetchCommand] = /backup\.fetchCommand=[^']+/.exec(manual)
+  const more = `--set=backup.continuous=2s,backup.keySecretName=nitrostate-backup,${fetchCommand}`
+  await release.helm('upgrade', ...defaults, '--reset-then-reuse-values', '-f', file, more)
   await release.rollOut()
   await s3.shipped(release.all[0])
   await etcdctl(`put late yes ${asRoot}`)
@@ -159,6 +168,13 @@ async function restoring(release: Release, etcdctl: Etcdctl) {
     await release.deletePods()
     await release.rollOut()
   }
+  await s3.shipped(release.all[0])
+  await setMaintenance(true)
+  for (const pod of release.running) await pod.exec('mv /var/lib/nitrostate/data /var/lib/nitrostate/lost')
+  await setMaintenance(false)
+  await release.expectVoters(3)
+  await expectValue(etcdctl, 'late', 'no')
+
   await setMaintenance(true)
   for (const pod of release.running) await pod.exec('mv /var/lib/nitrostate/data /var/lib/nitrostate/old')
   await release.owner(`snapshot restore ${backup} --key-file ${s3.keyFile}`)
@@ -201,7 +217,7 @@ await main('helm', async ({ report, directory }) => {
   })
   await scaling(report, release, etcdctl)
   report.section('backups')
-  await report.check('a continuous backup that rclone has shipped to S3 is restored as the manual says', () =>
+  await report.check('a continuous backup that rclone has shipped to S3 is restored automatically, and by hand', () =>
     restoring(release, etcdctl),
   )
   await removing(report, release, etcdctl)

@@ -1,9 +1,10 @@
 image:
-  # Required: where you have pushed the image.
+  # Required: where you have pushed the image, without a tag.
   repository: ''
   # The default is the chart's version.
   tag: ''
   pullPolicy: IfNotPresent
+# For example [{ name: registry }].
 imagePullSecrets: []
 
 # How many pods there are: at least `voters`, or 0 to stop the cluster.
@@ -26,6 +27,7 @@ storage:
 # These are the server's flags --backup-*.
 backup:
   enabled: true
+  # An interval, or a cron expression in UTC.
   schedule: 1h
   keep: 2
   # Ships the file "$1" elsewhere. Without it, backups stay on the members' volumes.
@@ -34,6 +36,10 @@ backup:
   continuous: ''
   # Public keys from `nitrostate snapshot key`, separated by commas.
   encryptTo: ''
+  # Copies all shipped files into the folder "$1", from which empty pods restore the cluster. It needs `continuous`.
+  fetchCommand: ''
+  # A Secret with the key `backup.key`: the private key that opens the fetched files.
+  keySecretName: ''
 
 monitoring:
   # This and `alerts` need the Prometheus Operator.
@@ -64,6 +70,7 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 podAnnotations: {}
+podLabels: {}
 serviceAccountName: ''
 priorityClassName: ''
 nodeSelector: {}

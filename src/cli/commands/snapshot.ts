@@ -235,6 +235,9 @@ function drawsNote({ invocation }: CliContext): string {
   )
 }
 
+/** The flags with which a server is closest to etcd, as in the guide for moving. */
+const etcdFlags = '--etcd-compatible --lease-keys 25000 --transaction-keys 25000 --previous-bytes 6M'
+
 function startNote(
   { invocation }: CliContext,
   { name, dataDir, listen, peers }: RestoreFlags,
@@ -243,13 +246,14 @@ function startNote(
   if (name === undefined || listen === undefined) {
     return (
       'Now start all replicas with their usual discover and join secret: one on this directory, the others on empty ones.\n' +
+      (etcd ? `For etcd's clients, give all of them ${etcdFlags}.\n` : '') +
       'For a node without discover, restore with --name and --listen instead.'
     )
   }
   const list = Object.entries(peers ?? {}).map(([peer, address]) => `${peer}=${address}`)
   const own = ['--name', name, '--data-dir', dataDir, '--listen', listen]
   const others = list.length === 0 ? [] : ['--peers', list.join(',')]
-  const line = shellLine(['server', ...own, ...others])
+  const line = shellLine(['server', ...own, ...others, ...(etcd ? etcdFlags.split(' ') : [])])
   const together =
     list.length > 1
       ? 'With TLS, give all the same --founding-secret. For BFT, add --consensus bft and --operator.\n'

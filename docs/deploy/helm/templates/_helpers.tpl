@@ -41,3 +41,26 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- fail (printf "replicas is %d, but %d pods vote: %s" $replicas $voters $way) -}}
 {{- end -}}
 {{- end -}}
+
+{{/* Refuses values that Kubernetes would accept, but with which no pod starts. */}}
+{{- define "nitrostate.checkValues" -}}
+{{- if regexMatch ":[^/]*$" (.Values.image.repository | default "") -}}
+{{- fail "image.repository ends in a tag or a digest: give that as image.tag" -}}
+{{- end -}}
+{{- range .Values.args -}}
+{{- with regexFind "^--[a-z-]+ " . -}}
+{{- fail (printf "args: write %s=VALUE, without a space" (trim .)) -}}
+{{- end -}}
+{{- end -}}
+{{- with .Values.backup -}}
+{{- if contains "AGE-SECRET-KEY" (.encryptTo | default "") -}}
+{{- fail "backup.encryptTo has a private key: give the public one, which begins with age1" -}}
+{{- end -}}
+{{- if and .enabled .fetchCommand (not .continuous) -}}
+{{- fail "backup.fetchCommand needs backup.continuous, such as 10s" -}}
+{{- end -}}
+{{- if and .enabled .fetchCommand .encryptTo (not .keySecretName) -}}
+{{- fail "to restore an encrypted archive, set backup.keySecretName to a Secret with the key backup.key" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}

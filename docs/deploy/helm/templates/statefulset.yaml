@@ -1,4 +1,6 @@
 {{- include "nitrostate.checkReplicas" . }}
+{{- include "nitrostate.checkValues" . }}
+{{- $keySecret := and .Values.backup.enabled .Values.backup.fetchCommand .Values.backup.keySecretName }}
 {{- $name := include "nitrostate.name" . }}
 {{- $domain := include "nitrostate.domain" . }}
 {{- $repository := required "set image.repository to where you have pushed the image" .Values.image.repository }}
@@ -25,8 +27,14 @@ spec:
   template:
     metadata:
       labels: {{- include "nitrostate.labels" . | nindent 8 }}
+        {{- range $key, $value := omit (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+        {{ quote $key }}: {{ quote $value }}
+        {{- end }}
       {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
+      annotations:
+        {{- range $key, $value := . }}
+        {{ quote $key }}: {{ quote $value }}
+        {{- end }}
       {{- end }}
     spec:
       automountServiceAccountToken: false
@@ -99,11 +107,14 @@ spec:
             {{- end }}
             {{- if .Values.backup.enabled }}
             - { name: NITROSTATE_BACKUP_DIR, value: /var/lib/nitrostate/backups }
-            {{- range $key, $value := omit .Values.backup "enabled" }}
+            {{- range $key, $value := omit .Values.backup "enabled" "keySecretName" }}
             {{- /* Kubernetes would expand $(NAME), and reads $$ as $. */}}
             {{- if $value }}
             - { name: NITROSTATE_BACKUP_{{ snakecase $key | upper }}, value: {{ toString $value | replace "$" "$$" | quote }} }
             {{- end }}
+            {{- end }}
+            {{- if $keySecret }}
+            - { name: NITROSTATE_BACKUP_KEY_FILE, value: /etc/nitrostate/backup/backup.key }
             {{- end }}
             {{- if .Values.backup.continuous }}
             - { name: NITROSTATE_BACKUP_ENVIRONMENT, value: {{ .Release.Namespace | quote }} }
@@ -121,11 +132,18 @@ spec:
             - { name: data, mountPath: /var/lib/nitrostate }
             - { name: join, mountPath: /etc/nitrostate/join, readOnly: true }
             - { name: tls, mountPath: /etc/nitrostate/tls, readOnly: true }
+            {{- if $keySecret }}
+            - { name: backup, mountPath: /etc/nitrostate/backup, readOnly: true }
+            {{- end }}
       volumes:
         - name: join
           secret: { secretName: {{ include "nitrostate.joinSecret" . | quote }} }
         - name: tls
           secret: { secretName: {{ include "nitrostate.tlsSecret" . | quote }} }
+        {{- if $keySecret }}
+        - name: backup
+          secret: { secretName: {{ quote $keySecret }} }
+        {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
