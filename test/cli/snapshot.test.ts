@@ -1,10 +1,11 @@
 /** How the CLI's backup commands report paths that are not usable backup files. */
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openNode } from '../../src/node/index.ts'
 import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
+import * as etcd from '../storage/etcd/snapshot-file.ts'
 import { runInHarness } from './harness.ts'
 
 let root: string
@@ -35,6 +36,17 @@ test('a restore for replicas takes no name or address, and prints no line for a 
   expect(out).toMatch(/cluster id +chosen at the first start/)
   expect(err).toContain('start all replicas with their usual discover')
   expect(err).not.toContain('nitrostate server')
+})
+
+test.each([
+  ['a named member', ['--name=n1', '--listen=n1:2379']],
+  ['replicas', []],
+])('a restore from etcd for %s prints the flags of the guide for moving', async (name, flags) => {
+  const file = join(root, 'etcd.db')
+  await writeFile(file, etcd.snapshot({ key: [etcd.put(2, 'a', 'v')] }))
+  const guide = await readFile(new URL('../../docs/operating/moving-from-etcd.md', import.meta.url), 'utf8')
+  const { err } = await runInHarness(['snapshot', 'restore', file, '--data-dir', join(root, name), ...flags])
+  expect(err).toContain(/--etcd-compatible --.*\w/.exec(guide)[0])
 })
 
 // Root can read every file. The test is then omitted rather than skipped, because a skipped test means missing test

@@ -93,7 +93,7 @@ function mustBeReserved(replica: Replica, group: Group, request: Founder): void 
   if (reservedSlot(group.configuration, request) !== undefined) return
   if (group.machine === undefined) throw new NitroError('Unavailable', 'this node is repairing its state')
   if (!group.machine.auth.enabled) return
-  const message = `authentication is enabled: root must first add ${request.name} as a member`
+  const message = `authentication is enabled: root must first add ${request.name} as a member, or its address ${request.address}`
   throw new NitroError('PermissionDenied', message)
 }
 

@@ -45,7 +45,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* Refuses values that Kubernetes would accept, but with which no pod starts. */}}
 {{- define "nitrostate.checkValues" -}}
 {{- if regexMatch ":[^/]*$" (.Values.image.repository | default "") -}}
-{{- fail "image.repository ends in a tag or a digest: give that as image.tag" -}}
+{{- fail "image.repository ends in a tag or a digest: give that as image.tag, in the form TAG or TAG@DIGEST" -}}
 {{- end -}}
 {{- range .Values.args -}}
 {{- with regexFind "^--[a-z-]+ " . -}}
