@@ -6,6 +6,7 @@ import { isError, isNitroError, messageOf, type NitroError } from '../../base/in
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
 import {
+  archiveHints,
   defaultHints,
   listCommands,
   operatorKeyHint,
@@ -143,10 +144,11 @@ function defaultHintOf({ code, details }: NitroError, words: readonly string[]):
   if (code === 'Timeout' && words[0] === 'login') return notReadyHint
   if (code === 'Unavailable' && String(details['endpoints']).includes(': EncryptionRequired, '))
     return defaultHints.EncryptionRequired
+  const hints = /^snapshot (?:list|merge)$/.test(words.join(' ')) ? { ...defaultHints, ...archiveHints } : defaultHints
   const found = words
     .map((_word, at) => listCommands[words.slice(0, at + 1).join(' ')])
     .findLast((one) => one !== undefined)
-  return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : defaultHints[code]
+  return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : hints[code]
 }
 
 /** Formats the last output lines of a build or service, with a prefix that sets them apart from the CLI's own. */

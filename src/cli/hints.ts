@@ -21,6 +21,14 @@ export const unknownKeyHint = 'an administrator runs "nitrostate invite --user N
 export const refusedOrderHint = 'this change is used up: give the order anew, and have the operators sign it again'
 export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
+export const mergeFirstHint =
+  'name one backup; "nitrostate snapshot merge FOLDER FILE" makes one from the files of a continuous backup'
+
+/** The hints of `snapshot list` and `snapshot merge`, which read a folder and ask no cluster. */
+export const archiveHints: Readonly<Partial<Record<ErrorCode, string>>> = {
+  SnapshotInvalid: `check --key-file, or fetch the archive again; ${seeHelp}`,
+  WrongCluster: '"nitrostate snapshot list FOLDER" shows the clusters and their spans of time',
+}
 
 const seeStatus = 'see "nitrostate status"'
 export const notReadyHint: string = `the cluster may have no leader, or its members may not be ready: ${seeStatus}`

@@ -48,6 +48,7 @@ export function listCommand(context: CliContext): Command {
         const times = { from: new Date(base.timeMs).toJSON(), to: new Date(end.timeMs).toJSON() }
         return { ...times, firstRevision: base.revision, lastRevision: end.revision, cluster, environment, member }
       })
+      rows.sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
       await printList(context, sharedOptions(context, command).output ?? 'table', rows, {
         main: 'to',
         what: 'spans of time',

@@ -7,7 +7,9 @@ import { integer, oneOf } from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
+import { mergeFirstHint } from '../hints.ts'
 import { keyFileOption } from '../key-file.ts'
+import { warnOfLaterChanges } from '../later-changes.ts'
 import { leasePolicies } from '../revert/compare.ts'
 import type { Request } from '../revert/request.ts'
 import { runRevert } from '../revert/run.ts'
@@ -69,6 +71,7 @@ export function revertCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async (key: string | undefined, flags: Flags, self: Command) => {
       const request = requestOf(key, flags)
+      if (flags.from !== undefined) await warnOfLaterChanges(context, flags.from)
       await withClient(context, self, async (client, { output = 'table', timeoutMs }) => {
         const interrupt = new AbortController()
         const stop = context.onInterrupt(() =>
@@ -105,7 +108,8 @@ function sourceOf({ rev, before, from: file, keyFile, skipHashCheck, otherCluste
   }
   const stats = statSync(file, { throwIfNoEntry: false })
   if (stats === undefined) throw new NitroError('NotFound', `${file} does not exist`)
-  if (stats.isDirectory()) throw new NitroError('InvalidArgument', `${file} is a directory, not a file`)
+  if (stats.isDirectory())
+    throw withHint(new NitroError('InvalidArgument', `${file} is a directory, not a file`), mergeFirstHint)
   return { file, keyFile, skipHashCheck }
 }
 

@@ -20,7 +20,10 @@ import { endpoint, integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
+import { withHint } from '../failure.ts'
+import { mergeFirstHint } from '../hints.ts'
 import { keyFileOption } from '../key-file.ts'
+import { warnOfLaterChanges } from '../later-changes.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
@@ -185,6 +188,7 @@ function restoreCommand(context: CliContext): Command {
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
+      await warnOfLaterChanges(context, file)
       if (hasUnusedSecret) await note(context, unusedSecretNote)
       if (isRotating) await note(context, rotationNote)
       if (hadDrawKey) await note(context, drawsNote(context))
@@ -206,7 +210,7 @@ function explainFileError(file: string, missing = file): (error: unknown) => nev
     if (code === 'NotFound') throw new NitroError(code, `${missing} does not exist`, { cause: error })
     if (details['path'] !== file) throw error
     if (details['errno'] === 'EISDIR')
-      throw new NitroError(code, `${file} is a directory, not a file`, { cause: error })
+      throw withHint(new NitroError(code, `${file} is a directory, not a file`, { cause: error }), mergeFirstHint)
     if (details['errno'] === 'EACCES') throw new NitroError(code, `this user may not read ${file}`, { cause: error })
     throw error
   }

@@ -109,7 +109,7 @@ export function decodeHead(bytes: Uint8Array): SnapshotHead {
     const reader = new ByteReader(bytes)
     const found = reader.u8()
     if (found === changesFormat)
-      throw invalid('it holds only changes; make a backup of its folder with "snapshot merge"')
+      throw invalid('it holds only changes; make a backup of its folder with "nitrostate snapshot merge"')
     if (found !== format) throw new NitroError('UnsupportedFormat', `the snapshot has format ${found}`)
     const clusterId = reader.raw(32).slice()
     const index = reader.u64()

@@ -157,5 +157,8 @@ export function invalid(message: string): NitroError {
 }
 
 function noteIn(problems: string[], name: string): (error: unknown) => undefined {
-  return (error) => void problems.push(`${name}: ${messageOf(error)}`)
+  return (error) => {
+    const message = messageOf(error)
+    problems.push(message.includes(name) ? message : `${name}: ${message}`)
+  }
 }

@@ -44,7 +44,10 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
   if (usable.length === 0 && warnings.length > 0) throw invalid(`nothing can be restored: ${warnings[0]}`)
   if (usable.length === 0) {
     const whose = target.cluster === undefined ? '' : ` of the cluster ${target.cluster}`
-    throw new NitroError('NotFound', `the folder has no continuous backup${whose}; a full backup needs no merge`)
+    throw new NitroError(
+      'NotFound',
+      `the folder has no continuous backup${whose}; subfolders are not read, and a full backup needs no merge`,
+    )
   }
   const ancestors = checkAncestry(chains, warnings)
   if ((target.atMs ?? target.beforeRevision) !== undefined)
