@@ -27,6 +27,7 @@ export const flagNumbers = {
   queues: 20,
   streamSettings: 21,
   lenientMethods: 22,
+  rebasedChanges: 23,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

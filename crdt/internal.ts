@@ -1,4 +1,4 @@
-/** The CRDT internals that `src/documents` uses for syncing. The package does not export them. */
+/** The CRDT internals that `src/documents` and the state machine use for syncing. The package does not export them. */
 export { copyContent } from './doc/copy-content.ts'
 export { updateOfLast } from './doc/encode.ts'
 export { fitsOneUpdate } from './doc/ledger.ts'
@@ -14,3 +14,8 @@ export {
   wireSpansOf,
 } from './doc/exchange.ts'
 export { latestMsIn, latestMsOf } from './doc/times.ts'
+export { Rebaser } from './rebase/rebaser.ts'
+export type { RebaserOptions } from './rebase/rebaser.ts'
+export { Substitutes, pad } from './rebase/substitutes.ts'
+export type { EventRange, WrittenRange } from './rebase/transfer.ts'
+export { isSubstituteId, ordinaryId } from './rebase/writer-ids.ts'

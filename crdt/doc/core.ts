@@ -92,7 +92,8 @@ const noParents: readonly number[] = []
 
 export class DocCore {
   state: DocState
-  readonly replica: ReplicaId
+  /** A rebase changes it for a while, to write as several writers. */
+  replica: ReplicaId
   readonly pending: PendingUpdates
   readonly listeners = new Set<(change: Change) => void>()
   readonly recorders = new Set<Recorder>()
@@ -122,8 +123,8 @@ export class DocCore {
     this.pending = new PendingUpdates(limits)
   }
 
-  /** Carries out an operation on a cell. Throws `NotCanonical` when key or value can't be part of it. */
-  perform(place: Place, kind: number, key: string, given: Value): Op {
+  /** Carries out an operation on a cell, by default with the bundle's time. Throws `NotCanonical` when key or value can't be part of it. */
+  perform(place: Place, kind: number, key: string, given: Value, time?: Pick<Op, 'high' | 'low'>): Op {
     const { state } = this
     const { content } = place
     if (isSequence(content)) throw notCanonical('a row of a sequence')
@@ -138,18 +139,27 @@ export class DocCore {
       rid: this.replica,
       seq: bundle.seq + position,
       kind,
-      high: timed ? bundle.high : 0,
-      low: timed ? bundle.low : 0,
+      high: timed ? (time ?? bundle).high : 0,
+      low: timed ? (time ?? bundle).low : 0,
       key,
       value,
     }
     content.type.check(row)
+    if (timed && time !== undefined) state.clock.observe(time.high, time.low)
     state.graph.append(this.replica, 1)
     if (this.recorders.size > 0) for (const recorder of this.recorders) recorder.operation(place, row)
     this.patcher?.note({ place, epoch: place.epoch }, row)
     content.apply(row, everything)
     bundle.rows.push(row)
     return row
+  }
+
+  /** Adds an operation that has no payload and changes nothing, so neither listeners nor undo stacks hear of it. */
+  performUnnoticed(place: Place, kind: number): void {
+    const bundle = this.begin()
+    const position = this.state.graph.append(this.replica, 1) - bundle.lv
+    const op = { rid: this.replica, seq: bundle.seq + position, kind, high: 0, low: 0, key: '', value: noValue }
+    bundle.rows.push({ place: this.state.addressOf(place), position, ...op })
   }
 
   /** A copy of a value. Throws `NotCanonical`, and `LimitExceeded` for one that is too long. */

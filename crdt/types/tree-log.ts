@@ -65,6 +65,12 @@ export class TreeLog {
     })
   }
 
+  /** The latest of the moves that are not folded and pass a test. */
+  lastMove(passes: (move: Move) => boolean): Move | undefined {
+    this.settle()
+    return this.log.findLast(({ move }) => passes(move))?.move
+  }
+
   isEmpty(): boolean {
     return this.log.length + this.late.length === 0 && this.folded === undefined
   }

@@ -63,6 +63,12 @@ export const documentLimits = {
   historyRevisions: 10_000,
 } as const
 
+/**
+ * As the `lease` of a merge into an existing document, it narrows `only` to the updates that may have rebased changes, so that
+ * a busy document does not keep those out. Without flag 23 it is ignored like any lease there, and `only` holds in full.
+ */
+export const onlySubstitutes: number = Number.MAX_SAFE_INTEGER
+
 /** Arguments of documents.merge. */
 export interface MergeArgs {
   readonly key: Uint8Array

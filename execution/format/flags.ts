@@ -76,6 +76,9 @@ export const streamSettingsFlag = flagNumbers.streamSettings
 /** Methods log without guards, and their results may have fields that are `undefined`. */
 export const lenientMethodsFlag = flagNumbers.lenientMethods
 
+/** A merge into a document understands `onlySubstitutes`. */
+export const rebasedChangesFlag = flagNumbers.rebasedChanges
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -155,6 +158,10 @@ export const knownFlags: readonly Flag[] = [
     number: lenientMethodsFlag,
     summary:
       'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors.',
+  },
+  {
+    number: rebasedChangesFlag,
+    summary: 'Rebased changes of a document are committed without waiting for a pause of its other writers.',
   },
 ]
 

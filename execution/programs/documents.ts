@@ -6,6 +6,7 @@ import { emptyBytes, NitroError, isNitroError, latin1 } from '../../base/index.t
 import type { ByteReader } from '../../base/index.ts'
 import { documentHasFractions, hasFractions } from '../../crdt/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
+import { isSubstituteId, spansIn } from '../../crdt/internal.ts'
 import { lengthOf, revisionOf } from '../documents/documents.ts'
 import type { Content, DocumentHead } from '../documents/documents.ts'
 import { evictableBytes, ledgerOf } from '../documents/ledger-cache.ts'
@@ -16,11 +17,12 @@ import {
   decodeMergeArgs,
   documentKinds,
   documentLimits,
+  onlySubstitutes,
 } from '../format/document-codec.ts'
 import type { FoldArgs, MergeArgs } from '../format/document-codec.ts'
 import { baseKey } from '../format/document-key.ts'
 import { isInParts, uploadPurposes } from '../format/document-parts-codec.ts'
-import { largeDocumentsFlag, signedBatchesFlag } from '../format/flags.ts'
+import { largeDocumentsFlag, rebasedChangesFlag, signedBatchesFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { decodeUpdateArgs } from '../format/update-codec.ts'
@@ -134,7 +136,7 @@ function needsFractions(): NitroError {
 
 function checkMerge(
   context: DocumentContext,
-  { update, created, only }: MergeArgs,
+  { update, created, only, lease }: MergeArgs,
   { latestMs, onlyRemoves }: Judged,
   head: DocumentHead | undefined,
 ): void {
@@ -149,7 +151,21 @@ function checkMerge(
   checkSize(context, head, { kind: documentKinds.nitro, bytes: update.length, onlyRemoves })
   // A writer that knows of no document has seen no change, not even one at revision 1.
   const seen = created === 0 ? 0 : only
-  if (only !== 0 && (head?.changed ?? 0) > seen) throw conflict('changed')
+  if (only === 0 || head === undefined || head.changed <= seen) return
+  const isNarrowed = lease === onlySubstitutes && context.activation.flagOn(rebasedChangesFlag)
+  if (!isNarrowed || mayHaveSubstitutes(context, head, seen)) throw conflict('changed')
+}
+
+/** Whether changes that another device has rebased may have been merged after a revision. It reads a limited number of bytes. */
+function mayHaveSubstitutes({ documents, meter }: DocumentContext, head: DocumentHead, after: number): boolean {
+  const { records } = documents.open()
+  const later = head.tail?.updates.filter((update) => revisionOf(records, update) > after) ?? []
+  const bytes = later.reduce((sum, update) => sum + documents.sizeOf(update), 0)
+  if (head.upTo > after || bytes > documentLimits.readBytes) return true
+  if (meter.isOn) meter.charge(bytes)
+  return later.some((update) =>
+    spansIn(documents.bytesOf(documents.updateContent(update))).some(({ rid }) => isSubstituteId(rid)),
+  )
 }
 
 /** The document that gets a new base. Throws `DocumentGone`, `UnsupportedFormat`. */

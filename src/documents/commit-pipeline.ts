@@ -5,6 +5,9 @@
  */
 import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { Doc, DocOptions } from '../../crdt/index.ts'
+import { Substitutes, ordinaryId } from '../../crdt/internal.ts'
+import type { RebaserOptions } from '../../crdt/internal.ts'
+import { onlySubstitutes } from '../../execution/format/document-codec.ts'
 import type { Receipt, RefusedChange } from '../api/index.ts'
 import type { InitialContent } from './initial-content.ts'
 import type { Journal } from './offline/journal.ts'
@@ -45,6 +48,8 @@ export interface CommitPipelineOwner {
 /** The part of `rooms/sharing.ts` that sending and recovery depend on. */
 export interface PeerSharing {
   readonly hasMesh: boolean
+  /** Whether a change that is made now may well reach peers before the log. */
+  readonly isLikely: boolean
   readonly compactionGuard: { newWriter(revision: number): void }
   readonly refusals: { refused(change: PendingChange, error: Error): void }
   /** Called when a local change has become pending. */
@@ -87,6 +92,8 @@ export class CommitPipeline {
   private doubtedAt: number | undefined
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
   private readonly echoes: Uint8Array[] = []
+  /** The end of the current writer's last change with an event of `pad`. */
+  private paddedUpTo = 0
   private waiting: (() => void)[] = []
   private endError: Error | undefined
 
@@ -109,11 +116,27 @@ export class CommitPipeline {
   /** Returns the options for a new writer: a random id and the corrected clock. */
   optionsOf(): DocOptions {
     const { clock, random } = this.parts.ports
-    return { replica: random.u32(), wallMs: () => clock.wallMs() - this.aheadMs }
+    return { replica: ordinaryId(random.u32()), wallMs: () => clock.wallMs() - this.aheadMs }
   }
 
-  /** Applies committed updates to the working copy. Throws as `Doc.apply`. */
+  rebaserOptions(): RebaserOptions {
+    const { clock, random } = this.parts.ports
+    return { random: () => random.u32(), nowMs: clock.wallMs() - this.aheadMs }
+  }
+
+  /** Makes, journals and queues a change. If peers may get it, the pending changes must show that those may rebase them. */
+  change(run: (doc: Doc) => unknown, receipt: ChangeReceipt): void {
+    const isPadded = this.paddedUpTo <= this.writer.anchored && this.sharing?.isLikely === true
+    const made = this.copy.change(run, isPadded)
+    if (made === undefined) return receipt.settle(this.parts.owner.revision())
+    if (isPadded) this.paddedUpTo = made.upTo
+    this.add(made, receipt)
+  }
+
+  /** Applies committed updates to the working copy. Throws as `Doc.apply`, and `HistoryCompacted` if they repeat pending changes. */
   applyCommitted(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
+    if (this.changes.size > 0 && Substitutes.of(this.copy.doc).rivalsOf(updates).length > 0)
+      throw new NitroError('HistoryCompacted', 'another device has rebased pending changes')
     for (const { length } of updates) this.committedBytes += length
     this.sharing?.heard(updates, revision)
     if (updates.length === 1 && this.isEcho(updates[0] as Uint8Array)) return
@@ -127,8 +150,7 @@ export class CommitPipeline {
     return at >= 0
   }
 
-  /** Journals and queues a change of the current writer. */
-  add({ update, upTo, from, valueBytes }: LocalChange, receipt: ChangeReceipt): void {
+  private add({ update, upTo, from, valueBytes }: LocalChange, receipt: ChangeReceipt): void {
     const { writer } = this
     const bytes = update.length
     writer.journal?.add(update)
@@ -214,13 +236,16 @@ export class CommitPipeline {
   }
 
   private async send(request: MergeRequest): Promise<void> {
-    const { name, log, lease, owner } = this.parts
+    const { name, log, owner } = this.parts
     const { ends } = request
+    const isRebased = this.created !== 0 && ends.some(({ writer }) => Substitutes.of(this.copy.doc).get(writer.replica))
     for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
     this.doubtedAt ??= owner.revision()
     for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
     const isInitial = request.changes[0]?.isInitial === true
-    const only = isInitial ? 1 : 0
+    // The working copy has no rival of these changes, so the log had none up to its revision.
+    const only = isRebased ? Math.max(1, owner.revision()) : Number(isInitial)
+    const lease = isRebased ? onlySubstitutes : this.parts.lease
     const { created } = this
     try {
       if (isInitial && created !== 0) throw new NitroError('Conflict', 'there is a document already')
@@ -241,6 +266,8 @@ export class CommitPipeline {
         }
         this.settleDoubt()
       }
+      if (isRebased && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica')
+        throw new NitroError('Overloaded', 'rebased changes wait until the working copy has caught up', { cause: error })
       throw error
     }
     owner.advanced()
@@ -285,12 +312,12 @@ export class CommitPipeline {
   }
 
   /** Drops all pending changes and continues as a new writer in the document with this create revision. */
-  restart(created: number, replica: number): Writer {
+  restart(created: number, writer: Writer): void {
     this.changes.clear()
     this.doubtedAt = undefined
     this.echoes.length = 0
     this.created = created
-    this.writer = newWriter(replica, this.parts.journal)
-    return this.writer
+    this.writer = writer
+    this.paddedUpTo = 0
   }
 }

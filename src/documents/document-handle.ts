@@ -187,9 +187,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
       )
     }
     const receipt = new ChangeReceipt(this.parts.ports.scheduler, this.pipeline.sender)
-    const made = copy.change(run)
-    if (made === undefined) receipt.settle(this.reached)
-    else this.pipeline.add(made, receipt)
+    this.pipeline.change(run, receipt)
     this.persistence?.changed()
     copy.notify()
     return receipt
@@ -281,22 +279,15 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     const { copy } = pipeline
     if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone(state.revision)
     pipeline.created = state.created
-    if (state.base === undefined) {
-      if (state.updates.length > 0)
-        pipeline.applyCommitted(
-          state.updates.map(({ update }) => update),
-          state.revision,
-        )
-    } else {
-      try {
-        const log = openState(state, { replica: 0 })
-        this.sharing?.read(log.version(), state.revision)
-        pipeline.applyCommitted([log.since(copy.doc.version())], state.revision)
-      } catch (error) {
-        if (!isNitroError(error, 'HistoryCompacted')) throw error
-        // The log has compacted the events between our version and its own.
-        await pipeline.sender.whilePaused(() => readAndRebuild(pipeline))
-      }
+    try {
+      const log = state.base && openState(state, { replica: 0 })
+      if (log !== undefined) this.sharing?.read(log.version(), state.revision)
+      const updates = log === undefined ? state.updates.map(({ update }) => update) : [log.since(copy.doc.version())]
+      if (updates.length > 0) pipeline.applyCommitted(updates, state.revision)
+    } catch (error) {
+      if (!isNitroError(error, 'HistoryCompacted')) throw error
+      // The log has compacted the events between our version and its own, or has pending changes in rebased form.
+      await pipeline.sender.whilePaused(() => readAndRebuild(pipeline))
     }
     this.persistence?.adoptOrphans()
   }

@@ -23,7 +23,7 @@ export interface Writer {
   sent: number
   /** Peers may have the events below this number, and may commit them. */
   shared: number
-  /** Whether the writer belongs to another device. Only that device may rebase its changes. */
+  /** Whether the writer belongs to another device. Only that device hears of a refusal. */
   isForeign: boolean
   /** The journal that stores its events on this device. */
   journal: Journal | undefined

@@ -1,122 +1,141 @@
 /**
- * Rebases a document's pending changes: when the log cannot accept their events, a new writer repeats their effect on
- * the log's current state.
+ * Carries pending changes over from one copy of a document to another. Shared changes that still fit keep their events. The
+ * others are rebased: new events repeat their effect.
  *
- * For example, writer a edits offline while the cluster commits an edit of b and then compacts the history:
+ * For example, a and b work together offline while the cluster commits another edit and compacts the history:
  *
  *     common state   "cat"
- *     old copy       "cats"       pending event a0: insert "s" at 3
+ *     old copy       "cats!"      pending: a0 inserts "s" at 3, b0 inserts "!" at 4
  *     log            "the cat"    refuses a0, since position 3 refers to a version that it has discarded
- *     new copy       "the cats"   pending event c0: insert "s" at 7
+ *     new copy       "the cats!"  pending: one substitute inserts "s" at 7, another "!" at 8
  *
- * Characters keep their ids through compaction, so `Redoer` finds the "t" that the "s" followed. The receipt of a0
- * moves to c0.
- *
- * The log cannot recognize c0 as a duplicate of a0, so the log's event count for a is checked first. If it covers a0,
- * only the response was lost, and nothing is rebased. If a0 was sent and the log may have dropped that count, the
- * outcome is unknown, and the application is notified.
+ * Whichever device comes first rebases the changes of both. The document records whose events a substitute repeats
+ * (`crdt/rebase/substitutes.ts`), so the other device finds that its change is there, and under which ids. Changes that
+ * have never left this handle need no record, and are repeated by its new writer.
  */
-import { equalBytes } from '../../base/index.ts'
-import { Redoer } from '../../crdt/index.ts'
+import { NitroError, equalBytes } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
-import { documentLimits } from '../../execution/format/document-codec.ts'
+import { Rebaser, Substitutes } from '../../crdt/internal.ts'
+import type { EventRange, RebaserOptions, WrittenRange } from '../../crdt/internal.ts'
+import { newWriter } from './pending-changes.ts'
 import type { PendingChange, Writer } from './pending-changes.ts'
+import type { ChangeReceipt } from './receipt.ts'
+import { markShared } from './shared-changes.ts'
+import type { KeptChange } from './shared-changes.ts'
 
-/**
- * A document keeps the event counts of at least this many writers. Beyond that, a missing count does not prove that a
- * writer has no events.
- */
-const knownWriters = 1_000
-const usualStepsMax = 1_000
-/** Joined changes fit into one request. */
-const joinedBytesMax = documentLimits.updateBytes / 2
+export interface RebaseOptions extends Omit<RebaserOptions, 'takenFrom'> {
+  /** The pending changes that the target has already. */
+  readonly kept: readonly KeptChange[]
+  /** Whether to rebase the changes of other devices too, where those allow it. */
+  readonly takesOver: boolean
+  /** The target's own writer. Without it, substitutes repeat all changes. */
+  readonly writer?: Writer
+  /** Whether the application has found that the changes are missing, so there is no doubt about that. */
+  readonly isRetry?: boolean
+  /** Changes to leave out without a report. */
+  readonly without?: ReadonlySet<PendingChange>
+  /** Writers whose ids another process also uses. */
+  readonly taken?: ReadonlySet<Writer>
+}
 
-export interface RebasedChange {
+export interface LostChange {
   readonly change: PendingChange
-  /** Undefined if the change has no effect any more, because other changes have done the same. */
-  readonly update: Uint8Array | undefined
-  /** One past its last event. */
-  readonly upTo: number
+  readonly why: Error
 }
 
 export interface RebaseResult {
-  /** The log has these already. */
-  readonly anchored: readonly PendingChange[]
-  /** These were rebased, as events of the new document's writer. */
-  readonly remade: readonly RebasedChange[]
-  /**
-   * These have an unknown outcome: they were sent without a response, and the log may have dropped their writer's event
-   * count since.
-   */
-  readonly doubtful: readonly PendingChange[]
+  /** The target's pending changes in causal order, beginning with the kept ones. */
+  readonly pending: KeptChange[]
+  /** The receipts of changes that the log has, or that have no effect any more because others have done the same. */
+  readonly anchored: ChangeReceipt[]
+  /** The changes of this device that cannot be placed. */
+  readonly unplaced: LostChange[]
+  /** The other devices' writers of which changes were left out. */
+  readonly dropped: Set<Writer>
 }
 
-/**
- * Rebases `changes` from `old` onto `log`, the committed document. Each writer's changes must be in order. An event in
- * `log` with the id of a change is taken to be that change, unless its writer is in `taken`: another process uses the
- * same writer id.
- */
-export function rebase(
-  old: Doc,
-  changes: readonly PendingChange[],
-  log: Doc,
-  taken: ReadonlySet<Writer>,
-  stepsMax: number = usualStepsMax,
-): RebaseResult {
-  const known = log.version()
-  const result = { anchored: [] as PendingChange[], remade: [] as RebasedChange[], doubtful: [] as PendingChange[] }
-  const open: PendingChange[] = []
-  for (const change of changes) {
-    const { writer, from, upTo } = change
-    const isTaken = taken.has(writer)
-    const count = isTaken ? 0 : (known.get(writer.replica) ?? 0)
-    const isForgotten = count === 0 && (writer.anchored > 0 || known.size >= knownWriters)
-    if (isForgotten && writer.sent > from && !isTaken) result.doubtful.push(change)
-    else if (upTo <= count) result.anchored.push(change)
-    else open.push(change)
-  }
-  const steps = joined(open, stepsMax)
-  const lastSteps = new Map(steps.map((change) => [change.writer, change]))
-  const redoers = new Map<Writer, Redoer>()
-  let finished: Redoer | undefined
-  for (const change of steps) {
-    const { writer, from, upTo } = change
-    let redoer = redoers.get(writer)
-    if (redoer === undefined) {
-      const [others] = redoers.values()
-      redoer = new Redoer(old, log, taken.has(writer) ? writer.anchored : undefined, others, writer.replica)
-      if (finished !== undefined) redoer.continueFrom(finished)
-      redoers.set(writer, redoer)
+/** Rebases `changes`, which are in causal order, from `old` onto `target`. */
+export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc, options: RebaseOptions): RebaseResult {
+  const { kept, takesOver, without, taken = new Set() } = options
+  const takenFrom = new Map([...taken].map(({ replica, anchored }) => [replica, anchored]))
+  const rebaser = new Rebaser(old, target, { ...options, takenFrom })
+  const queue = new NewQueue(kept, options.writer)
+  const result: RebaseResult = { pending: queue.changes, anchored: [], unplaced: [], dropped: new Set() }
+  const hasLeft = ({ writer, from }: PendingChange): boolean => writer.sent > from && !taken.has(writer)
+  const lastThatLeft = options.writer === undefined ? Infinity : changes.findLastIndex(hasLeft)
+  for (const [at, change] of changes.entries()) {
+    const { writer, from, upTo, receipts } = change
+    const range: EventRange = { replica: writer.replica, from, upTo }
+    const isWanted = without?.has(change) !== true
+    if (isWanted && rebaser.lacking(range).length === 0) {
+      const last = Substitutes.of(target).find({ rid: writer.replica, seq: upTo - 1 }, Substitutes.of(old))
+      if (last === undefined || !queue.adopt(change, last)) result.anchored.push(...receipts)
+      continue
     }
-    redoer.redo(from, upTo)
-    if (lastSteps.get(writer) === change) finished = redoer
-    const update = log.commit()
-    result.remade.push({ change, update, upTo: log.core.state.graph.nextSeq(log.replica) })
+    const isDoubtful = options.isRetry !== true && hasLeft(change) && rebaser.mayHaveForgotten(range)
+    const isOurs = !writer.isForeign || (takesOver && !result.dropped.has(writer) && rebaser.mayTakeOver(range))
+    const bySubstitute = at <= lastThatLeft && !taken.has(writer)
+    const written = isWanted && isOurs && !isDoubtful ? rebaser.repeat(range, bySubstitute) : undefined
+    if (written === undefined) {
+      rebaser.leaveOut(range, isWanted && (writer.isForeign || isDoubtful))
+      if (writer.isForeign) result.dropped.add(writer)
+      else if (isWanted) result.unplaced.push({ change, why: isDoubtful ? inDoubt() : notPlaced(hasLeft(change)) })
+    } else if (written.length === 0) result.anchored.push(...receipts)
+    else queue.add(written, change)
   }
+  queue.add(rebaser.finish())
   return result
 }
 
-/**
- * Joins consecutive changes of one writer if there are very many, because each step of a rebase has a fixed cost. A joined
- * change has the effect of its parts without their intermediate values, and is committed or refused as a whole.
- */
-export function joined(changes: readonly PendingChange[], stepsMax: number = usualStepsMax): readonly PendingChange[] {
-  if (changes.length <= stepsMax) return changes
-  const size = Math.ceil(changes.length / stepsMax)
-  const groups: { readonly first: PendingChange; readonly all: PendingChange[]; bytes: number }[] = []
-  for (const change of changes) {
-    const last = groups.at(-1)
-    const follows = last?.first.writer === change.writer && last.all.at(-1)?.upTo === change.from
-    if (follows && !last.first.isInitial && last.all.length < size && last.bytes + change.bytes <= joinedBytesMax) {
-      last.all.push(change)
-      last.bytes += change.bytes
-    } else groups.push({ first: change, all: [change], bytes: change.bytes })
+/** Collects the pending changes of the target. */
+class NewQueue {
+  readonly changes: KeptChange[]
+  private readonly keptCount: number
+  private readonly own: Writer | undefined
+  private readonly writers: Map<number, Writer>
+
+  constructor(kept: readonly KeptChange[], own: Writer | undefined) {
+    this.changes = [...kept]
+    this.keptCount = kept.length
+    this.own = own
+    this.writers = new Map(own && [[own.replica, own]])
   }
-  return groups.map(({ first, all }) => ({
-    ...first,
-    upTo: (all.at(-1) as PendingChange).upTo,
-    receipts: all.flatMap(({ receipts }) => receipts),
-  }))
+
+  /** Adds the events that repeat a change. Those of further writers count as shared, so that they are never rebased without a record. */
+  add(written: readonly WrittenRange[], change?: PendingChange): void {
+    for (const [i, { replica, from, upTo, update }] of written.entries()) {
+      const writer = this.writers.get(replica) ?? { ...newWriter(replica), isForeign: true }
+      this.writers.set(replica, writer)
+      writer.isForeign &&= change?.writer.isForeign === true
+      if (writer !== this.own) markShared(writer, upTo)
+      const receipts = i === written.length - 1 ? (change?.receipts ?? []) : []
+      const rest = written.length === 1 ? change : undefined
+      this.changes.push({ isInitial: false, ...rest, writer, from, upTo, bytes: update.length, update, receipts })
+    }
+  }
+
+  /** If a peer's rebased form of a change of this device is still pending, makes that its own and returns true. */
+  adopt({ writer, receipts }: PendingChange, last: { readonly rid: number; readonly seq: number }): boolean {
+    for (let at = 0; at < this.keptCount && !writer.isForeign; at++) {
+      const one = this.changes[at] as KeptChange
+      if (one.writer.replica !== last.rid || last.seq < one.from || last.seq >= one.upTo) continue
+      one.writer.isForeign = false
+      this.changes[at] = { ...one, receipts: [...one.receipts, ...receipts] }
+      return true
+    }
+    return false
+  }
+}
+
+function notPlaced(hasLeft: boolean): NitroError {
+  const message = 'the change edits content that the cluster does not have, so it was left out; the copy has both'
+  return new NitroError('PastMissing', message, { executed: hasLeft ? 'maybe' : 'no' })
+}
+
+function inDoubt(): NitroError {
+  const message =
+    'the change got no response, and compaction has erased whether it was committed: check the document, and retry if it is missing'
+  return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
 }
 
 /** Whether two documents agree on a writer's events, starting at `from` and as far as both have them. */

@@ -3,19 +3,22 @@
  * state, rebases the pending changes onto it, and reports the ones that are lost.
  */
 import { NitroError, isNitroError } from '../../base/index.ts'
-import { patchesBetween, redo } from '../../crdt/index.ts'
+import { patchesBetween } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
+import { documentKinds } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
-import type { ReadOptions, Receipt } from '../api/index.ts'
+import type { ReadOptions } from '../api/index.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { openState } from './log.ts'
 import { lossByRestore } from './offline/kept-copies.ts'
-import { mayBeRestored, reportDropped, requeueLost } from './offline/restored.ts'
+import { mayBeRestored, requeueLost } from './offline/restored.ts'
 import { isForContent, mustOutdate, outdate } from './outdate.ts'
+import { newWriter } from './pending-changes.ts'
 import type { PendingChange, MergeRequest, Writer } from './pending-changes.ts'
+import { keepLeftOut, reportRefused } from './reapply.ts'
 import { rebase, sameEvents } from './rebase.ts'
 import { toleranceMs, warnOfClock } from './rooms/peer-clocks.ts'
-import { countOf, isShared, isVoid, keepShared, reopen } from './shared-changes.ts'
+import { countOf, isShared, isVoid, keepForeign, keepShared } from './shared-changes.ts'
 
 /** Changes that need special treatment when the working copy is rebuilt. */
 interface Exceptions {
@@ -27,7 +30,13 @@ interface Exceptions {
   readonly outdated?: PendingChange
   /** Writers whose ids another process also uses. */
   readonly taken?: ReadonlySet<Writer>
+  /** A peer's update, and the substitutes that it replaces. */
+  readonly rival?: { readonly update: Uint8Array; readonly losers: ReadonlySet<number> }
+  /** Whether a peer of a release before 0.4.0 may have to commit the result. It would commit rivals too, so each device rebases only its own changes. */
+  readonly isForAll?: boolean
 }
+
+type CommittedState = Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>
 
 /**
  * Handles a refused request. Changes that are still pending afterwards are sent again: at once, or after a pause if
@@ -163,66 +172,61 @@ function renameWriters(pipeline: CommitPipeline, state: DocumentState, { ends }:
   rebuildCopy(pipeline, state, { taken: new Set(own.filter(isTaken)) })
 }
 
-/**
- * Replaces the working copy with the committed state. Shared changes that still apply keep their event ids. Of the
- * rest, this device's changes are rebased under a new writer, and foreign ones are left to their own devices.
- */
+/** The working copy without its pending changes. */
+export function committedStateOf({ changes, copy, created, certainRevision: revision }: CommitPipeline): CommittedState {
+  const document = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
+  return { created, revision, base: { kind: documentKinds.nitro, upTo: revision, document }, updates: [] }
+}
+
+/** Replaces the working copy with the committed state. Shared changes that still apply keep their event ids, and the rest are rebased. */
 export function rebuildCopy(
   pipeline: CommitPipeline,
-  state: Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>,
-  { without, error, outdated, taken = new Set() }: Exceptions = {},
+  state: CommittedState,
+  { without, error, outdated, rival, taken = new Set(), isForAll = false }: Exceptions = {},
 ): void {
   const { copy, changes, parts, writer: former } = pipeline
   const old = copy.doc
   const doc = openState(state, pipeline.optionsOf())
   // Initial content is dropped if the document exists.
-  const open = changes.all.filter((change) => change !== without && !(change.isInitial && state.created !== 0))
-  const fitting = open.filter((change) => isShared(change) && change !== outdated && !taken.has(change.writer))
-  const kept = keepShared(old, fitting, doc)
-  const own = open.filter((change) => !kept.has(change) && !change.writer.isForeign)
+  const skipped = new Set(changes.all.filter((change) => change === without || (change.isInitial && state.created !== 0)))
+  const mayStay = ({ writer }: PendingChange): boolean => !taken.has(writer) && rival?.losers.has(writer.replica) !== true
+  const fitting = changes.all.filter((one) => isShared(one) && one !== outdated && !skipped.has(one) && mayStay(one))
+  const fitted = keepShared(old, fitting, doc)
+  const kept = [...fitted.values()]
+  if (rival !== undefined) keepForeign(doc, rival.update, kept)
+  const rest = changes.all.filter((change) => !fitted.has(change))
   const mayReturn = error !== undefined && without !== undefined && mayBeCommitted(old, without, doc)
   // These shared changes depend on the refused one. While a peer may still commit them all, they must not be rebased.
   const isBound = (change: PendingChange): boolean =>
-    mayReturn && isShared(change) && change.upTo > countOf(doc, change.writer.replica)
-  const bound = [...(without?.writer.isForeign === false ? [without] : []), ...own.filter(isBound)]
-  const { anchored, remade, doubtful } = rebase(
-    old,
-    own.filter((change) => !isBound(change)),
-    doc,
-    taken,
-  )
-  const lost = [
-    ...(error === undefined
-      ? []
-      : bound.map((change) => ({ change, why: mayReturn && isShared(change) ? withOthers(error) : error }))),
-    ...doubtful.map((change) => ({ change, why: inDoubt() })),
-  ]
-  if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
-  const isDropped = ({ writer, upTo }: PendingChange): boolean =>
-    writer.isForeign && upTo > countOf(doc, writer.replica)
-  if (changes.all.some(isDropped)) reportDropped(pipeline, state.revision, dropped(error))
+    change === without || (mayReturn && isShared(change) && change.upTo > countOf(doc, change.writer.replica))
+  const bound = rest.filter((change) => !change.writer.isForeign && isBound(change))
+  for (const change of bound) skipped.add(change)
   // A change that predates the compaction frontier need not be barred: the copy refuses it anyway, and notifies its
   // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
+  const writer = newWriter(doc.replica, parts.journal)
+  const takesOver = !mayReturn && !wouldFit && !isForAll
+  const how = { ...pipeline.rebaserOptions(), kept, takesOver, isForAll, writer, taken, without: skipped }
+  const result = rebase(old, rest, doc, how)
+  const whyOf = (change: PendingChange, why: Error): Error =>
+    isShared(change) && (mayReturn || !isForContent(why)) ? withOthers(why) : why
+  const refused = error === undefined ? [] : bound.map((change) => ({ change, why: whyOf(change, error) }))
+  const lost = [...refused, ...result.unplaced]
+  if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
+  keepLeftOut(pipeline, old, result, error)
   const barred = (wouldFit ? outdated : without)?.writer.replica
   if (barred !== undefined) pipeline.barred.set(barred, countOf(doc, barred))
   if (without?.writer.isForeign === true && error !== undefined) pipeline.sharing?.refusals.refused(without, error)
-  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.size > 0))
-  const writer = pipeline.restart(state.created, doc.replica)
-  for (const change of kept.values()) changes.add(change)
-  let from = 0
-  for (const { change, update, upTo } of remade) {
-    if (update === undefined) for (const receipt of change.receipts) receipt.settle(state.revision)
-    else changes.add({ ...change, writer, from, upTo, bytes: update.length, update })
-    from = upTo
-  }
-  for (const { receipts } of anchored) for (const receipt of receipts) receipt.settle(state.revision)
-  copy.replace(doc, from, patchesBetween)
+  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
+  pipeline.restart(state.created, writer)
+  for (const change of result.pending) changes.add(change)
+  for (const receipt of result.anchored) receipt.settle(state.revision)
+  copy.replace(doc, countOf(doc, doc.replica), patchesBetween)
   pipeline.sharing?.compactionGuard.newWriter(state.revision)
   parts.owner.rebuilt(state.revision)
   restartJournal(pipeline, replaced)
   copy.notify()
-  for (const { change, why } of lost) reportRefused(pipeline, old, change, why)
+  for (const one of lost) reportRefused(pipeline, old, one)
   pipeline.sender.wake()
   pipeline.sharing?.changed()
   pipeline.settled()
@@ -231,43 +235,15 @@ export function rebuildCopy(
 /** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
 function restartJournal({ parts: { journal }, changes, writer }: CommitPipeline, replaced: readonly Writer[]): void {
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
-  const instead = replaced.map(({ replica }) => replica)
+  const own = changes.writers().filter((one) => !one.isForeign && one !== writer)
+  const instead = [...replaced, ...own].map(({ replica }) => replica)
   void journal?.restart(writer.replica, updates, instead, changes.isShared).then(() => {
     for (const other of replaced) if (other.journal !== journal) void other.journal?.clear()
   })
-}
-
-function reportRefused(pipeline: CommitPipeline, old: Doc, change: PendingChange, error: Error): void {
-  const { owner } = pipeline.parts
-  const { from, upTo, receipts } = change
-  const { replica } = change.writer
-  for (const receipt of receipts) receipt.fail(error)
-  const retry = (): Receipt => {
-    const receipt = isShared(change) ? reopen(pipeline, old, change) : undefined
-    if (receipt !== undefined) return receipt
-    const { graph } = old.core.state
-    const then = old.at(graph.versionVector([graph.lvOf(replica, upTo - 1)])).fork(replica)
-    return owner.change((doc) => redo(then, new Map([[replica, from]]), doc))
-  }
-  owner.refused({ error, copy: old, retry })
 }
 
 function withOthers(error: Error): Error {
   if (!isNitroError(error)) return error
   const message = `${error.message}; peers already have this change, and may still commit it`
   return new NitroError(error.code, message, { details: error.details, executed: 'maybe' })
-}
-
-function dropped(cause: Error | undefined): NitroError {
-  const why = cause?.message ?? 'it has dropped the history that they build on'
-  const message =
-    `the cluster does not take changes of other writers (${why}). They are missing until their own devices send them ` +
-    'again, and edits that others have made within them are lost; the copy has both'
-  return new NitroError(isNitroError(cause) ? cause.code : 'HistoryCompacted', message, { executed: 'maybe', cause })
-}
-
-function inDoubt(): NitroError {
-  const message =
-    'the change got no response, and compaction has erased whether it was committed: check the document, and retry if it is missing'
-  return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
 }

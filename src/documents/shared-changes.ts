@@ -1,16 +1,15 @@
 /**
  * Tracks shared changes: document changes that reached peers before they were committed. Any of those peers may commit
  * them, and the log deduplicates by event id. So a shared change must keep its ids. It is rebased only if it can never
- * be committed as it is, and only by its own device.
+ * be committed as it is (`rebase.ts`).
  */
 import { isNitroError } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
-import { frontierCheckOf, hasPastOf, spansIn, spansOfWriter, updateOfSpans, wireSpansOf } from '../../crdt/internal.ts'
+import { Substitutes, frontierCheckOf, hasPastOf, spansIn, spansOfWriter, updateOfSpans, wireSpansOf } from '../../crdt/internal.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { StoredChanges } from './offline/stored-changes.ts'
 import { newWriter, rangeOf } from './pending-changes.ts'
 import type { PendingChange, Writer } from './pending-changes.ts'
-import { ChangeReceipt } from './receipt.ts'
 
 export function isShared({ writer, from }: PendingChange): boolean {
   return from < writer.shared
@@ -49,35 +48,41 @@ export function takeShared(
     const bytesEach = updates.reduce((sum, { length }) => sum + length, 0) / (graph.length - before)
     const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
     const stored = origin === 'local' ? new StoredChanges(updates) : undefined
-    for (const { rid, seq: from, length } of graph.spans(before, graph.length)) {
-      const writer = writers.get(rid) ?? { ...newWriter(rid), anchored: from, isForeign: true }
-      writers.set(rid, writer)
-      markShared(writer, from + length)
-      const range = { ...rangeOf(writer, from + length, Math.ceil(bytesEach * length)), from }
+    for (const span of graph.spans(before, graph.length)) {
+      const range = sharedRange(writers, span, Math.ceil(bytesEach * span.length))
       for (const change of stored?.divide(range) ?? [range]) changes.add(change)
     }
     taken()
   })
 }
 
-/**
- * Retries a refused change of `old` under its original event ids. Returns undefined if the working copy already has it
- * or cannot apply it.
- */
-export function reopen(pipeline: CommitPipeline, old: Doc, change: PendingChange): ChangeReceipt | undefined {
-  const { copy, changes, parts, sender, ended } = pipeline
-  const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
-  if (kept === undefined) return undefined
-  const receipt = new ChangeReceipt(parts.ports.scheduler, sender)
-  const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
-  copy.apply([kept.update], 'local', () => {
-    markShared(writer, kept.upTo)
-    changes.add({ ...kept, writer, receipts: [receipt] })
-    parts.journal?.replaces(writer.replica)
-    parts.journal?.addShared(kept.update)
-  })
-  sender.wake()
-  return receipt
+/** Whether updates have changes that `doc` has under other ids, because one of the two has them rebased. */
+export function hasRival(doc: Doc, updates: readonly Uint8Array[]): boolean {
+  return Substitutes.of(doc).rivalsOf(updates).length > 0
+}
+
+/** Applies a peer's update to a copy that is being rebuilt, and appends its new events to the changes that were `kept`. */
+export function keepForeign(doc: Doc, bytes: Uint8Array, kept: KeptChange[]): void {
+  const { graph } = doc.core.state
+  const before = graph.length
+  const writers = new Map(kept.map(({ writer }) => [writer.replica, writer]))
+  doc.load([bytes])
+  for (const span of graph.spans(before, graph.length)) {
+    const update = updateOfSpans(doc, [span])
+    kept.push({ ...sharedRange(writers, span, update.length), update })
+  }
+}
+
+/** A span as a shared change. A writer that is not among `writers` is added as a foreign one. */
+export function sharedRange(
+  writers: Map<number, Writer>,
+  { rid, seq: from, length }: { readonly rid: number; readonly seq: number; readonly length: number },
+  bytes: number,
+): PendingChange {
+  const writer = writers.get(rid) ?? { ...newWriter(rid), anchored: from, isForeign: true }
+  writers.set(rid, writer)
+  markShared(writer, from + length)
+  return { ...rangeOf(writer, from + length, bytes), from }
 }
 
 /** A change that keeps its event ids in a rebuilt copy. */
@@ -96,7 +101,7 @@ export function keepShared(old: Doc, changes: readonly PendingChange[], log: Doc
     if (from < change.from || from >= change.upTo) continue
     const update = updateOfSpans(old, spansOfWriter(old, replica, from, change.upTo))
     try {
-      if (!hasPastOf(log, spansIn(update))) continue
+      if (!hasPastOf(log, spansIn(update)) || hasRival(log, [update])) continue
       log.load([update])
     } catch (error) {
       if (isNitroError(error)) continue

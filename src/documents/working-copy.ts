@@ -6,6 +6,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { Logger, ValueMap } from '../../base/index.ts'
 import type { Doc, UndoStack, patchesBetween } from '../../crdt/index.ts'
+import { pad } from '../../crdt/internal.ts'
 import type { DocumentChange, DocumentUndo } from '../api/index.ts'
 import { Subscribers } from '../waiting/index.ts'
 import { checkLength, runChange, valueBytesMax } from './checks.ts'
@@ -82,8 +83,9 @@ export class WorkingCopy {
   /**
    * Runs a change function; returns undefined if it changed nothing. If `run` throws, the change is rolled back. The
    * caller must call {@link notify} afterwards.
+   * `isPadded` adds an event without effect to the change.
    */
-  change(run: (doc: Doc) => unknown): LocalChange | undefined {
+  change(run: (doc: Doc) => unknown, isPadded = false): LocalChange | undefined {
     const doc = this.present
     if (this.isChanging)
       throw new NitroError('InvalidArgument', 'changes cannot be nested: edit the argument of the outer change')
@@ -94,8 +96,10 @@ export class WorkingCopy {
     let update: Uint8Array | undefined
     try {
       runChange(run, doc)
+      const events = doc.events - before
+      if (isPadded && events > 0) pad(doc.core, 1)
       update = doc.commit()
-      if (update !== undefined && doc.events === before + 1) checkLength(update.length)
+      if (update !== undefined && events === 1) checkLength(update.length)
     } catch (error) {
       this.rollBack(doc, before)
       throw error

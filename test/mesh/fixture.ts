@@ -104,6 +104,7 @@ export interface Device {
   readonly text: string
   type(text: string): ReturnType<LiveDocument['change']>
   online(isUp?: boolean): void
+  forget(): Promise<unknown>
   kill(): Promise<void>
 }
 
@@ -142,7 +143,7 @@ export class MeshFixture {
   }
 
   /** Starts offline, with the document `n` open. */
-  async device(host: string, options: DocumentOptions = {}): Promise<Device> {
+  async device(host: string, options: DocumentOptions = {}, hasMesh = true): Promise<Device> {
     const disk = this.disks.get(host) ?? new MemoryDisk()
     this.disks.set(host, disk)
     const storage = new MemoryStorage(disk)
@@ -153,7 +154,7 @@ export class MeshFixture {
     const documents = new Documents({
       engine: way,
       ports: { ...this.portsOf(host), network, warn: (warning) => void warnings.push(warning) },
-      lines: [member, (await this.mesh(host)).line],
+      lines: hasMesh ? [member, (await this.mesh(host)).line] : [member],
       maintenance: (parts) => new DeviceMaintenance(parts, storage, silentLogger),
     })
     const note = await this.time.until(documents.doc('n', options))
@@ -172,6 +173,7 @@ export class MeshFixture {
         member.set(isUp)
         if (isUp) documents.retryNow()
       },
+      forget: () => documents.forgetDoc('n'),
       kill: () => {
         this.kill(host)
         way.set(false)

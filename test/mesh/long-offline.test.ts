@@ -48,7 +48,7 @@ test('a request ends at the last version that all later changes have seen: seed 
   }
 })
 
-test('the changes of many runs of a program are rebased in few steps, with one copy of the document', () => {
+test('the changes of many runs of a program are rebased without a copy of the document', () => {
   let old = new Doc({ replica: 1 })
   const changes: PendingChange[] = []
   for (let replica = 1; replica <= 6; replica++) {
@@ -61,12 +61,13 @@ test('the changes of many runs of a program are rebased in few steps, with one c
   }
   const log = new Doc({ replica: 99 })
   const copies = [vi.spyOn(old, 'fork'), vi.spyOn(old, 'at')]
-  const { remade } = rebase(old, changes, log, new Set(), 12)
-  expect([log.value(), remade.length]).toEqual([old.value(), 12])
-  expect(copies.flatMap(({ mock }) => mock.calls)).toHaveLength(1)
+  const options = { kept: [], takesOver: true, writer: newWriter(99), random: () => 1, nowMs: 0 }
+  const { pending } = rebase(old, changes, log, options)
+  expect([log.value(), pending.length]).toEqual([old.value(), 60])
+  expect(copies.flatMap(({ mock }) => mock.calls)).toHaveLength(0)
 })
 
-test('changes of a device that is gone, which the cluster can no longer take, are handed to the application', async () => {
+test('changes of a device that is gone, which the cluster can no longer take, are rebased by a peer', async () => {
   const shed = new MeshFixture()
   const [a, b, c] = [await shed.device('a'), await shed.device('b'), await shed.device('c')]
   for (const host of ['a', 'b']) shed.network.partition('c', host)
@@ -78,10 +79,7 @@ test('changes of a device that is gone, which the cluster can no longer take, ar
   shed.forget()
   a.online()
   await shed.time.pass(5_000)
-  expect([a.text, a.warnings.map(({ reason, copy }) => [reason, copy?.text('body').toString()])]).toEqual([
-    'office',
-    [['dropped', expect.stringContaining('last words')]],
-  ])
+  expect([shed.log.value('n'), a.warnings]).toEqual([{ body: 'last wordsoffice' }, []])
 })
 
 test('a device without a cluster gets a document that is longer than a message of the mesh', async () => {

@@ -46,14 +46,8 @@ test('once the device is online, it and the log have every edit once', async () 
   expect([device.refused, disk.lists.size]).toEqual([[], 0])
 })
 
-test('if the user has deleted the rebased edit, a warning hands over the original', async () => {
-  const { time, device } = await reopened()
-  const at = device.text.lastIndexOf('[peer]')
-  device.note.change((doc) => doc.text('body').delete(at, '[peer]'.length))
-  device.online()
-  await time.pass(10_000)
-  expect(editsIn(device.text)).toEqual(['first', 'second', 'start'])
-  expect(device.warnings.map(({ reason, copy }) => [reason, editsIn(copy.text('body').toString())])).toEqual([
-    ['dropped', ['first', 'peer', 'second', 'start']],
-  ])
+test('the device shows every edit once while it is still offline', async () => {
+  const { device } = await reopened()
+  expect(editsIn(device.text)).toEqual(['first', 'peer', 'second', 'start'])
+  expect([device.text.includes('[peer][first]'), device.warnings]).toEqual([true, []])
 })

@@ -4,18 +4,17 @@
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { Doc, Redoer } from '../../../crdt/index.ts'
+import { Doc } from '../../../crdt/index.ts'
 import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { JournalContent } from './journal.ts'
 import { lossByRestore } from './kept-copies.ts'
 import { newWriter, rangeOf } from '../pending-changes.ts'
-import type { PendingChange } from '../pending-changes.ts'
-import { joined } from '../rebase.ts'
-import { ChangeReceipt } from '../receipt.ts'
+import type { PendingChange, Writer } from '../pending-changes.ts'
+import { reapply } from '../reapply.ts'
 import { mayHaveLost } from '../restore-gap.ts'
 import type { DocumentPorts } from '../sender.ts'
-import { countOf, takeShared } from '../shared-changes.ts'
+import { countOf, hasRival, sharedRange, takeShared } from '../shared-changes.ts'
 import { StoredChanges } from './stored-changes.ts'
 import type { OrphanedJournal, StoredDocument } from './stored-document.ts'
 import { warn } from './warnings.ts'
@@ -182,16 +181,8 @@ export class DocumentPersistence {
       const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
       if (doc === undefined) return false
       this.pipeline.created ||= content.created
+      if (!reapply(this.pipeline, doc.copy, changesOf(content, doc.copy, copy.doc))) return false
       this.stored.journal.replaces(writer)
-      const anchored = Math.max(doc.from, countOf(copy.doc, writer))
-      const range = rangeOf({ ...newWriter(writer), anchored }, Math.max(anchored, countOf(doc.copy, writer)), 0)
-      const redoer = new Redoer(doc.copy, copy.doc)
-      // The journal stores the changes of one turn in one item, so a crash leaves all of them or none.
-      for (const { from, upTo } of joined(new StoredChanges(content.updates).divide(range))) {
-        const made = copy.change(() => redoer.redo(from, upTo))
-        if (made !== undefined) this.pipeline.add(made, new ChangeReceipt(this.ports.scheduler))
-      }
-      copy.notify()
     }
     this.taken.add(writer)
     return true
@@ -295,9 +286,8 @@ export class DocumentPersistence {
     const have = new Set(
       this.stored.orphans.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)),
     )
-    const lacking = changes
-      .writers()
-      .flatMap(({ journal }) => (journal === undefined || have.has(journal) ? [] : journal))
+    const journals = changes.writers().map(({ journal, shared }) => journal ?? (shared > 0 ? this.stored.journal : undefined))
+    const lacking = [...new Set(journals)].flatMap((journal) => (journal === undefined || have.has(journal) ? [] : journal))
     if (lacking.length === 0) return
     const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
     for (const journal of lacking) journal.appendSnapshot(past)
@@ -357,6 +347,19 @@ export class DocumentPersistence {
   }
 }
 
+/** The events of `old` that `present` lacks, as changes. `old` is a document with this journal. */
+function changesOf({ writer, instead, updates, isShared, sent }: JournalContent, old: Doc, present: Doc): PendingChange[] {
+  const writers = new Map<number, Writer>([writer, ...instead].map((replica) => [replica, newWriter(replica)]))
+  const stored = new StoredChanges(updates)
+  const spans = [...old.core.state.graph.spansSince(present.version())]
+  const inJournal = new Set(updates.flatMap(spansIn).map(({ rid }) => rid))
+  const changes = spans
+    .filter(({ rid }) => inJournal.has(rid) || countOf(present, rid) > 0 || isShared === true)
+    .flatMap((span) => stored.divide(sharedRange(writers, span, 0)))
+  if (isShared !== true) Object.assign(writers.get(writer) as Writer, { sent, shared: 0 })
+  return changes
+}
+
 /**
  * A cheap check of the first update. A device without a cluster has one journal for each run, and only one of them can
  * be applied next.
@@ -369,11 +372,11 @@ function mayFit(doc: Doc, [first]: readonly Uint8Array[]): boolean {
   }
 }
 
-/** Whether the updates build on history that the document has compacted. */
+/** Whether the updates build on history that the document has compacted, or that it has in rebased form. */
 function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
   try {
     doc.fork(0).applyAll(updates)
-    return false
+    return hasRival(doc, updates)
   } catch (error) {
     return isNitroError(error, 'HistoryCompacted')
   }
@@ -383,6 +386,7 @@ function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
 function tryApply(doc: Doc, updates: readonly Uint8Array[]): boolean {
   const { pending } = doc
   try {
+    if (hasRival(doc, updates)) return false
     doc.applyAll(updates)
     return doc.pending <= pending
   } catch {

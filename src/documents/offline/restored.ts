@@ -8,7 +8,6 @@ import type { CommitPipeline } from '../commit-pipeline.ts'
 import { newWriter } from '../pending-changes.ts'
 import { spansRestore } from '../restore-gap.ts'
 import { markShared } from '../shared-changes.ts'
-import { warn } from './warnings.ts'
 
 /** Whether a cluster that is at `revision` may have been restored since the working copy last followed it. */
 export function mayBeRestored({ created, parts }: CommitPipeline, revision: number): boolean {
@@ -46,13 +45,4 @@ export function requeueLost(pipeline: CommitPipeline, log: Doc): 'requeued' | 'n
   parts.journal?.addShared(update)
   pipeline.sender.wake()
   return 'requeued'
-}
-
-/**
- * Reports that changes of other writers are about to leave the working copy. If the document has been through a restore,
- * they may be ones that this device was giving back, and that no other has.
- */
-export function reportDropped({ copy, created, parts }: CommitPipeline, revision: number, error: Error): void {
-  if (created !== 0 && spansRestore(created, revision)) parts.owner.keep(copy.doc, { reason: 'dropped', error })
-  else warn(parts, 'dropped', error, copy.doc)
 }

@@ -7,7 +7,7 @@
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
-import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
+import { Substitutes, hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
 import { decode, encode, roomPayloadBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
 import type { TellMessage } from '../../../net/gossip/codec.ts'
@@ -15,7 +15,7 @@ import type { CommitPipeline } from '../commit-pipeline.ts'
 import { warn } from '../offline/warnings.ts'
 import { pendingBytesMax } from '../pending-changes.ts'
 import { rebuildCopy } from '../recovery.ts'
-import { countOf, takeShared } from '../shared-changes.ts'
+import { countOf, hasRival, takeShared } from '../shared-changes.ts'
 import { UpdateFetcher } from './update-fetcher.ts'
 import { EarlyUpdates } from './early-updates.ts'
 import type { CompactionGuard } from './compaction-guard.ts'
@@ -27,6 +27,7 @@ import type { FutureChanges } from './future-changes.ts'
 import { LongMessages } from './long-messages.ts'
 import type { PeerClocks } from './peer-clocks.ts'
 import type { PeerRefusals } from './peer-refusals.ts'
+import { giveWay } from './rivals.ts'
 
 /** The log counts as late when a request has had no response for this long, plus the round-trip time. */
 export const lateMs = 100
@@ -34,7 +35,7 @@ const roundTripMaxMs = 500
 /** After this long, changes are pushed to the cluster member unasked. It keeps them for peers that join later. */
 const outageMs = 2_000
 
-type Update = Extract<DocumentMessage, { type: 'update' }>
+type Update = Extract<DocumentMessage, { type: 'update' | 'rebased' }>
 
 export interface ExchangeOwner {
   readonly compactionGuard: CompactionGuard
@@ -62,6 +63,8 @@ export class PeerExchange {
   private readonly early: EarlyUpdates
   private readonly advertiser: HeadAdvertiser
   private readonly long: LongMessages
+  /** The seats that have sent `takesRebased`. */
+  private readonly takingRebased = new Set<string>()
   private isAsked = false
   private hasWarned = false
   /** The size of the updates that wait until the compaction frontier has been read. */
@@ -100,6 +103,7 @@ export class PeerExchange {
       if (this.isMesh) owner.clocks.shown(other, this.fetcher.hasOffer(other))
       if (state !== undefined) return
       this.long.forget(other)
+      this.takingRebased.delete(other)
       this.advertiser.poll()
     }
     this.seat = relay.join(parts.name, id, { entered: () => owner.poll(), shown, told: (tell) => this.receive(tell) })
@@ -176,8 +180,13 @@ export class PeerExchange {
   }
 
   private sendUpdate(to: string, spans: Parameters<typeof updateOfSpans>[1]): void {
-    const bytes = updateOfSpans(this.pipeline.copy.doc, spans, documentLimits.updateBytes)
-    this.send(to, { type: 'update', ...this.about, floorAt: this.owner.compactionGuard.dueAt, bytes })
+    const { copy, changes } = this.pipeline
+    const bytes = updateOfSpans(copy.doc, spans, documentLimits.updateBytes)
+    const records = Substitutes.of(copy.doc)
+    const isRebased = changes
+      .writers()
+      .some(({ replica }) => records.get(replica)?.isForAll === false && spans.some(({ rid }) => rid === replica))
+    this.send(to, { type: isRebased ? 'rebased' : 'update', ...this.about, floorAt: this.owner.compactionGuard.dueAt, bytes })
   }
 
   /** A long message is not broadcast, since its sender's offer follows, nor sent through a member, which has a quota. */
@@ -193,6 +202,7 @@ export class PeerExchange {
     if (message === undefined) return
     if (message.type === 'time') return this.isMesh ? this.owner.clocks.heard(from, message) : undefined
     if (message.type === 'refused') return this.isMesh ? this.owner.refusals.heard(message) : undefined
+    if (message.type === 'takesRebased') return void this.takingRebased.add(from)
     if (message.type === 'part' || message.type === 'more')
       return this.seat.kind === 'member' ? undefined : this.long.receive(from, message)
     if (!this.isOurs(message.created)) return
@@ -267,6 +277,10 @@ export class PeerExchange {
     if (barredWriter !== undefined && this.isMesh && this.owner.clocks.hasReported(tell.seat))
       void this.owner.refusals.offeredAgain(barredWriter)
     if (writers.length === 0 || barredWriter !== undefined) return false
+    if (hasRival(doc, [bytes])) {
+      if (tell.to !== '') this.whileOffline(tell.seat, () => giveWay(pipeline, bytes))
+      throw new NitroError('HistoryCompacted', 'this copy has the same changes under other ids')
+    }
     if (!hasPastOf(doc, spans)) {
       if (this.seat.kind === 'member' && tell.to === '') this.early.hold(tell)
       return false
@@ -293,6 +307,7 @@ export class PeerExchange {
     const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
       if (about.revision <= theirRevision) return
       if (this.isMesh) for (const refusal of this.owner.refusals.all) this.send(to, refusal)
+      this.send(to, { type: 'takesRebased' })
       this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
     }
     if (this.seat.kind === 'member' || this.long.isSendingTo(to)) return
@@ -306,12 +321,20 @@ export class PeerExchange {
     const { pipeline } = this
     const { owner } = pipeline.parts
     const base = { kind: documentKinds.nitro, upTo: revision, document: bytes }
-    const run = (): void => {
-      const isNewer = created !== 0 && this.isOurs(created) && revision > owner.revision()
-      if (!isNewer || pipeline.ended !== undefined || !this.isOffline) return
+    const isForAll = !this.takingRebased.has(from)
+    this.whileOffline(from, () => {
+      if (created === 0 || !this.isOurs(created) || revision <= owner.revision()) return false
       const state = { created, revision, base, updates: [] }
-      unlessDamaged(() => rebuildCopy(pipeline, state, this.owner.refusals.ownIn(state)))
-      this.fetcher.helped(from)
+      rebuildCopy(pipeline, state, { ...this.owner.refusals.ownIn(state), isForAll })
+      return true
+    })
+  }
+
+  /** Runs `rebuild`, which returns whether it has used the peer's message, once nothing is being sent. */
+  private whileOffline(from: string, rebuild: () => boolean): void {
+    const { pipeline } = this
+    const run = (): void => {
+      if (pipeline.ended === undefined && this.isOffline && unlessDamaged(rebuild) === true) this.fetcher.helped(from)
     }
     void pipeline.sender.whilePaused(() => Promise.resolve().then(run))
   }

@@ -5,11 +5,11 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { latestMsIn, latestMsOf } from '../../../crdt/internal.ts'
-import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
+import { documentLimits } from '../../../execution/format/document-codec.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import { warn } from '../offline/warnings.ts'
 import { mustOutdate, outdate } from '../outdate.ts'
-import { rebuildCopy } from '../recovery.ts'
+import { committedStateOf, rebuildCopy } from '../recovery.ts'
 import { isShared } from '../shared-changes.ts'
 import type { CompactionGuard } from './compaction-guard.ts'
 import { toleranceMs } from './peer-clocks.ts'
@@ -43,11 +43,7 @@ export class FutureChanges {
       await pipeline.sender.whilePaused(async () => {
         // The caller may be in the middle of a change.
         await Promise.resolve()
-        if (!this.canRestamp) return
-        const { changes, copy, created, certainRevision: revision } = pipeline
-        const document = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
-        const base = { kind: documentKinds.nitro, upTo: revision, document }
-        rebuildCopy(pipeline, { created, revision, base, updates: [] })
+        if (this.canRestamp) rebuildCopy(pipeline, committedStateOf(pipeline))
       })
     } finally {
       this.isRestamping = false

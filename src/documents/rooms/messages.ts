@@ -46,6 +46,11 @@ export const documentMessage = oneOf({
   more: { id: uint, offset: uint },
   /** The log has refused these events of a writer; see `peer-refusals.ts`. */
   refused: { writer: uint, from: uint, upTo: uint, isTooLarge: flag, message: boundedString(refusalLengthMax) },
+  // Release 0.3.0 ignores the following messages too.
+  /** An `update` with uncommitted substitutes, which only a device that recognizes their rivals may commit. */
+  rebased: { ...about, floorAt: uint, bytes: blob(longMessageBytesMax) },
+  /** The sender understands `rebased`. It says so before each snapshot. */
+  takesRebased: {},
 })
 
 export type DocumentMessage = ValueOfShape<typeof documentMessage>

@@ -72,14 +72,14 @@ export class PeerRefusals {
     }
   }
 
-  /** The refused change of this device, if the committed `state` can never take it. Throws as `Doc.decode`. */
+  /** The pending change that was refused, if the committed `state` can never take it. Throws as `Doc.decode`. */
   ownIn(
     state: Pick<DocumentState, 'base' | 'updates'>,
   ): { readonly without: PendingChange; readonly error: Error } | undefined {
     const { changes, copy } = this.pipeline
     for (const writer of changes.writers()) {
       const refusal = this.known.get(writer.replica)?.refusal
-      if (refusal === undefined || writer.isForeign || refusal.upTo > writer.shared) continue
+      if (refusal === undefined || refusal.upTo > writer.shared) continue
       if (!isVoid(copy.doc, writer, refusal.upTo, openState(state, { replica: 0 }))) continue
       const without = changes.isolate(writer, refusal.from, refusal.upTo)
       const code = refusal.isTooLarge ? 'LimitExceeded' : 'UnsupportedFormat'

@@ -61,6 +61,10 @@ export class ChangeSharing implements PeerSharing {
     this.poll()
   }
 
+  get isLikely(): boolean {
+    return this.hasMesh || this.pipeline.sender.waitedMs >= lateMs
+  }
+
   /** Called for each local change. While the log responds in time, it costs only one timer. */
   changed(): void {
     if (this.isPollQueued) return

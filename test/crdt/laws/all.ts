@@ -8,6 +8,7 @@ import { operationLaws } from './operation-laws.ts'
 import { partialRebaseLaws, rebaseLaws } from './rebase-laws.ts'
 import { sequenceLaws } from './sequence-laws.ts'
 import { storeLaws } from './store-laws.ts'
+import { substituteLaws } from './substitute-laws.ts'
 import { undoLaws } from './undo-laws.ts'
 
 /** In the order in which they run. */
@@ -21,5 +22,6 @@ export const laws: readonly Law[] = [
   ...ledgerLaws,
   ...rebaseLaws,
   ...partialRebaseLaws,
+  ...substituteLaws,
   ...snapshotLaws,
 ]

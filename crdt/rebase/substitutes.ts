@@ -1,0 +1,173 @@
+/**
+ * Records in a document which events were rebased, and under which ids.
+ *
+ * A *substitute* is a writer that repeats consecutive events of one original writer, one event for each. So its record and
+ * its event count say which events it covers, and translate the ids of characters, elements and nodes:
+ *
+ *     record of s: origin a, from 7, start 1        s0 is the record, s1 repeats a7, s2 repeats a8, and so on
+ *
+ * Two writers that cover the same event are *rivals*, and no document may have both. A record is a mark on an empty text,
+ * which every release keeps through compaction and none shows.
+ */
+import { ByteReader } from '../../base/index.ts'
+import type { Value } from '../../base/index.ts'
+import { decoding } from '../codec/errors.ts'
+import { readUpdate } from '../codec/update.ts'
+import type { DocCore } from '../doc/core.ts'
+import type { Doc } from '../doc/doc.ts'
+import { spansIn } from '../doc/exchange.ts'
+import { prepare } from '../doc/receive.ts'
+import { textTag } from '../doc/sequence-types.ts'
+import type { TextContent } from '../doc/sequence-types.ts'
+import { DocState, shapesOf } from '../doc/state.ts'
+import type { Place } from '../doc/state.ts'
+import type { Dot } from '../kernel/dot.ts'
+import { endAnchor, startAnchor } from '../text/anchors.ts'
+import type { MarkBody } from '../text/marks.ts'
+import { registerOps, registerType } from '../types/register.ts'
+import { isSubstituteId } from './writer-ids.ts'
+
+/** The name of the text with the records, and of the register that events without effect reset. */
+const reservedName = '\0rebased'
+
+export interface Substitute {
+  readonly rid: number
+  /** The writer that first made the events. It is never a substitute. */
+  readonly origin: number
+  /** The first event of the origin that is repeated, and the event of the substitute that repeats it. */
+  readonly from: number
+  readonly start: number
+  /** Whether devices of releases before 0.4.0, which cannot recognize rivals, may commit it. */
+  readonly isForAll: boolean
+}
+
+const tables = new WeakMap<TextContent, Substitutes>()
+
+export class Substitutes {
+  private readonly state: DocState
+  private readonly byId = new Map<number, Substitute>()
+  private readonly byOrigin = new Map<number, Substitute[]>()
+  private marksRead = 0
+
+  private constructor(state: DocState) {
+    this.state = state
+  }
+
+  /** The current records of a document. */
+  static of({ core: { state } }: Pick<Doc, 'core'>): Substitutes {
+    const text = recordsIn(state).content as TextContent
+    const table = tables.get(text) ?? new Substitutes(state)
+    tables.set(text, table)
+    for (const mark of text.marks.items.slice(table.marksRead)) table.read(mark)
+    table.marksRead = text.marks.items.length
+    return table
+  }
+
+  private read(mark: MarkBody): void {
+    const one = substituteOf(mark)
+    if (one === undefined || this.byId.has(one.rid)) return
+    this.byId.set(one.rid, one)
+    this.byOrigin.set(one.origin, [...this.ofOrigin(one.origin), one])
+  }
+
+  get(rid: number): Substitute | undefined {
+    return this.byId.get(rid)
+  }
+
+  ofOrigin(origin: number): readonly Substitute[] {
+    return this.byOrigin.get(origin) ?? []
+  }
+
+  /** The id under which an event was first made. */
+  originOf(dot: Dot): Dot {
+    const one = this.byId.get(dot.rid)
+    return one === undefined || dot.seq < one.start ? dot : { rid: one.origin, seq: one.from + dot.seq - one.start }
+  }
+
+  /** The id that an event of another document has here; undefined if it is not known to be here. */
+  find(dot: Dot, other: Substitutes): Dot | undefined {
+    const { graph } = this.state
+    if (dot.seq < graph.nextSeq(dot.rid)) return dot
+    const origin = other.originOf(dot)
+    if (origin.seq < graph.nextSeq(origin.rid)) return origin
+    for (const { rid, from, start } of this.ofOrigin(origin.rid)) {
+      const seq = start + origin.seq - from
+      if (seq >= start && seq < graph.nextSeq(rid)) return { rid, seq }
+    }
+    return undefined
+  }
+
+  /** The writers of these updates that have a rival, each with that rival. Throws `NotCanonical`, `UnsupportedFormat`. */
+  rivalsOf(updates: readonly Uint8Array[]): (readonly [theirs: number, ours: number])[] {
+    const { graph } = this.state
+    const counts = new Map<number, number>()
+    const added: Substitute[] = []
+    for (const update of updates) {
+      const spans = spansIn(update).filter(({ rid, seq, length }) => seq + length > graph.nextSeq(rid))
+      for (const { rid, seq, length } of spans) counts.set(rid, Math.max(seq + length, counts.get(rid) ?? 0))
+      if (spans.some(({ rid, seq }) => seq === 0 && isSubstituteId(rid))) added.push(...substitutesIn(update))
+    }
+    if (added.length + this.byId.size === 0) return []
+    const endOf = ({ rid, from, start }: Substitute): number => from + (counts.get(rid) ?? graph.nextSeq(rid)) - start
+    return [...counts.keys()].flatMap((rid) => {
+      const one = this.byId.get(rid) ?? added.find((other) => other.rid === rid) ?? asItself(rid)
+      return [asItself(one.origin), ...this.ofOrigin(one.origin)]
+        .filter((other) => other.rid !== rid && Math.max(one.from, other.from) < Math.min(endOf(one), endOf(other)))
+        .map((other) => [rid, other.rid] as const)
+    })
+  }
+
+  /** Makes the current writer, which has no events yet, a substitute. Removes the records of writers that compaction has forgotten. */
+  begin(core: DocCore, { rid: origin, seq: from }: Dot, isForAll: boolean): void {
+    const place = recordsIn(this.state)
+    const text = place.content as TextContent
+    const write = (rid: number, value: Value): void => {
+      const lv = core.startEdit(place, text, 1)
+      this.read(text.markBetween({ start: startAnchor, end: endAnchor }, String(rid), value, false, lv))
+    }
+    const forgotten = [...this.byId.keys()].filter((rid) => this.state.graph.nextSeq(rid) === 0)
+    write(core.replica, [origin, from, 1 + forgotten.length, Number(isForAll)])
+    for (const rid of forgotten) {
+      write(rid, null)
+      this.byId.delete(rid)
+    }
+  }
+}
+
+export function isReserved({ parent, name }: Place): boolean {
+  return parent === undefined && name === reservedName
+}
+
+/** Adds events without effect. Releases before 0.4.0 make none, so they also show that their writer respects substitutes. */
+export function pad(core: DocCore, count: number): void {
+  const place = core.state.forest.child(undefined, registerType.tag, reservedName)
+  for (let i = 0; i < count; i++) core.performUnnoticed(place, registerOps.reset)
+}
+
+/** The writers that have called {@link pad}, as far as the history goes back. */
+export function paddingWriters(state: DocState): Set<number> {
+  const rows = state.journal.read(0, state.graph.length).filter(({ place }) => isReserved(state.address(place).place))
+  return new Set(rows.map(({ position }) => state.graph.dotOf(position).rid))
+}
+
+function recordsIn({ forest }: DocState): Place {
+  return forest.child(undefined, textTag, reservedName)
+}
+
+function asItself(rid: number): Substitute {
+  return { rid, origin: rid, from: 0, start: 0, isForAll: true }
+}
+
+/** Any writer can make such a mark, so one of another form is ignored. */
+function substituteOf({ key, value }: MarkBody): Substitute | undefined {
+  const numbers: readonly unknown[] = [Number(key), ...(Array.isArray(value) ? (value as readonly Value[]) : [])]
+  if (numbers.length < 5 || !numbers.every((one) => Number.isSafeInteger(one) && (one as number) >= 0)) return undefined
+  const [rid, origin, from, start, forAll] = numbers as [number, number, number, number, number]
+  return isSubstituteId(rid) ? { rid, origin, from, start, isForAll: forAll === 1 } : undefined
+}
+
+function substitutesIn(update: Uint8Array): Substitute[] {
+  const { parsed } = decoding(() => prepare(new DocState(), readUpdate(new ByteReader(update), shapesOf)))
+  const marks = parsed.flatMap(({ place, operations }) => (isReserved(place) ? (operations.marks ?? []) : []))
+  return marks.flatMap(({ item }) => substituteOf(item) ?? [])
+}

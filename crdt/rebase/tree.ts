@@ -1,0 +1,103 @@
+/**
+ * Rebases operations on a tree. They are merged into a copy of the target's tree in the order of their original timestamps,
+ * and the target's nodes are then moved to match it. These moves get new timestamps, since none may precede a compacted one.
+ */
+import type { Row } from '../codec/rows.ts'
+import { sameValue } from '../codec/values.ts'
+import { copyOf } from '../doc/rebase-ids.ts'
+import type { Place } from '../doc/state.ts'
+import { maxReplicaId } from '../kernel/dot.ts'
+import type { Dot, Past } from '../kernel/dot.ts'
+import { noValue } from '../kernel/op.ts'
+import type { Op } from '../kernel/op.ts'
+import { compareMoves, isNodeId, nodeId, rootId, trashId } from '../types/tree-move.ts'
+import type { Move, TreePlace } from '../types/tree-move.ts'
+import { treeOps } from '../types/tree.ts'
+import type { Tree } from '../types/tree.ts'
+import type { Transfer } from './transfer.ts'
+
+export function canPlaceInTree(transfer: Transfer, { kind, key, value }: Row): boolean {
+  if (kind === treeOps.delete) return !transfer.isAwaited(dotOf(key))
+  const nodes = kind === treeOps.set ? [key] : [key, (value as readonly [string, string])[0]]
+  return !nodes.some((node) => isNodeId(node) && transfer.isMissing(dotOf(node)))
+}
+
+export class TreeRebase {
+  private readonly transfer: Transfer
+  private readonly place: Place
+  private readonly tree: Tree
+  private readonly wanted: Tree
+  /** The latest move of the source that the target has from a substitute. The remaining ones must come after its new timestamp. */
+  private readonly lastRebased: Move | undefined
+
+  constructor(transfer: Transfer, place: Place) {
+    this.transfer = transfer
+    this.place = place
+    this.tree = place.content as Tree
+    this.wanted = copyOf(this.tree) as Tree
+    this.lastRebased = this.wanted.log.lastMove(
+      (move) => transfer.from.graph.lvOf(move.rid, move.seq) < 0 && transfer.sourceOf(move) >= 0,
+    )
+  }
+
+  repeat(lv: number, op: Op, past: Past): void {
+    const { transfer, place, tree, wanted } = this
+    if (op.kind === treeOps.create) {
+      const to = this.destinationOf(op)
+      transfer.write(lv, 1, 1, () => transfer.into.perform(place, op.kind, '', [to.parent, to.position]))
+      return this.merge(lv, op, this.nodeOf(nodeId(op.rid, op.seq)), to)
+    }
+    const node = this.nodeOf(op.key)
+    if (tree.place(node) === undefined) return
+    if (op.kind !== treeOps.set) return this.move(lv, op, node)
+    wanted.apply({ ...op, key: node }, past)
+    const value = wanted.get(node)
+    if (sameValue(value, op.value) || !sameValue(value, tree.get(node)))
+      transfer.write(lv, 1, 1, () => transfer.into.perform(place, op.kind, node, value, op))
+  }
+
+  /** One more move can decide which of the others' moves would make a cycle, so it may move several nodes. */
+  private move(lv: number, op: Op, node: string): void {
+    const { transfer, place, wanted } = this
+    wanted.log.watch()
+    this.merge(lv, op, node, this.destinationOf(op))
+    const moved = wanted.log.moves().map(([one]) => [one, depthOf(wanted, one)] as const)
+    transfer.write(lv, 1, moved.length, () => {
+      for (const [one] of moved.sort(([, a], [, b]) => a - b)) {
+        const { parent, position } = wanted.place(one) ?? { parent: trashId, position: '' }
+        if (parent === trashId) transfer.into.perform(place, treeOps.delete, one, noValue)
+        else transfer.into.perform(place, treeOps.move, one, [parent, position])
+      }
+    })
+  }
+
+  private merge(lv: number, { rid, seq, high, low }: Op, node: string, place: TreePlace): void {
+    const move = { rid, seq, high, low, node, place }
+    const last = this.lastRebased && { ...this.lastRebased, rid: maxReplicaId, seq: lv, node, place }
+    this.wanted.log.add(last !== undefined && compareMoves(move, last) < 0 ? last : move)
+  }
+
+  private destinationOf({ kind, value }: Op): TreePlace {
+    if (kind === treeOps.delete) return { parent: trashId, position: '' }
+    const [parent, position] = value as readonly [string, string]
+    return { parent: this.nodeOf(parent), position }
+  }
+
+  private nodeOf(node: string): string {
+    if (!isNodeId(node)) return node
+    const { rid, seq } = this.transfer.idOf(dotOf(node))
+    return nodeId(rid, seq)
+  }
+}
+
+function dotOf(node: string): Dot {
+  const [rid, seq] = node.split(':').map(Number) as [number, number]
+  return { rid, seq }
+}
+
+/** How many steps a node is away from the root or the trash. Nodes higher up go first, so that no move makes a cycle on the way. */
+function depthOf(tree: Tree, node: string): number {
+  let depth = 0
+  for (let at = tree.place(node)?.parent; at !== undefined && at !== rootId; at = tree.place(at)?.parent) depth++
+  return depth
+}

@@ -1,0 +1,86 @@
+/**
+ * Adds changes of an older copy of a document to the working copy: those of an orphaned journal, and refused ones that the
+ * application retries. Reports the changes that are left out.
+ */
+import { NitroError, isNitroError } from '../../base/index.ts'
+import { redo } from '../../crdt/index.ts'
+import type { Doc } from '../../crdt/index.ts'
+import type { Receipt } from '../api/index.ts'
+import type { CommitPipeline } from './commit-pipeline.ts'
+import type { PendingChange } from './pending-changes.ts'
+import { rebase } from './rebase.ts'
+import type { LostChange, RebaseResult } from './rebase.ts'
+import { ChangeReceipt } from './receipt.ts'
+import { isShared, keepShared, markShared } from './shared-changes.ts'
+
+/** Returns false, and changes nothing, if a change would be left out while no application can be told. */
+export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly PendingChange[], isRetry = false): boolean {
+  const { copy, changes, parts } = pipeline
+  const doc = copy.doc.fork(0)
+  const kept = keepShared(old, all, doc)
+  const rest = all.filter((change) => !kept.has(change))
+  const result = rebase(old, rest, doc, { ...pipeline.rebaserOptions(), kept: [...kept.values()], takesOver: true, isRetry })
+  if (parts.owner.isBackground && result.unplaced.length > 0) return false
+  keepLeftOut(pipeline, old, result)
+  const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
+  const updates = result.pending.map(({ update }) => update)
+  // The journal stores the changes of one turn in one item, so a crash leaves all of them or none.
+  for (const { writer } of [...all, ...result.pending]) if (!writer.isForeign) parts.journal?.replaces(writer.replica)
+  copy.apply(updates, 'local', () => {
+    for (const change of result.pending) {
+      const writer = writers.get(change.writer.replica) ?? change.writer
+      writer.isForeign &&= change.writer.isForeign
+      markShared(writer, change.upTo)
+      changes.add({ ...change, writer })
+      parts.journal?.addShared(change.update)
+    }
+  })
+  // What the working copy had already may still be pending, as a peer's change.
+  for (const receipt of result.anchored) {
+    pipeline.drained().then(
+      () => receipt.settle(parts.owner.revision()),
+      (error: unknown) => receipt.fail(error as Error, 'local'),
+    )
+  }
+  for (const one of result.unplaced) {
+    // An application that retries every refused change would never come to an end.
+    if (isRetry) for (const receipt of one.change.receipts) receipt.fail(one.why)
+    else reportRefused(pipeline, old, one)
+  }
+  pipeline.sender.wake()
+  pipeline.sharing?.changed()
+  return true
+}
+
+/** Keeps `old` on the device if a rebase has left out changes. `cause` is the log's refusal that led to it. */
+export function keepLeftOut({ parts }: CommitPipeline, old: Doc, result: RebaseResult, cause?: Error): void {
+  const error = result.unplaced[0]?.why ?? (result.dropped.size > 0 ? dropped(cause) : undefined)
+  if (error !== undefined) parts.owner.keep(old, { reason: 'dropped', error })
+}
+
+export function reportRefused(pipeline: CommitPipeline, old: Doc, { change, why }: LostChange): void {
+  for (const receipt of change.receipts) receipt.fail(why)
+  pipeline.parts.owner.refused({ error: why, copy: old, retry: () => retry(pipeline, old, change) })
+}
+
+/** Peers may commit a shared change too, so it keeps its ids or gets a substitute. */
+function retry(pipeline: CommitPipeline, old: Doc, change: PendingChange): Receipt {
+  const { parts, sender, ended } = pipeline
+  if (isShared(change) && ended === undefined) {
+    const receipt = new ChangeReceipt(parts.ports.scheduler, sender)
+    reapply(pipeline, old, [{ ...change, receipts: [receipt] }], true)
+    return receipt
+  }
+  const { writer, from, upTo } = change
+  const { graph } = old.core.state
+  const then = old.at(graph.versionVector([graph.lvOf(writer.replica, upTo - 1)])).fork(writer.replica)
+  return parts.owner.change((doc) => redo(then, new Map([[writer.replica, from]]), doc))
+}
+
+function dropped(cause: Error | undefined): NitroError {
+  const why = cause?.message ?? 'it has dropped the history that they build on'
+  const message =
+    `the cluster does not take changes of other writers (${why}). They are missing until their own devices send them ` +
+    'again; the copy has them'
+  return new NitroError(isNitroError(cause) ? cause.code : 'HistoryCompacted', message, { executed: 'maybe', cause })
+}

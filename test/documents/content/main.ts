@@ -1,0 +1,31 @@
+/**
+ * `npm run sim:content -- [--runs <n>] [--from <seed>] [--bail] [--trace]`: compares documents that devices have edited under
+ * faults with a reference that never drops history. `--trace` prints the changes of each device after each step. Ends with
+ * `N passed, N failed`.
+ */
+import { scriptArgs } from '../../../bench/harness/usage.ts'
+import { ContentRun } from './run.ts'
+
+const { values } = scriptArgs('test/documents/content/main.ts', {
+  options: {
+    runs: { type: 'string', default: '1000' },
+    from: { type: 'string', default: '0' },
+    bail: { type: 'boolean', default: false },
+    trace: { type: 'boolean', default: false },
+  },
+})
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
+const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0 }
+for (let seed = Number(values.from); seed < Number(values.from) + Number(values.runs); seed++) {
+  const { failure, ...counts } = await new ContentRun(seed, values.trace ? print : undefined)
+    .run()
+    .catch((error: Error) => ({ failure: error.stack }))
+  for (const [name, count] of Object.entries(counts)) total[name] += count
+  total[failure === undefined ? 'passed' : 'failed']++
+  if (failure === undefined) continue
+  print(`FAIL  seed ${seed}: ${failure}`)
+  if (values.bail) break
+}
+print(`${total.changes} changes, ${total.leftOut} left out, ${total.rebases} requests with rebased changes`)
+print(`${total.passed} passed, ${total.failed} failed`)
+if (total.failed > 0 || total.passed === 0) process.exitCode = 1

@@ -1,0 +1,146 @@
+/**
+ * A model of a document that never drops history, and the random edits that devices make. It shares no code with `crdt`.
+ *
+ * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once. The order of
+ * concurrent insertions into one gap depends on random writer ids, so the edits of `body` avoid those and its order is compared
+ * exactly. The edits of `notes` avoid nothing, and only its letters are compared.
+ */
+import { below } from '../../../base/index.ts'
+import type { Random } from '../../../base/index.ts'
+import type { TreeNode } from '../../../crdt/index.ts'
+import type { DocumentChanges, DocumentValues } from '../../../src/api/index.ts'
+
+/** A letter, key, element or node, with the changes that made and removed it. */
+interface Item {
+  readonly name: string
+  readonly madeBy: number
+  readonly removedBy: number[]
+  readonly parent?: string
+}
+
+/** By change, how often a document has it. */
+export function countsIn(doc: DocumentValues): Map<number, number> {
+  const { counts = {} } = doc.value() as { counts?: Record<string, number> }
+  return new Map(Object.entries(counts).map(([change, count]) => [Number(change), Number(count)]))
+}
+
+export function contentOf(doc: DocumentValues) {
+  const edges = (nodes: readonly TreeNode[], parent: string): string[] =>
+    nodes.flatMap(({ value, children }) => [`${parent}/${value as string}`, ...edges(children, value as string)])
+  return {
+    body: doc.text('body').toString(),
+    notes: doc.text('notes').toString().split('').sort(),
+    keys: [...doc.map('keys').keys()].sort(),
+    cards: (doc.movableList('cards').values() as string[]).sort(),
+    outline: edges(doc.tree('outline').nodes(), '').sort(),
+    title: doc.register('title').get(),
+  }
+}
+
+export class Reference {
+  /** For each change, the changes that its author's copy had. */
+  readonly seen: ReadonlySet<number>[] = []
+  private readonly random: Random
+  private readonly items = { body: [], notes: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
+  /** The changes that set the title, in the order of time. */
+  private readonly titles: number[] = []
+  private letters = 0
+
+  constructor(random: Random) {
+    this.random = random
+  }
+
+  /** Makes the next change. */
+  edit(doc: DocumentChanges): void {
+    const change = this.seen.length
+    this.seen.push(new Set([...countsIn(doc).keys(), change]))
+    doc.map('counts').counter(String(change)).add(1)
+    if (change === 0) return this.insert(doc, 'body', 0, 16)
+    const below = (bound: number): number => this.below(bound)
+    for (const name of ['body', 'body', 'notes']) {
+      const text = doc.text(name).toString()
+      // Half of all edits go to the newest text, as corrections do.
+      const newest = Math.max(0, text.indexOf(text.split('').sort().at(-2) ?? ''))
+      const at = below(2) === 0 ? newest : below(text.length + 1)
+      for (let left = below(3); left > 0 && at < doc.text(name).length; left--) this.delete(doc, name, at)
+      if (below(4) > 0) this.insert(doc, name, at, 1 + below(4))
+    }
+    this.editOthers(doc, change)
+  }
+
+  private editOthers(doc: DocumentChanges, change: number): void {
+    const [keys, cards, tree] = [doc.map('keys'), doc.movableList('cards'), doc.tree('outline')]
+    const add = (kind: string, parent?: string): string => {
+      this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent })
+      return `${change}`
+    }
+    const dice = this.below(6)
+    const key = [...keys.keys()].at(-1)
+    if (dice === 0) {
+      doc.register('title').set(change)
+      this.titles.push(change)
+    } else if (dice === 1 && key !== undefined) {
+      keys.delete(key)
+      this.find('keys', key).removedBy.push(change)
+    } else if (dice <= 2) keys.set(add('keys'), true)
+    else if (dice === 3) {
+      if (cards.length > 1) cards.move(this.below(cards.length), this.below(cards.length))
+      cards.insert(this.below(cards.length + 1), [add('cards')])
+    } else if (dice === 4) {
+      const parent = this.below(3) === 0 ? undefined : tree.nodes().at(-1)
+      tree.set(tree.create(parent?.id ?? ''), add('outline', (parent?.value as string) ?? ''))
+    }
+  }
+
+  private insert(doc: DocumentChanges, name: string, at: number, length: number): void {
+    const all = this.items[name]
+    const left = doc.text(name).toString()[at - 1]
+    const place = all.findIndex((one) => one.name === left) + 1
+    const madeBy = this.seen.length - 1
+    const word = Array.from({ length }, () => String.fromCodePoint(0x4e00 + this.letters++))
+    all.splice(place, 0, ...word.map((letter) => ({ name: letter, madeBy, removedBy: [] })))
+    if (name === 'body' && this.hasTie()) all.splice(place, length)
+    else doc.text(name).insert(at, word.join(''))
+  }
+
+  private delete(doc: DocumentChanges, name: string, at: number): void {
+    const { removedBy } = this.find(name, doc.text(name).toString()[at])
+    removedBy.push(this.seen.length - 1)
+    if (name === 'body' && this.hasTie()) removedBy.pop()
+    else doc.text(name).delete(at, 1)
+  }
+
+  /** Whether two concurrent letters have no lasting one between them that both authors had. */
+  private hasTie(): boolean {
+    const { body } = this.items
+    const saw = (one: Item, other: Item): boolean => this.seen[one.madeBy].has(other.madeBy)
+    return body.some((first, start) => {
+      const between: Item[] = []
+      for (const second of body.slice(start + 1)) {
+        if (!saw(first, second) && !saw(second, first) && !between.some((one) => saw(second, one))) return true
+        if (second.removedBy.length > 0 || !saw(first, second)) continue
+        if (second.madeBy === 0) break
+        between.push(second)
+      }
+      return false
+    })
+  }
+
+  /** The content of a document that has exactly these changes. */
+  contentWith(has: (change: number) => boolean): ReturnType<typeof contentOf> {
+    const left = (kind: string): string[] =>
+      this.items[kind]
+        .filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has))
+        .map(({ name, parent }) => (parent === undefined ? name : `${parent}/${name}`))
+    const [notes, keys, cards, outline] = ['notes', 'keys', 'cards', 'outline'].map((kind) => left(kind).sort())
+    return { body: left('body').join(''), notes, keys, cards, outline, title: this.titles.findLast(has) }
+  }
+
+  private find(kind: string, name: string): Item {
+    return this.items[kind].find((one) => one.name === name) as Item
+  }
+
+  private below(bound: number): number {
+    return below(this.random, bound)
+  }
+}
