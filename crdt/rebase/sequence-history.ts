@@ -36,7 +36,7 @@ export class SequenceHistory {
   originsOf(unit: number): readonly [left: number, right: number] {
     const { tree } = this.walker
     tree.seekId(this.log.ordinalOf(unit))
-    return [this.lvOf(tree.inRow ? tree.id - 1 : tree.left), this.lvOf(tree.right)]
+    return [this.lvOf(tree['offset'] > 0 ? tree.id - 1 : tree.left), this.lvOf(tree.right)]
   }
 
   /** The units before or behind one, nearest first, including deleted and later ones. */
