@@ -20,6 +20,8 @@ interface SlotEdit {
   readonly element: number
   /** The slot that they give it; undefined for a deletion. */
   slot: number | undefined
+  /** The event that inserts or restores that slot. */
+  putBy: number
 }
 
 export class MovableRebase {
@@ -30,6 +32,8 @@ export class MovableRebase {
   private readonly list: DocMovableList
   /** By element, the events that moved or restored it. A rebase may have repeated one of them by inserting a copy. */
   private readonly returns = new Map<number, number[]>()
+  /** By element, the concurrent moves that a rebased one has replaced. */
+  private readonly overruled = new Map<number, Dot[]>()
 
   constructor(transfer: Transfer, { content }: Place, place: Place) {
     const { graph } = transfer.from
@@ -42,7 +46,7 @@ export class MovableRebase {
       for (const edit of this.editsIn(lv, lv + length)) {
         if (edit.slot === undefined || edit.lv === edit.element) continue
         if (!this.returns.has(edit.element)) this.returns.set(edit.element, [])
-        this.returns.get(edit.element)?.push(edit.lv + edit.length - 1)
+        this.returns.get(edit.element)?.push(edit.putBy)
       }
     }
   }
@@ -71,44 +75,55 @@ export class MovableRebase {
         const element = touched < 0 ? -1 : this.source['slots'].elementOf(touched)
         const slot = touched >= 0 && hasContent(run.kind) ? touched : undefined
         const last = edits.at(-1)
-        if (element >= 0 && last?.element === element && last.slot === undefined && last.lv + last.length === lv) {
-          last.length++
-          last.slot = slot
-        } else edits.push({ lv, length: 1, element, slot })
+        const goesOn = element >= 0 && last?.element === element && last.lv + last.length === lv
+        if (goesOn && last.slot === undefined && this.history.undoneBy(lv) < last.lv) Object.assign(last, { length: last.length + 1, slot, putBy: lv })
+        // The undo of a move may restore the old slot before it deletes the new one.
+        else if (goesOn && slot === undefined && touched !== last.slot) last.length++
+        else edits.push({ lv, length: 1, element, slot, putBy: lv })
       }
     }
     return edits
   }
 
   /** As in a merge, an element that others have moved in the meantime stays. */
-  private delete({ lv, length, element }: SlotEdit): void {
+  private delete({ lv, length, element, slot, putBy }: SlotEdit): void {
     const { transfer, target } = this
     const at = this.indexOf(element)
-    if (at < 0 || !movedBy(target, at).every((by) => transfer.hasSeen(lv, by))) return
-    transfer.write(lv, length, target.deleteLength(at, 1), () => this.list.delete(at))
+    if (at < 0 || this.concurrentMoves(lv, element, at).length > 0) return
+    // After an undo that restores first, the deletion is the last event.
+    const first = slot !== undefined && putBy === lv ? lv + 1 : lv
+    transfer.write(first, lv + length - first, target.deleteLength(at, 1), () => this.list.delete(at))
   }
 
-  private put({ lv, length, element }: SlotEdit, slot: number): void {
+  private put(edit: SlotEdit, slot: number): void {
     const { transfer, target, history, list } = this
-    const last = lv + length - 1
-    const undone = history.undoneBy(last)
+    const { lv, length, element, putBy } = edit
+    const undone = history.undoneBy(putBy)
+    const id = transfer.idAt(element)
     const from = this.indexOf(element)
-    if (undone >= 0 && length === 1 && transfer.wasSkipped(undone)) return
+    // Others have deleted this slot too. An element that only the undone move has kept goes with it.
+    if (undone >= 0 && transfer.wasSkipped(undone))
+      return length > 1 && target.indexOf(id) < 0 ? this.delete(edit) : undefined
     if (from >= 0) {
-      const gap = this.gapFor(slot, last)
+      if (this.losesTo(putBy, movedBy(target, from)[0])) return
+      this.overruled.set(element, this.concurrentMoves(lv, element, from))
+      const gap = this.gapFor(slot, putBy)
       const to = gap > from ? gap - 1 : gap
-      if (this.losesTo(last, movedBy(target, from)[0])) return
       const count = target.moveLength(from)
       // It also moves to where it is, since that outlasts a concurrent deletion.
       const move = (): void => target.move(from, to, transfer.into.startEdit(this.place, target, count))
       return transfer.write(lv, length, count, move)
     }
     if (undone >= 0 && length === 1 && this.isDeletion(undone) && transfer.undo(lv, undone, 1, this.place)) return
-    const { rid, seq } = transfer.idAt(element)
     // Its deletion by another writer was compacted, so every writer that has moved it would insert a copy.
-    if (length > 1 && (undone >= 0 || transfer.into.state.graph.itemOf(rid, seq) < 0)) return
+    if (length > 1 && transfer.into.state.graph.itemOf(id.rid, id.seq) < 0) return
     const value = lv === element ? this.source['slots'].firstValue(element) : this.source['valueOfElement'](element)
-    transfer.write(last, 1, 1, () => list.insert(this.gapFor(slot, last), [value]))
+    transfer.write(putBy, 1, 1, () => list.insert(this.gapFor(slot, putBy), [value]))
+  }
+
+  private concurrentMoves(lv: number, element: number, at: number): Dot[] {
+    const all = [...(this.overruled.get(element) ?? []), ...movedBy(this.target, at)]
+    return all.filter((by) => !this.transfer.hasSeen(lv, by))
   }
 
   private isDeletion(lv: number): boolean {

@@ -102,7 +102,8 @@ export class UnitRebase {
     if (afterLeft === (right < 0 ? target.length : this.shownAt(right))) return afterLeft
     const last = first + length - 1
     const nearest = this.neighbours(first, -1).next().value
-    const shown = nearest === undefined ? -1 : this.shownAt(nearest)
+    if (nearest === undefined && left < 0) return 0
+    const shown = this.shownAt(nearest ?? -1)
     if (shown !== undefined) return shown + 1
     // Only text that the source lacks is between these bounds. Deleted neighbours tell on which side of it to go.
     const least = (this.firstShown(first, -1) ?? -1) + 1

@@ -8,7 +8,7 @@ export interface DocumentWarning {
   readonly key: string
   /**
    * - `clock`: this device's clock is ahead, so its changes get a corrected time.
-   * - `dropped`: changes of other writers were removed from the local copy, because the cluster cannot take them.
+   * - `dropped`: changes were removed from the local copy, because they cannot be placed in the cluster's document.
    * - `restored`: the cluster was restored from a backup, and cannot take back the newer changes that this device has.
    * - `unsent`: changes cannot be sent or received until the application acts; the error says why.
    * - `storage`: this device could not write changes to its storage, or cannot read them any more.
@@ -17,7 +17,7 @@ export interface DocumentWarning {
   readonly error: Error
   /** With `dropped` and `restored`, and for a document that was closed unsaved: the document as it was with those changes. */
   readonly copy?: DocumentValues | undefined
-  /** Present if this device keeps a copy that a restored cluster lacks. Every later start reports it again, as `unsent`. */
+  /** Present if this device keeps a copy with changes that the cluster lacks. Every later start reports it again, as `unsent`. */
   readonly kept?: KeptCopy | undefined
 }
 

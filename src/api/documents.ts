@@ -69,7 +69,7 @@ export interface DocumentChange {
   readonly patches: readonly Patch[]
 }
 
-/** A change that the cluster rejected. It has been removed from the document, and later changes have been rebased. */
+/** A change that the cluster rejected, or that cannot be placed. It has been removed from the document, and later changes have been rebased. */
 export interface RefusedChange {
   readonly error: Error
   /** A copy of the document from before the change was removed. */

@@ -7,7 +7,6 @@ import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/ind
 import type { Doc, DocOptions } from '../../crdt/index.ts'
 import { Substitutes, ordinaryId } from '../../crdt/internal.ts'
 import type { RebaserOptions } from '../../crdt/internal.ts'
-import { onlySubstitutes } from '../../execution/format/document-codec.ts'
 import type { Receipt, RefusedChange } from '../api/index.ts'
 import type { InitialContent } from './initial-content.ts'
 import type { Journal } from './offline/journal.ts'
@@ -17,6 +16,7 @@ import { warn } from './offline/warnings.ts'
 import { PendingChanges, newWriter, rangeOf } from './pending-changes.ts'
 import type { MergeRequest, PendingChange, Writer } from './pending-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
+import { rivalCondition } from './rival-condition.ts'
 import { Sender } from './sender.ts'
 import type { DocumentPorts, SendAttempt } from './sender.ts'
 import { WorkingCopy } from './working-copy.ts'
@@ -88,6 +88,8 @@ export class CommitPipeline {
   aheadMs = 0
   /** The total size of the committed updates that have arrived. */
   committedBytes = 0
+  /** Whether the log takes the next request only after the working copy has caught up with it. */
+  isBehind = false
   /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
   private doubtedAt: number | undefined
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
@@ -238,14 +240,13 @@ export class CommitPipeline {
   private async send(request: MergeRequest): Promise<void> {
     const { name, log, owner } = this.parts
     const { ends } = request
-    const isRebased = this.created !== 0 && ends.some(({ writer }) => Substitutes.of(this.copy.doc).get(writer.replica))
     for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
     this.doubtedAt ??= owner.revision()
     for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
     const isInitial = request.changes[0]?.isInitial === true
-    // The working copy has no rival of these changes, so the log had none up to its revision.
-    const only = isRebased ? Math.max(1, owner.revision()) : Number(isInitial)
-    const lease = isRebased ? onlySubstitutes : this.parts.lease
+    const condition = isInitial ? undefined : rivalCondition(request, this.copy.doc, this.created, owner.revision())
+    const { only, lease } = condition ?? { only: Number(isInitial), lease: this.parts.lease }
+    this.isBehind = false
     const { created } = this
     try {
       if (isInitial && created !== 0) throw new NitroError('Conflict', 'there is a document already')
@@ -266,8 +267,9 @@ export class CommitPipeline {
         }
         this.settleDoubt()
       }
-      if (isRebased && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica')
-        throw new NitroError('Overloaded', 'rebased changes wait until the working copy has caught up', { cause: error })
+      this.isBehind = condition !== undefined && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica'
+      if (this.isBehind)
+        throw new NitroError('Overloaded', 'the changes wait until the working copy has caught up', { cause: error })
       throw error
     }
     owner.advanced()

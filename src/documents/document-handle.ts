@@ -266,7 +266,11 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     await checkForRestore(this.pipeline, state.revision)
     if (this.end !== undefined) return
     const isSame = created === 0 || state.created === created
-    if (isSame && (await this.sharing?.clear(state.revision)) === false) return
+    if (isSame && (await this.sharing?.clear(state.revision)) === false) {
+      // Usually the log's refusal of the next request rebuilds the copy.
+      if (this.pipeline.isBehind) await this.pipeline.sender.whilePaused(() => readAndRebuild(this.pipeline))
+      return
+    }
     // Our first commit has overtaken this response, which may predate the document.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)

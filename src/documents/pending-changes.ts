@@ -27,6 +27,8 @@ export interface Writer {
   isForeign: boolean
   /** The journal that stores its events on this device. */
   journal: Journal | undefined
+  /** For a substitute that this handle has made: the revision of the state that it builds on. */
+  rebasedAt?: number
 }
 
 export function newWriter(replica: number, journal?: Journal): Writer {

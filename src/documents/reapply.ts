@@ -7,6 +7,8 @@ import { redo } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import type { Receipt } from '../api/index.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
+import { warn } from './offline/warnings.ts'
+import { isForContent } from './outdate.ts'
 import type { PendingChange } from './pending-changes.ts'
 import { rebase } from './rebase.ts'
 import type { LostChange, RebaseResult } from './rebase.ts'
@@ -17,11 +19,13 @@ import { isShared, keepShared, markShared } from './shared-changes.ts'
 export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly PendingChange[], isRetry = false): boolean {
   const { copy, changes, parts } = pipeline
   const doc = copy.doc.fork(0)
-  const kept = keepShared(old, all, doc)
+  // Initial content is dropped, since the document exists.
+  const without = new Set(all.filter(({ isInitial }) => isInitial && !isRetry))
+  const kept = keepShared(old, all.filter((change) => !without.has(change)), doc)
   const rest = all.filter((change) => !kept.has(change))
-  const result = rebase(old, rest, doc, { ...pipeline.rebaserOptions(), kept: [...kept.values()], takesOver: true, isRetry })
+  const result = rebase(old, rest, doc, { ...pipeline.rebaserOptions(), kept: [...kept.values()], takesOver: true, isRetry, without })
   if (parts.owner.isBackground && result.unplaced.length > 0) return false
-  keepLeftOut(pipeline, old, result)
+  if (!isRetry) keepLeftOut(pipeline, old, result)
   const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
   const updates = result.pending.map(({ update }) => update)
   // The journal stores the changes of one turn in one item, so a crash leaves all of them or none.
@@ -55,18 +59,21 @@ export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly Pendin
 /** Keeps `old` on the device if a rebase has left out changes. `cause` is the log's refusal that led to it. */
 export function keepLeftOut({ parts }: CommitPipeline, old: Doc, result: RebaseResult, cause?: Error): void {
   const error = result.unplaced[0]?.why ?? (result.dropped.size > 0 ? dropped(cause) : undefined)
-  if (error !== undefined) parts.owner.keep(old, { reason: 'dropped', error })
+  if (error === undefined) return
+  // A change that is too large is handed to its own device, and would only fill up the others.
+  if (result.unplaced.length === 0 && isForContent(cause)) warn(parts, 'dropped', error, old)
+  else parts.owner.keep(old, { reason: 'dropped', error })
 }
 
 export function reportRefused(pipeline: CommitPipeline, old: Doc, { change, why }: LostChange): void {
   for (const receipt of change.receipts) receipt.fail(why)
-  pipeline.parts.owner.refused({ error: why, copy: old, retry: () => retry(pipeline, old, change) })
+  pipeline.parts.owner.refused({ error: why, copy: old, retry: () => retry(pipeline, old, { change, why }) })
 }
 
-/** Peers may commit a shared change too, so it keeps its ids or gets a substitute. */
-function retry(pipeline: CommitPipeline, old: Doc, change: PendingChange): Receipt {
+/** Peers may commit a shared change too, so it keeps its ids or gets a substitute. One that could not be placed is checked again. */
+function retry(pipeline: CommitPipeline, old: Doc, { change, why }: LostChange): Receipt {
   const { parts, sender, ended } = pipeline
-  if (isShared(change) && ended === undefined) {
+  if ((isShared(change) || isNitroError(why, 'PastMissing')) && ended === undefined) {
     const receipt = new ChangeReceipt(parts.ports.scheduler, sender)
     reapply(pipeline, old, [{ ...change, receipts: [receipt] }], true)
     return receipt

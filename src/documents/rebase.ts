@@ -78,7 +78,7 @@ export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc,
     const written = isWanted && isOurs && !isDoubtful ? rebaser.repeat(range, bySubstitute) : undefined
     if (written === undefined) {
       rebaser.leaveOut(range, isWanted && (writer.isForeign || isDoubtful))
-      if (writer.isForeign) result.dropped.add(writer)
+      if (writer.isForeign && !change.isInitial) result.dropped.add(writer)
       else if (isWanted) result.unplaced.push({ change, why: isDoubtful ? inDoubt() : notPlaced(hasLeft(change)) })
     } else if (written.length === 0) result.anchored.push(...receipts)
     else queue.add(written, change)

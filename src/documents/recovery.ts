@@ -220,6 +220,7 @@ export function rebuildCopy(
   const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
   pipeline.restart(state.created, writer)
   for (const change of result.pending) changes.add(change)
+  for (const change of result.pending.slice(kept.length)) change.writer.rebasedAt = state.revision
   for (const receipt of result.anchored) receipt.settle(state.revision)
   copy.replace(doc, countOf(doc, doc.replica), patchesBetween)
   pipeline.sharing?.compactionGuard.newWriter(state.revision)

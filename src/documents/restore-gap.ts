@@ -1,7 +1,7 @@
 /** Tells from revisions whether a cluster may have lost committed changes. */
 
 /** A restored cluster continues at least 10^9 revisions after its backup, and a device may have been ahead of the backup. */
-const restoreGap = 500_000_000
+export const restoreGap = 500_000_000
 
 /** Whether the cluster may have been restored from a backup between two revisions. */
 export function spansRestore(earlier: number, later: number): boolean {

@@ -1,7 +1,9 @@
 /** The `documents` program: the updates that it accepts and rejects, and the watch events that it emits. */
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
+import { onlySubstitutes } from '../../execution/format/document-codec.ts'
 import { documentLimits } from '../../execution/index.ts'
+import { activateCommand } from '../support/activation.ts'
 import { DocumentHarness, Writer, eventsOf, fold, hold, merge } from './documents-harness.ts'
 import { MachineHarness, codeOf, put } from './harness.ts'
 
@@ -135,6 +137,18 @@ describe('an update is refused', () => {
     const update = bob.type('?')
     expect(harness.try(merge('a', update, { only: created }))).toBe('Conflict changed')
     expect(harness.try(merge('a', update, { created, only: revision }))).toBe('ok')
+  })
+
+  test('if it has rebased changes, and others were merged since a revision; without flag 23, any changes', () => {
+    const [harness, ann, created] = begun()
+    const rebased = (id: number, only: number): string =>
+      harness.try(merge('a', new Writer(0xf000_0000 + id).type('?'), { created, only, lease: onlySubstitutes }))
+    harness.merge('a', ann.type('!'))
+    expect(rebased(1, created)).toBe('Conflict changed')
+    harness.run(activateCommand({ programs: [], flags: [1, 2, 3, 4, 23] }))
+    expect([rebased(1, created), rebased(2, created)]).toEqual(['ok', 'Conflict changed'])
+    harness.fold('a')
+    expect([rebased(2, created), rebased(2, harness.read('a').revision)]).toEqual(['Conflict changed', 'ok'])
   })
 
   test('if its author knew of no document, and the first change of the store has begun one', () => {

@@ -86,7 +86,7 @@ test('a device that never meets the log follows it through another one, also whe
   expect([b.text, shed.log.value('n'), a.refused, b.refused]).toEqual([a.text, { body: a.text }, [], []])
 })
 
-test('what a device makes again is never there twice for another one, although that has moved it', async () => {
+test('what a device makes again is there once, where another one has moved it', async () => {
   const { shed, time, a, b, take } = await pair()
   const c = await shed.device('c')
   for (const host of ['a', 'b']) shed.network.partition('c', host)
@@ -105,7 +105,7 @@ test('what a device makes again is never there twice for another one, although t
   })
   for (const device of [a, b]) device.online()
   await time.pass(5_000)
-  expect([b.note.movableList('tasks').values(), b.note.tree('tree').children().length]).toEqual([['x', 'y'], 2])
+  expect([b.note.movableList('tasks').values(), b.note.tree('tree').children().length]).toEqual([['y', 'x'], 1])
 })
 
 test('a copy that does not know of a floor never shows a void change beside what has become of it', async () => {

@@ -80,6 +80,7 @@ export const slow = [
 export const long = [
   'test/sync/calendar.test.ts',
   'test/mesh/devices.test.ts',
+  'test/documents/content.test.ts',
   'test/node/load/shortages.test.ts',
   'test/sim/member-files.test.ts',
   'test/storage/etcd/snapshot.test.ts',

@@ -1,5 +1,5 @@
 /**
- * Keeps copies of documents whose content a restored cluster lacks, until the application sends them again or discards
+ * Keeps copies of documents with changes that the cluster lacks, until the application sends them again or discards
  * them. A copy is stored apart from the document's record, so the key stays usable. Its name begins with a zero byte, as no
  * key does.
  *

@@ -181,7 +181,9 @@ export class DocumentPersistence {
       const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
       if (doc === undefined) return false
       this.pipeline.created ||= content.created
-      if (!reapply(this.pipeline, doc.copy, changesOf(content, doc.copy, copy.doc))) return false
+      const initial = this.stored.orphans.find((one) => one.content.isInitial && one.content.isShared !== true)
+      const changes = changesOf(content, doc.copy, copy.doc, initial?.content.writer)
+      if (!reapply(this.pipeline, doc.copy, changes)) return false
       this.stored.journal.replaces(writer)
     }
     this.taken.add(writer)
@@ -348,14 +350,14 @@ export class DocumentPersistence {
 }
 
 /** The events of `old` that `present` lacks, as changes. `old` is a document with this journal. */
-function changesOf({ writer, instead, updates, isShared, sent }: JournalContent, old: Doc, present: Doc): PendingChange[] {
+function changesOf({ writer, instead, updates, isShared, sent }: JournalContent, old: Doc, present: Doc, initialWriter?: number): PendingChange[] {
   const writers = new Map<number, Writer>([writer, ...instead].map((replica) => [replica, newWriter(replica)]))
   const stored = new StoredChanges(updates)
   const spans = [...old.core.state.graph.spansSince(present.version())]
   const inJournal = new Set(updates.flatMap(spansIn).map(({ rid }) => rid))
   const changes = spans
-    .filter(({ rid }) => inJournal.has(rid) || countOf(present, rid) > 0 || isShared === true)
-    .flatMap((span) => stored.divide(sharedRange(writers, span, 0)))
+    .filter(({ rid }) => inJournal.has(rid) || countOf(present, rid) > 0 || rid === initialWriter)
+    .flatMap((span) => stored.divide({ ...sharedRange(writers, span, 0), isInitial: span.rid === initialWriter }))
   if (isShared !== true) Object.assign(writers.get(writer) as Writer, { sent, shared: 0 })
   return changes
 }

@@ -4,7 +4,7 @@
  */
 import { NitroError, checksum32, fromLatin1, isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
-import { copyContent, fitsOneUpdate, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
+import { Substitutes, copyContent, fitsOneUpdate, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import { pause } from '../../waiting/index.ts'
 import { openState } from '../log.ts'
 import type { DocumentLog } from '../log.ts'
@@ -20,12 +20,14 @@ export async function resend(log: DocumentLog, ports: DocumentPorts, name: strin
   const source = sourceOf(copy, updateBytes)
   for (let attempt = 1; ; attempt++) {
     const state = await log.read(name, 0)
-    const known = new Map(openState(state, { replica: 0 }).version())
+    const present = openState(state, { replica: 0 })
+    const known = new Map(present.version())
     if (spansLackedBy(copy, known)?.length === 0) return
     let { created } = state
     if (created !== 0 && ![...source.version().keys()].some((writer) => known.has(writer))) throw taken()
     try {
       for (const update of updatesOf(source, known, updateBytes)) {
+        if (Substitutes.of(present).rivalsOf([update]).length > 0) throw taken()
         const args = { key: fromLatin1(name), created, fresh: 0, only: Number(created === 0), lease: 0, update }
         created = (await log.merge(args)).created
       }

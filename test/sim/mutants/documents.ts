@@ -67,15 +67,9 @@ export const documents: readonly Mutant[] = [
     climate: 'unanswered',
     patches: [
       {
-        file: 'src/documents/rebase.ts',
-        find: '    else if (upTo <= count) result.anchored.push(change)\n',
-        replace: '    else if (upTo <= count && writer.sent === writer.anchored) result.anchored.push(change)\n',
-      },
-      // Also removes a second guard, which would prevent the bug by itself.
-      {
-        file: 'crdt/doc/rebase.ts',
-        find: '    const first = Math.max(start, ids.countOf(replica))\n',
-        replace: '    const first = start\n',
+        file: 'crdt/rebase/rebaser.ts',
+        find: 'while (seq < upTo && transfer.find({ rid: replica, seq }) === undefined) seq++',
+        replace: 'seq = upTo',
       },
     ],
     breaks: ['changes count once'],
@@ -86,9 +80,9 @@ export const documents: readonly Mutant[] = [
     climate: 'outages',
     patches: [
       {
-        file: 'src/documents/recovery.ts',
-        find: '!kept.has(change) && !change.writer.isForeign)\n',
-        replace: '!kept.has(change))\n',
+        file: 'src/documents/rebase.ts',
+        find: 'isWanted && isOurs && !isDoubtful ? rebaser.repeat(range, bySubstitute)',
+        replace: 'isWanted && !isDoubtful ? rebaser.repeat(range, options.writer === undefined)',
       },
     ],
     breaks: ['changes count once'],
