@@ -105,7 +105,8 @@ export class CellRebase {
     const { place: own, epoch } = from.address(row.place)
     const place = into.state.forest.at(own.path())
     const lv = row.position
-    if (row.kind === fenceKind) return transfer.write(lv, 1, Number(place.epoch < epoch), () => into.fence(place, epoch))
+    if (row.kind === fenceKind)
+      return transfer.write(lv, 1, Number(place.epoch < epoch), () => into.fence(place, epoch))
     if (place.epoch > epoch) return
     const isAhead = wallOf(row.high, row.low) > nowMs && this.cellOf(row).type.ops[row.kind]?.time === true
     const op = from.opOf(isAhead ? { ...row, high: timeHigh(nowMs), low: timeLow(nowMs, 0) } : row)
@@ -190,7 +191,8 @@ export class CellRebase {
     }
     return rounds.map((writes) => {
       const { core } = this.target.at(this.startVersion).fork(ordinaryId(this.transfer.random()))
-      for (const [place, value] of writes) core.perform(core.state.forest.at(place.path()), multiValueOps.set, '', value)
+      for (const [place, value] of writes)
+        core.perform(core.state.forest.at(place.path()), multiValueOps.set, '', value)
       pad(core, 1)
       const update = core.commit() as Uint8Array
       this.target.load([update])

@@ -76,7 +76,8 @@ export class MovableRebase {
         const slot = touched >= 0 && hasContent(run.kind) ? touched : undefined
         const last = edits.at(-1)
         const goesOn = element >= 0 && last?.element === element && last.lv + last.length === lv
-        if (goesOn && last.slot === undefined && this.history.undoneBy(lv) < last.lv) Object.assign(last, { length: last.length + 1, slot, putBy: lv })
+        if (goesOn && last.slot === undefined && this.history.undoneBy(lv) < last.lv)
+          Object.assign(last, { length: last.length + 1, slot, putBy: lv })
         // The undo of a move may restore the old slot before it deletes the new one.
         else if (goesOn && slot === undefined && touched !== last.slot) last.length++
         else edits.push({ lv, length: 1, element, slot, putBy: lv })
@@ -104,21 +105,21 @@ export class MovableRebase {
     // Others have deleted this slot too. An element that only the undone move has kept goes with it.
     if (undone >= 0 && transfer.wasSkipped(undone))
       return length > 1 && target.indexOf(id) < 0 ? this.delete(edit) : undefined
+    const gap = this.gapFor(slot, putBy)
     if (from >= 0) {
       if (this.losesTo(putBy, movedBy(target, from)[0])) return
       this.overruled.set(element, this.concurrentMoves(lv, element, from))
-      const gap = this.gapFor(slot, putBy)
       const to = gap > from ? gap - 1 : gap
       const count = target.moveLength(from)
       // It also moves to where it is, since that outlasts a concurrent deletion.
       const move = (): void => target.move(from, to, transfer.into.startEdit(this.place, target, count))
       return transfer.write(lv, length, count, move)
     }
-    if (undone >= 0 && length === 1 && this.isDeletion(undone) && transfer.undo(lv, undone, 1, this.place)) return
+    if (undone >= 0 && length === 1 && this.hasDeletedAt(undone, gap) && transfer.undo(lv, undone, 1, this.place)) return
     // Its deletion by another writer was compacted, so every writer that has moved it would insert a copy.
     if (length > 1 && transfer.into.state.graph.itemOf(id.rid, id.seq) < 0) return
     const value = lv === element ? this.source['slots'].firstValue(element) : this.source['valueOfElement'](element)
-    transfer.write(putBy, 1, 1, () => list.insert(this.gapFor(slot, putBy), [value]))
+    transfer.write(putBy, 1, 1, () => list.insert(gap, [value]))
   }
 
   private concurrentMoves(lv: number, element: number, at: number): Dot[] {
@@ -126,9 +127,13 @@ export class MovableRebase {
     return all.filter((by) => !this.transfer.hasSeen(lv, by))
   }
 
-  private isDeletion(lv: number): boolean {
-    const at = this.transfer.repeatedAt(lv)
-    return at !== undefined && !this.target.log.isInsert(at)
+  /** Whether the current writer has repeated a source's event by deleting a slot in this gap. */
+  private hasDeletedAt(lv: number, gap: number): boolean {
+    const { transfer, target } = this
+    const at = transfer.repeatedAt(lv)
+    if (at === undefined || target.log.isInsert(at)) return false
+    const slot = new SequenceHistory(transfer.into.state.graph, target['slots']).unitOf(at)
+    return slot >= 0 && target['slots'].slotPosition(slot) === target['gap'](gap)
   }
 
   private setAt(lv: number): Operation {

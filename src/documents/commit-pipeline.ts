@@ -267,7 +267,8 @@ export class CommitPipeline {
         }
         this.settleDoubt()
       }
-      this.isBehind = condition !== undefined && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica'
+      this.isBehind =
+        condition !== undefined && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica'
       if (this.isBehind)
         throw new NitroError('Overloaded', 'the changes wait until the working copy has caught up', { cause: error })
       throw error

@@ -21,9 +21,19 @@ export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly Pendin
   const doc = copy.doc.fork(0)
   // Initial content is dropped, since the document exists.
   const without = new Set(all.filter(({ isInitial }) => isInitial && !isRetry))
-  const kept = keepShared(old, all.filter((change) => !without.has(change)), doc)
+  const kept = keepShared(
+    old,
+    all.filter((change) => !without.has(change)),
+    doc,
+  )
   const rest = all.filter((change) => !kept.has(change))
-  const result = rebase(old, rest, doc, { ...pipeline.rebaserOptions(), kept: [...kept.values()], takesOver: true, isRetry, without })
+  const result = rebase(old, rest, doc, {
+    ...pipeline.rebaserOptions(),
+    kept: [...kept.values()],
+    takesOver: true,
+    isRetry,
+    without,
+  })
   if (parts.owner.isBackground && result.unplaced.length > 0) return false
   if (!isRetry) keepLeftOut(pipeline, old, result)
   const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))

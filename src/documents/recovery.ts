@@ -173,7 +173,12 @@ function renameWriters(pipeline: CommitPipeline, state: DocumentState, { ends }:
 }
 
 /** The working copy without its pending changes. */
-export function committedStateOf({ changes, copy, created, certainRevision: revision }: CommitPipeline): CommittedState {
+export function committedStateOf({
+  changes,
+  copy,
+  created,
+  certainRevision: revision,
+}: CommitPipeline): CommittedState {
   const document = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
   return { created, revision, base: { kind: documentKinds.nitro, upTo: revision, document }, updates: [] }
 }
@@ -188,8 +193,11 @@ export function rebuildCopy(
   const old = copy.doc
   const doc = openState(state, pipeline.optionsOf())
   // Initial content is dropped if the document exists.
-  const skipped = new Set(changes.all.filter((change) => change === without || (change.isInitial && state.created !== 0)))
-  const mayStay = ({ writer }: PendingChange): boolean => !taken.has(writer) && rival?.losers.has(writer.replica) !== true
+  const skipped = new Set(
+    changes.all.filter((change) => change === without || (change.isInitial && state.created !== 0)),
+  )
+  const mayStay = ({ writer }: PendingChange): boolean =>
+    !taken.has(writer) && rival?.losers.has(writer.replica) !== true
   const fitting = changes.all.filter((one) => isShared(one) && one !== outdated && !skipped.has(one) && mayStay(one))
   const fitted = keepShared(old, fitting, doc)
   const kept = [...fitted.values()]

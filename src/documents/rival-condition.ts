@@ -20,7 +20,8 @@ export function rivalCondition(
   const substitutes = ends.filter(({ writer }) => Substitutes.of(doc).get(writer.replica) !== undefined)
   const reached = Math.max(1, revision)
   // The originals of rebased changes are refused anyway, unless a restore has brought their history back.
-  if (substitutes.length === 0 && !spansRestore(created, revision)) return { only: Math.max(created, reached) + restoreGap, lease: 0 }
+  if (substitutes.length === 0 && !spansRestore(created, revision))
+    return { only: Math.max(created, reached) + restoreGap, lease: 0 }
   // Such an original is a rival too, so substitutes that may be older than the restore wait for a pause of all writers.
   const isFromBefore = substitutes.some(({ writer }) => spansRestore(writer.rebasedAt ?? created, revision))
   return { only: reached, lease: isFromBefore ? 0 : onlySubstitutes }

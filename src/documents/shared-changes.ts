@@ -5,7 +5,15 @@
  */
 import { isNitroError } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
-import { Substitutes, frontierCheckOf, hasPastOf, spansIn, spansOfWriter, updateOfSpans, wireSpansOf } from '../../crdt/internal.ts'
+import {
+  Substitutes,
+  frontierCheckOf,
+  hasPastOf,
+  spansIn,
+  spansOfWriter,
+  updateOfSpans,
+  wireSpansOf,
+} from '../../crdt/internal.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { StoredChanges } from './offline/stored-changes.ts'
 import { newWriter, rangeOf } from './pending-changes.ts'

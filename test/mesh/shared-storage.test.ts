@@ -29,7 +29,7 @@ async function reopened() {
   const returned = await fixture.device('a')
   returned.online()
   await time.pass(5_000)
-  expect(editsIn(second.text)).toEqual(['peer', 'second', 'start'])
+  expect(editsIn(second.text)).toEqual(['first', 'peer', 'second', 'start'])
   await Promise.all([first.kill(), second.kill(), returned.kill()])
   return { time, log, disk: disks.get('b'), device: await fixture.device('b') }
 }

@@ -288,8 +288,12 @@ export class DocumentPersistence {
     const have = new Set(
       this.stored.orphans.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)),
     )
-    const journals = changes.writers().map(({ journal, shared }) => journal ?? (shared > 0 ? this.stored.journal : undefined))
-    const lacking = [...new Set(journals)].flatMap((journal) => (journal === undefined || have.has(journal) ? [] : journal))
+    const journals = changes
+      .writers()
+      .map(({ journal, shared }) => journal ?? (shared > 0 ? this.stored.journal : undefined))
+    const lacking = [...new Set(journals)].flatMap((journal) =>
+      journal === undefined || have.has(journal) ? [] : journal,
+    )
     if (lacking.length === 0) return
     const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
     for (const journal of lacking) journal.appendSnapshot(past)
@@ -350,7 +354,12 @@ export class DocumentPersistence {
 }
 
 /** The events of `old` that `present` lacks, as changes. `old` is a document with this journal. */
-function changesOf({ writer, instead, updates, isShared, sent }: JournalContent, old: Doc, present: Doc, initialWriter?: number): PendingChange[] {
+function changesOf(
+  { writer, instead, updates, isShared, sent }: JournalContent,
+  old: Doc,
+  present: Doc,
+  initialWriter?: number,
+): PendingChange[] {
   const writers = new Map<number, Writer>([writer, ...instead].map((replica) => [replica, newWriter(replica)]))
   const stored = new StoredChanges(updates)
   const spans = [...old.core.state.graph.spansSince(present.version())]

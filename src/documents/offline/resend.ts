@@ -4,7 +4,14 @@
  */
 import { NitroError, checksum32, fromLatin1, isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
-import { Substitutes, copyContent, fitsOneUpdate, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
+import {
+  Substitutes,
+  copyContent,
+  fitsOneUpdate,
+  spansIn,
+  spansLackedBy,
+  updateOfSpans,
+} from '../../../crdt/internal.ts'
 import { pause } from '../../waiting/index.ts'
 import { openState } from '../log.ts'
 import type { DocumentLog } from '../log.ts'

@@ -186,7 +186,12 @@ export class PeerExchange {
     const isRebased = changes
       .writers()
       .some(({ replica }) => records.get(replica)?.isForAll === false && spans.some(({ rid }) => rid === replica))
-    this.send(to, { type: isRebased ? 'rebased' : 'update', ...this.about, floorAt: this.owner.compactionGuard.dueAt, bytes })
+    this.send(to, {
+      type: isRebased ? 'rebased' : 'update',
+      ...this.about,
+      floorAt: this.owner.compactionGuard.dueAt,
+      bytes,
+    })
   }
 
   /** A long message is not broadcast, since its sender's offer follows, nor sent through a member, which has a quota. */

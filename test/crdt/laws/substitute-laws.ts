@@ -60,13 +60,14 @@ function likeAMerge(kind: DocKind, seed: number): void {
 const listed = (one: unknown): unknown[] => (one instanceof Set ? [...one] : [one])
 
 export const substituteLaws: readonly Law[] = [...cellKinds, ...sequenceKinds, ...undoneKinds].flatMap((kind) =>
-  Object.entries({ 'each takes effect once, whoever rebases it': inTurns, 'they give what a merge gives': likeAMerge }).map(
-    ([says, check]) => ({
-      id: 'R3',
-      says,
-      type: `shared changes of a ${kind.name}${undoneKinds.includes(kind) ? ', some undone' : ''}`,
-      concurrentPerRun: 0,
-      property: () => fc.property(fc.nat(0x7fff_ffff), (seed) => check(kind, seed)),
-    }),
-  ),
+  Object.entries({
+    'each takes effect once, whoever rebases it': inTurns,
+    'they give what a merge gives': likeAMerge,
+  }).map(([says, check]) => ({
+    id: 'R3',
+    says,
+    type: `shared changes of a ${kind.name}${undoneKinds.includes(kind) ? ', some undone' : ''}`,
+    concurrentPerRun: 0,
+    property: () => fc.property(fc.nat(0x7fff_ffff), (seed) => check(kind, seed)),
+  })),
 )

@@ -34,7 +34,10 @@ try {
       logLevel: 'silent',
       plugins: [{ name: 'mutant', setup }],
     })
-    const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--bail', '--runs', '300'], { cwd: root, encoding: 'utf8' })
+    const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--bail', '--runs', '300'], {
+      cwd: root,
+      encoding: 'utf8',
+    })
     // An exception is no verdict of the checker.
     const found = /^FAIL +(seed \d+: (?!\w*Error).*)$/m.exec(stdout)?.[1]
     if (found === undefined) failed++

@@ -155,7 +155,9 @@ export class ContentRun {
 
   private isSettled(): boolean {
     const content = JSON.stringify(contentOf(this.committed()))
-    return [...this.devices.values()].every(({ note }) => note.open === 0 && JSON.stringify(contentOf(note)) === content)
+    return [...this.devices.values()].every(
+      ({ note }) => note.open === 0 && JSON.stringify(contentOf(note)) === content,
+    )
   }
 
   private judge(losesDevice: boolean): Verdict {

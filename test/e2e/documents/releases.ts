@@ -14,7 +14,15 @@ const current = { connect, openMesh }
 const patience = { timeoutMs: 60_000 }
 const textOf = (note): string => note.text('body').toString()
 const shows = (text: string, ...notes): Promise<unknown> =>
-  until(`all show "${text}"`, () => expect(notes.every((one) => textOf(one) === text), notes.map(textOf).join(' | ')) ?? true, patience)
+  until(
+    `all show "${text}"`,
+    () =>
+      expect(
+        notes.every((one) => textOf(one) === text),
+        notes.map(textOf).join(' | '),
+      ) ?? true,
+    patience,
+  )
 
 const prefix = (doc): void => doc.text('body').insert(0, 'New ')
 function correct(doc): void {
@@ -23,14 +31,21 @@ function correct(doc): void {
 }
 
 export async function releases(report: Report, cluster: Cluster, directory: string): Promise<void> {
-  if (!process.env['NITROSTATE_RELEASES']) return report.note('older devices are left out: NITROSTATE_RELEASES is not set')
+  if (!process.env['NITROSTATE_RELEASES'])
+    return report.note('older devices are left out: NITROSTATE_RELEASES is not set')
   for (const release of packedReleases().filter(({ version }) => ['0.2.0', '0.3.0'].includes(version))) {
     const folder = unpacked(release)
     const load = (path: string) => import(pathToFileURL(join(folder, 'dist/src', path)).href)
     const old = { ...(await load('index.js')), ...(await load('platform/mesh/index.js')) }
     await using node = await old.openNode({ listen: '127.0.0.1:0' })
     await node.ready()
-    const usual = { address: cluster.at('n1').address, office: old, ann: current, ben: current, returning: ['ann', 'ben'] }
+    const usual = {
+      address: cluster.at('n1').address,
+      office: old,
+      ann: current,
+      ben: current,
+      returning: ['ann', 'ben'],
+    }
     const corrected = { edit: correct, wanted: 'Plan. Give 20 mg daily.' }
     const prefixed = { edit: prefix, wanted: 'New Plan. Give 500 mg daily.' }
     const trials = {
@@ -87,5 +102,9 @@ async function collaborate(folder: string, trial): Promise<void> {
   expect(value.body === trial.wanted && Object.keys(value).length === 2, JSON.stringify(value))
   expect(receipt.state === (trial.isRefused ? 'refused' : 'anchored'), `the receipt is ${receipt.state}`)
   if (trial.isRefused)
-    await until('the copy is kept', () => ben.warnings.some(({ kept }) => kept && textOf(kept.read()) === agreed), patience)
+    await until(
+      'the copy is kept',
+      () => ben.warnings.some(({ kept }) => kept && textOf(kept.read()) === agreed),
+      patience,
+    )
 }
