@@ -128,7 +128,8 @@ export class CommitPipeline {
 
   /** Makes, journals and queues a change. If peers may get it, the pending changes must show that those may rebase them. */
   change(run: (doc: Doc) => unknown, receipt: ChangeReceipt): void {
-    const isPadded = this.paddedUpTo <= this.writer.anchored && this.sharing?.isLikely === true
+    // An event that has been sent may be committed and compacted before this change is.
+    const isPadded = this.paddedUpTo <= this.writer.sent && this.sharing?.isLikely === true
     const made = this.copy.change(run, isPadded)
     if (made === undefined) return receipt.settle(this.parts.owner.revision())
     if (isPadded) this.paddedUpTo = made.upTo
