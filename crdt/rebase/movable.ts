@@ -115,7 +115,8 @@ export class MovableRebase {
       const move = (): void => target.move(from, to, transfer.into.startEdit(this.place, target, count))
       return transfer.write(lv, length, count, move)
     }
-    if (undone >= 0 && length === 1 && this.hasDeletedAt(undone, gap) && transfer.undo(lv, undone, 1, this.place)) return
+    if (undone >= 0 && length === 1 && this.hasDeletedAt(undone, gap) && transfer.undo(lv, undone, 1, this.place))
+      return
     // Its deletion by another writer was compacted, so every writer that has moved it would insert a copy.
     if (length > 1 && transfer.into.state.graph.itemOf(id.rid, id.seq) < 0) return
     const value = lv === element ? this.source['slots'].firstValue(element) : this.source['valueOfElement'](element)

@@ -102,7 +102,8 @@ export class UnitRebase {
     if (afterLeft === (right < 0 ? target.length : this.shownAt(right))) return afterLeft
     const last = first + length - 1
     // Repeated insertions in front of each other must not each search past all later ones.
-    const isPrepended = right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
+    const isPrepended =
+      right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
     const beforeRight = Number.isNaN(afterLeft) && isPrepended ? this.shownAt(right) : undefined
     if (beforeRight !== undefined) return beforeRight
     const nearest = this.neighbours(first, -1).next().value

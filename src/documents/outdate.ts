@@ -11,7 +11,7 @@ import type { CommitPipeline } from './commit-pipeline.ts'
 import { forget } from './forget.ts'
 import { openState } from './log.ts'
 
-/** Changes that the log will accept within this time wait for that, since rebasing can lose parts of a collaboration. */
+/** Changes that the log will accept within this time wait for that, since rebasing discards the history for everybody. */
 const waitMaxMs = 60_000
 
 /** Whether changes whose timestamps are this far ahead of the cluster's clock would hold up others for too long. */

@@ -21,7 +21,7 @@ interface Item {
 /** By change, how often a document has it. */
 export function countsIn(doc: DocumentValues): Map<number, number> {
   const { counts = {} } = doc.value() as { counts?: Record<string, number> }
-  return new Map(Object.entries(counts).map(([change, count]) => [Number(change), Number(count)]))
+  return new Map(Object.entries(counts).map(([change, count]) => [Number(change), count]))
 }
 
 export function contentOf(doc: DocumentValues) {

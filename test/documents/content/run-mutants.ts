@@ -34,7 +34,7 @@ try {
       logLevel: 'silent',
       plugins: [{ name: 'mutant', setup }],
     })
-    const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--bail', '--runs', '300'], {
+    const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--bail'], {
       cwd: root,
       encoding: 'utf8',
     })
