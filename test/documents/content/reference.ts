@@ -18,6 +18,9 @@ interface Item {
   readonly parent?: string
 }
 
+/** Each change sets one of these fields in turn, so that many writes are concurrent. */
+const fields = [0, 1, 2, 3, 4]
+
 /** By change, how often a document has it. */
 export function countsIn(doc: DocumentValues): Map<number, number> {
   const { counts = {} } = doc.value() as { counts?: Record<string, number> }
@@ -34,6 +37,7 @@ export function contentOf(doc: DocumentValues) {
     cards: (doc.movableList('cards').values() as string[]).sort(),
     outline: edges(doc.tree('outline').nodes(), '').sort(),
     title: doc.register('title').get(),
+    fields: fields.map((field) => doc.map('fields').get(`${field}`)),
   }
 }
 
@@ -55,6 +59,7 @@ export class Reference {
     const change = this.seen.length
     this.seen.push(new Set([...countsIn(doc).keys(), change]))
     doc.map('counts').counter(String(change)).add(1)
+    doc.map('fields').set(`${change % fields.length}`, change)
     if (change === 0) return this.insert(doc, 'body', 0, 16)
     const below = (bound: number): number => this.below(bound)
     for (const name of ['body', 'body', 'notes']) {
@@ -133,7 +138,18 @@ export class Reference {
         .filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has))
         .map(({ name, parent }) => (parent === undefined ? name : `${parent}/${name}`))
     const [notes, keys, cards, outline] = ['notes', 'keys', 'cards', 'outline'].map((kind) => left(kind).sort())
-    return { body: left('body').join(''), notes, keys, cards, outline, title: this.titles.findLast(has) }
+    const latest = fields.map((field) =>
+      [...this.seen.keys()].findLast((one) => one % fields.length === field && has(one)),
+    )
+    return {
+      fields: latest,
+      body: left('body').join(''),
+      notes,
+      keys,
+      cards,
+      outline,
+      title: this.titles.findLast(has),
+    }
   }
 
   private find(kind: string, name: string): Item {
