@@ -79,6 +79,9 @@ export const lenientMethodsFlag = flagNumbers.lenientMethods
 /** Deleting a Yjs document leaves a record of its writers. */
 export const deletedWritersFlag = flagNumbers.lenientMethods
 
+/** A merge into a document understands `onlySubstitutes`. */
+export const rebasedChangesFlag = flagNumbers.rebasedChanges
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -158,6 +161,10 @@ export const knownFlags: readonly Flag[] = [
     number: lenientMethodsFlag,
     summary:
       'Methods may log under an error tracker, and fields that are undefined are left out of their results and errors. The writers of deleted Yjs documents are remembered.',
+  },
+  {
+    number: rebasedChangesFlag,
+    summary: 'Rebased changes of a document are committed without waiting for a pause of its other writers.',
   },
 ]
 
