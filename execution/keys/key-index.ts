@@ -11,6 +11,8 @@ import type { KeyId, KeyTable } from './key-table.ts'
 
 /** How many bytes at the end of a key choose its slot in the cache. */
 const hashedBytes = 16
+/** From this length on, comparing a key with the separators can cost more than looking through a chunk. */
+const longKeyBytes = 48
 
 type Visitor = (key: KeyId) => boolean
 type Place = readonly [chunk: number, position: number]
@@ -27,6 +29,9 @@ export class KeyIndex {
   /** Pairs of a hash and a key. */
   private readonly recent: Int32Array
   private readonly chunkKeys: number
+  /** The place of the last change. It may be outdated, so it is checked before use. */
+  private lastChunk = 0
+  private lastPosition = 0
 
   /** A chunk holds two keys or more. The cache has as many slots as the greatest power of two up to `recentSlots`, and two at least. */
   constructor(keys: KeyTable, chunkKeys = 512, recentSlots = 2) {
@@ -77,13 +82,24 @@ export class KeyIndex {
     this.insert(at, ~position, key)
   }
 
+  /** As {@link add}, but quick for a run of ascending keys, however long their common prefix is. */
+  addNext(key: KeyId): void {
+    const position = this.positionAfterLast(key)
+    if (position < 0) this.add(key)
+    else this.insert(this.lastChunk, position, key)
+  }
+
   /** Removes a key that is there. */
   remove(key: KeyId): void {
     const bytes = this.keys.bytes(key)
     const start = this.keys.start(key)
     const end = start + this.keys.length(key)
-    const at = this.chunkOf(bytes, start, end)
-    const position = this.chunk(at).positionOf(key)
+    let at = this.lastChunk
+    let position = end - start < longKeyBytes ? -1 : (this.chunks[at]?.positionOf(key) ?? -1)
+    if (position < 0) {
+      at = this.lastChunk = this.chunkOf(bytes, start, end)
+      position = this.chunk(at).positionOf(key)
+    }
     assert(position >= 0, 'a removed key was in the index')
     this.chunk(at).remove(position)
     const bucket = hashOf(bytes, start, end) & (this.recent.length - 4)
@@ -136,10 +152,27 @@ export class KeyIndex {
     return this.recent[first] === hash || this.recent[first + 1] === 0 ? first : first + 2
   }
 
+  /** The position for a new key that belongs behind the last change and into the same chunk, or else -1. */
+  private positionAfterLast(key: KeyId): number {
+    const { keys, lastChunk, lastPosition } = this
+    const chunk = this.chunks[lastChunk]
+    if (chunk === undefined || lastPosition >= chunk.size || !keys.isBelow(chunk.at(lastPosition), key)) return -1
+    const next = lastPosition + 1
+    if (next === chunk.size) {
+      const bound = this.separators[lastChunk + 1]
+      return bound === undefined || keys.compare(key, borrowBytes(bound), 0, bound.length) < 0 ? next : -1
+    }
+    if (keys.isBelow(key, chunk.at(next))) return next
+    if (!keys.isBelow(key, chunk.at(chunk.size - 1))) return -1
+    return ~chunk.search(keys.bytes(key), keys.start(key), keys.start(key) + keys.length(key))
+  }
+
   private insert(at: number, position: number, key: KeyId): void {
     const { chunkKeys, keys } = this
     const chunk = this.chunk(at)
     chunk.insert(position, key)
+    this.lastChunk = at
+    this.lastPosition = position
     this.size++
     this.keyBytes += keys.length(key)
     if (chunk.size <= chunkKeys) return

@@ -88,10 +88,10 @@ export class KeyTable {
     return this.bytes(key).subarray(start, start + this.length(key))
   }
 
-  /** The key as a new latin1 string. */
-  text(key: KeyId): string {
+  /** The key as a new latin1 string, without its first `skipped` bytes. */
+  text(key: KeyId, skipped = 0): string {
     const start = this.start(key)
-    return latin1(this.bytes(key), start, start + this.length(key))
+    return latin1(this.bytes(key), start + skipped, start + this.length(key))
   }
 
   /** Compares a key with `other[start, end)` in byte order. The first `known` bytes of both are known to be equal. */
@@ -105,6 +105,23 @@ export class KeyTable {
       if (difference !== 0) return difference
     }
     return length - (end - start)
+  }
+
+  isBelow(key: KeyId, other: KeyId): boolean {
+    const start = this.start(other)
+    return this.compare(key, this.bytes(other), start, start + this.length(other), this.sharedWords(key, other)) < 0
+  }
+
+  /** The length in bytes of the common prefix of two keys, rounded down to a multiple of four. */
+  sharedWords(key: KeyId, other: KeyId): number {
+    const { data } = this.segmentOf(key)
+    const otherData = this.segmentOf(other).data
+    const start = this.start(key)
+    const otherStart = this.start(other)
+    const last = Math.min(this.length(key), this.length(other)) - 4
+    let at = 0
+    while (at <= last && data.getInt32(start + at, true) === otherData.getInt32(otherStart + at, true)) at += 4
+    return at
   }
 
   retain(key: KeyId): void {

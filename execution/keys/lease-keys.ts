@@ -96,6 +96,20 @@ export class LeaseKeys {
     return this.namesOf(lease).sort()
   }
 
+  /** As {@link sorted}, but gives the keys as they were attached, which saves reading and searching long names. */
+  inOrder(lease: number): Attached[] {
+    const only = this.single.get(lease) as KeyId
+    if (only !== 0) return [only]
+    const all = [...(this.sets.get(lease) ?? [])]
+    const shared = all.every((key) => typeof key !== 'string')
+      ? all.reduce((least, key) => Math.min(least, this.keys.sharedWords(key, all[0] as KeyId)), Infinity)
+      : 0
+    return all
+      .map((key) => ({ key, rest: typeof key === 'string' ? key : this.keys.text(key, shared) }))
+      .sort((a, b) => (a.rest < b.rest ? -1 : 1))
+      .map(({ key }) => key)
+  }
+
   /** Every lease that has keys, in no particular order. */
   *leases(): Iterable<number> {
     yield* this.single.keys()

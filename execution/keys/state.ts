@@ -146,7 +146,7 @@ export class State {
   /** Deletes a key that is there. */
   remove(key: KeyId, revision: number, position: number): void {
     this.index.remove(key)
-    this.gone.add(key)
+    this.gone.addNext(key)
     const { records } = this
     const lease = this.leaseOf(key)
     if (lease !== 0) this.leaseKeys.detach(key, lease)

@@ -234,6 +234,8 @@ export class Leases implements LeaseKeysListener {
   checkAttach(id: number, more: number): void {
     this.get(id)
     this.checkUse(id)
+    // A lease can be above the limit after an import or a change of the setting. Its keys stay writable.
+    if (more <= 0 && this.state.hasExpiryFlag()) return
     const { leaseKeys } = this.limits
     if (this.state.leaseKeys.count(id) + more > leaseKeys) throw tooMany('leaseKeys', leaseKeys)
   }
@@ -252,10 +254,16 @@ export class Leases implements LeaseKeysListener {
   private end(lease: Lease): number {
     const { state } = this
     this.stored.remove(lease)
-    const keys = state.leaseKeys.sorted(lease.id)
+    const keys = state.leaseKeys.inOrder(lease.id)
     if (keys.length === 0) return 0
     const revision = state.revision + 1
-    for (const [position, key] of keys.entries()) {
+    for (const [position, attached] of keys.entries()) {
+      if (typeof attached !== 'string' && state.keys.bytes(attached)[state.keys.start(attached)] !== 0) {
+        state.remove(attached, revision, position)
+        continue
+      }
+      // A key that begins with the byte 0 is the store's own, and more may end with it.
+      const key = typeof attached === 'string' ? attached : state.keys.text(attached)
       const entry = state.index.get(key)
       if (entry !== undefined) state.remove(entry, revision, position)
       if (isDocumentKey(key)) this.documents?.remove(key, revision)

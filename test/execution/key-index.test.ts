@@ -29,7 +29,7 @@ class Model {
     const known = index.find(bytes, 1, bytes.length - 1)
     deepStrictEqual(known && keys.text(known), texts.has(text) ? text : undefined)
     if (known === undefined) {
-      if (texts.size % 2 === 0) index.add(keys.add(fromLatin1(text)))
+      if (texts.size % 2 === 0) index[texts.size % 8 === 0 ? 'add' : 'addNext'](keys.add(fromLatin1(text)))
       keys.retain(index.findOrAdd(bytes, 1, bytes.length - 1))
       texts.add(text)
     } else {
@@ -62,6 +62,7 @@ test('an index finds, counts and lists its keys while it grows and shrinks', () 
       }
       toggleAndCheck(texts)
       toggleAndCheck([...model.texts].filter((_, at) => at % 8 !== 0))
+      toggleAndCheck(texts.slice(0, 500).sort())
       toggleAndCheck(texts.slice(0, 100))
       toggleAndCheck([...model.texts])
     }),

@@ -1,13 +1,17 @@
 /** The settings `leaseKeys`, `transactionKeys` and `previousBytes`, and permissions on large leases. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { decodeValue, encodeValue, flagNumbers, utf8 } from '../../base/index.ts'
 import {
   decodeSettings,
   encodeDeleteArgs,
   encodeLeaseGrantArgs,
+  encodeLeaseRevokeArgs,
   encodeTxnArgs,
   encodeWriteArgs,
 } from '../../execution/index.ts'
+import { visitEvents } from '../../execution/keys/events.ts'
+import { KeyTable } from '../../execution/keys/key-table.ts'
+import { LeaseKeys } from '../../execution/keys/lease-keys.ts'
 import { ProgramScope } from '../../execution/wasm/scoped-state.ts'
 import { activateCommand } from '../support/activation.ts'
 import { AuthHarness } from './auth/harness.ts'
@@ -16,8 +20,8 @@ import { call, codeOf, payloadOf } from './harness.ts'
 const small = { leaseKeys: 2, transactionKeys: 2, rangeRecords: 2, rangeBytes: 100 }
 const raised = { leaseKeys: 20_000, transactionKeys: 20_000, previousBytes: 5 << 20 }
 
-function start(limits, flags = [flagNumbers.expiry]) {
-  const harness = new AuthHarness({ limits })
+function start(limits, flags = [flagNumbers.expiry], options = {}) {
+  const harness = new AuthHarness({ limits, ...options })
   harness.run(activateCommand({ programs: [], flags: [1, 10, ...flags] }))
   harness.for('owner', 'lease', 'grant', encodeLeaseGrantArgs(1, 60_000))
   const configure = (changes) => harness.run(call('nitro cluster', 'configure', encodeValue(changes)))
@@ -41,6 +45,45 @@ test('each setting lifts its limit, also after a restart', () => {
   harness.flush()
   harness.restart()
   expect([attach('d'), drop(), harness.get('d')]).toEqual(['ok', 'ok', undefined])
+})
+
+test('a lease above a lowered limit takes no new key, but its keys can be written and it can end', () => {
+  const { harness, configure, attach } = start(small)
+  configure(raised)
+  for (const key of 'abc') attach(key)
+  configure({ leaseKeys: null, transactionKeys: null })
+  expect([attach('a'), attach('d')]).toEqual(['ok', 'LimitExceeded'])
+  expect([harness.for('owner', 'lease', 'revoke', encodeLeaseRevokeArgs(1)), harness.get('a')]).toEqual(['ok', undefined])
+})
+
+test.each([
+  ['lease', 'revoke', encodeLeaseRevokeArgs(1)],
+  ['kv', 'delete', encodeDeleteArgs({ start: utf8('p'), end: utf8('q') })],
+])('%s.%s deletes long keys in order, without a search for each', (program, method, args) => {
+  const { harness, attach } = start(undefined, undefined, { capacity: 128 })
+  const names = Array.from({ length: 600 }, (_, at) => `${'p'.repeat(202)}${(at * 77) % 600}`)
+  for (const name of names) attach(name)
+  const { state } = harness.machine
+  const searches = [state.index, state.gone].map((index) => vi.spyOn(index, 'chunkOf'))
+  expect(harness.for('owner', program, method, args)).toBe('ok')
+  for (const { mock } of searches) expect(mock.calls.length).toBeLessThan(names.length / 10)
+  const deleted = []
+  visitEvents(state, state.revision, ({ key }) => deleted.push(key) > 0)
+  expect(deleted).toEqual(names.toSorted())
+})
+
+test('a key that takes the number of a checked key is checked again', () => {
+  const keys = new KeyTable()
+  const leaseKeys = new LeaseKeys(keys)
+  const ids = Array.from({ length: 300 }, (_, at) => keys.add(utf8(`a/${at}`)))
+  for (const id of ids) leaseKeys.attach(id, 1)
+  const passes = () => leaseKeys.passes(1, 'a', (key) => key.startsWith('a/'))
+  expect(passes()).toBe(true)
+  leaseKeys.detach(ids[0], 1)
+  keys.release(ids[0])
+  expect(keys.add(utf8('b'))).toBe(ids[0])
+  leaseKeys.attach(ids[0], 1)
+  expect(passes()).toBe(false)
 })
 
 test('a deployed program that has run already follows the settings', () => {

@@ -6,9 +6,11 @@ import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
 const prefix = '/registry/endpointslices/production/'
-const keyBytes = 64
+const shortKeyBytes = 64
+/** Kubernetes allows 63 bytes for a namespace and 253 for a name. */
+const longKeyBytes = '/registry/endpointslices/'.length + 63 + 1 + 253
 const range = { key: Buffer.from(prefix), range_end: Buffer.from(prefix.replace(/.$/, '0')) }
-const value = Buffer.alloc(Math.floor(maxPreviousBytes / maxChangedKeys) - recordHeaderBytes - keyBytes)
+const value = Buffer.alloc(Math.floor(maxPreviousBytes / maxChangedKeys) - recordHeaderBytes - shortKeyBytes)
 
 export async function maxima(report: Report, cluster: Cluster): Promise<void> {
   report.section('the maxima of the settings')
@@ -22,11 +24,11 @@ export async function maxima(report: Report, cluster: Cluster): Promise<void> {
   const watcher = await client.watch().prefix(prefix).only('delete').create()
   watcher.on('delete', () => deletions++)
 
-  const check = (name: string, remove: (lease: string) => Promise<unknown>): Promise<unknown> =>
-    report.check(`${name} without an election`, async () => {
+  const check = (name: string, keyBytes: number, remove: (lease: string) => Promise<unknown>): Promise<unknown> =>
+    report.check(`${name} ${maxChangedKeys} keys of ${keyBytes} bytes without an election`, async () => {
       const { ID: lease } = await client.leaseClient.leaseGrant({ TTL: 600 })
       for (let from = 0; from < maxChangedKeys; from += 125) {
-        const keys = Array.from({ length: 125 }, (_, at) => Buffer.from(`${prefix}${from + at}`.padEnd(keyBytes, '-')))
+        const keys = Array.from({ length: 125 }, (_, at) => Buffer.from(prefix + String(from + at).padStart(keyBytes - prefix.length, '-')))
         await client.kv.txn({ success: keys.map((key) => ({ request_put: { key, value, lease } })) })
       }
       const term = await cluster.term()
@@ -39,8 +41,12 @@ export async function maxima(report: Report, cluster: Cluster): Promise<void> {
     })
 
   try {
-    await check(`a lease with ${maxChangedKeys} keys ends`, (ID) => client.leaseClient.leaseRevoke({ ID }))
-    await check(`a transaction deletes and returns ${maxChangedKeys} keys`, async (ID) => {
+    await check('a lease ends with', longKeyBytes, (ID) => client.leaseClient.leaseRevoke({ ID }))
+    await check('a request deletes', longKeyBytes, async (ID) => {
+      await client.kv.deleteRange(range)
+      await client.leaseClient.leaseRevoke({ ID })
+    })
+    await check('a transaction deletes and returns', shortKeyBytes, async (ID) => {
       const { responses } = await client.kv.txn({ success: [{ request_delete_range: { ...range, prev_kv: true } }] })
       expect(responses[0]?.response_delete_range.prev_kvs.length === maxChangedKeys, 'previous records are missing')
       await client.leaseClient.leaseRevoke({ ID })

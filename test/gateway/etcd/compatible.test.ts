@@ -90,6 +90,13 @@ test.each([0x694d_77aa_9e38_2601n, 7n])(
   },
 )
 
+test('the store does not choose the id of an ended lease from etcd, which any token could renew', async () => {
+  const { node, post, protect } = await openMoved(true, 1n)
+  await post('lease/revoke', { ID: 1 }, await protect())
+  const { id } = await node.leases.grant({ ttl: 600_000 })
+  expect(await post('lease/keepalive', { ID: id }, 'old.53')).toBe(invalid)
+})
+
 test('without the option, a lease from etcd needs a valid token', async () => {
   const { post, protect } = await openMoved(false, 7n)
   await protect()

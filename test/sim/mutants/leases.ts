@@ -85,8 +85,8 @@ export const leases: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/leases/leases.ts',
-        find: '    const keys = state.leaseKeys.sorted(lease.id)\n',
-        replace: '    const keys = state.leaseKeys.sorted(lease.id).slice(0, 1)\n',
+        find: '    const keys = state.leaseKeys.inOrder(lease.id)\n',
+        replace: '    const keys = state.leaseKeys.inOrder(lease.id).slice(0, 1)\n',
       },
     ],
     breaks: ['lease bound'],
