@@ -53,7 +53,10 @@ test('a lease above a lowered limit takes no new key, but its keys can be writte
   for (const key of 'abc') attach(key)
   configure({ leaseKeys: null, transactionKeys: null })
   expect([attach('a'), attach('d')]).toEqual(['ok', 'LimitExceeded'])
-  expect([harness.for('owner', 'lease', 'revoke', encodeLeaseRevokeArgs(1)), harness.get('a')]).toEqual(['ok', undefined])
+  expect([harness.for('owner', 'lease', 'revoke', encodeLeaseRevokeArgs(1)), harness.get('a')]).toEqual([
+    'ok',
+    undefined,
+  ])
 })
 
 test.each([

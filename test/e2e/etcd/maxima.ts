@@ -28,7 +28,9 @@ export async function maxima(report: Report, cluster: Cluster): Promise<void> {
     report.check(`${name} ${maxChangedKeys} keys of ${keyBytes} bytes without an election`, async () => {
       const { ID: lease } = await client.leaseClient.leaseGrant({ TTL: 600 })
       for (let from = 0; from < maxChangedKeys; from += 125) {
-        const keys = Array.from({ length: 125 }, (_, at) => Buffer.from(prefix + String(from + at).padStart(keyBytes - prefix.length, '-')))
+        const keys = Array.from({ length: 125 }, (_, at) =>
+          Buffer.from(prefix + String(from + at).padStart(keyBytes - prefix.length, '-')),
+        )
         await client.kv.txn({ success: keys.map((key) => ({ request_put: { key, value, lease } })) })
       }
       const term = await cluster.term()
