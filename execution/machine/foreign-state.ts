@@ -31,8 +31,6 @@ export interface ForeignKey extends Omit<RecordFields, 'kind'> {
 }
 
 const flushBytes = 1 << 20
-/** No cluster grants so many leases that its own ids get this far. */
-const unreachedLeaseId = 2 ** 48
 
 export class ForeignState {
   /** Where in a log the state pretends to be. A state at index 0 would count as empty. */
@@ -43,10 +41,7 @@ export class ForeignState {
   private flush: StateFlush | undefined
 
   grant(id: number, ttlMs: number, remainingMs: number): void {
-    const { leases } = this.parts
-    leases.import(id, ttlMs, remainingMs)
-    // The store must never choose this id, or the former holder could renew the lease of somebody else.
-    if (id < unreachedLeaseId) leases.counter = Math.max(leases.counter, id)
+    this.parts.leases.import(id, ttlMs, remainingMs)
   }
 
   begin(): readonly KvRecord[] {
@@ -76,7 +71,6 @@ export class ForeignState {
       recordSum: state.sum,
       chain: state.chain,
       leaseCount: leases.count,
-      leaseCounter: leases.counter,
       leaseSum: leases.hash(),
       active: { programs: [], flags: [authFlag, productKeysFlag, settingsFlag] },
       auth: this.auth.standing,

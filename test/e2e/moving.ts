@@ -113,6 +113,7 @@ async function moveIn(report: Report, cluster: Cluster, program: string, directo
 async function moveOut(report: Report, cluster: Cluster, directory: string, root: Ctl, holder: string) {
   const url = `http://127.0.0.1:${(await freePorts(1))[0]}`
   const etcd = await startEtcd(join(directory, 'back'), url, {})
+  await root.ok(`put granted-here value --lease ${await grant(root, 900)}`)
   const copy = (...more) =>
     nitrostate(['snapshot', 'copy-to-etcd', url, ...more, '--data-dir', cluster.at('n1').dataDir])
   await report.check('a copy to an etcd that is behind is refused, with a remedy', async () => {
