@@ -14,8 +14,11 @@ export {
   wireSpansOf,
 } from './doc/exchange.ts'
 export { latestMsIn, latestMsOf } from './doc/times.ts'
+export { settleKeepingWriters } from './rebase/earlier-writers.ts'
+export type { WriterRetention } from './rebase/earlier-writers.ts'
 export { Rebaser } from './rebase/rebaser.ts'
 export type { RebaserOptions } from './rebase/rebaser.ts'
-export { Substitutes, pad } from './rebase/substitutes.ts'
+export { beginsRival } from './rebase/stored-rivals.ts'
+export { Substitutes, pad, substitutesIn } from './rebase/substitutes.ts'
 export type { EventRange, WrittenRange } from './rebase/transfer.ts'
 export { isSubstituteId, ordinaryId } from './rebase/writer-ids.ts'

@@ -332,6 +332,11 @@ export class Doc implements Places {
    * Throws as {@link compact}, and `InvalidArgument` while there are changes that {@link commit} has not returned.
    */
   settle(stable: Version): void {
+    this.settleWith(stable)
+  }
+
+  /** `amend` may change the state at the frontier, from which the snapshot is written. */
+  private settleWith(stable: Version, amend?: (then: DocCore['state']) => void): void {
     const { core } = this
     core.seal()
     const { state, pending } = core
@@ -342,7 +347,9 @@ export class Doc implements Places {
     const frontier = frontierWithin(state, pending, version)
     if (frontier.size === 0 || !this.reachesBack(frontier)) return
     for (const recorder of core.recorders) recorder.forgetting()
-    const next = this.opened(settledUpdate(state, this.at(frontier).core.state, frontier), this.options)
+    const then = this.at(frontier).core.state
+    amend?.(then)
+    const next = this.opened(settledUpdate(state, then, frontier), this.options)
     replaceState(core, next.core.state)
     this.base = next.base
   }

@@ -50,7 +50,7 @@ export function writeSnapshot(state: DocState): Uint8Array {
  * Returns all known writers with their event counts, ordered by the depth of their last event, then by replica. Events
  * after a compaction frontier are deeper than all before it, so earlier compactions do not affect the order.
  */
-function writersOf(graph: CausalGraph): (readonly [number, number])[] {
+export function writersOf(graph: CausalGraph): (readonly [number, number])[] {
   const after = [...graph.replicas()]
     .map((rid) => ({ rid, count: graph.nextSeq(rid), last: graph.lvOf(rid, graph.nextSeq(rid) - 1) }))
     .filter(({ last }) => last >= graph.base)

@@ -13,7 +13,8 @@ import { hasSeen } from '../graph/ancestry.ts'
 import type { Span } from '../graph/graph.ts'
 import { CellRebase } from './cells.ts'
 import { MovableRebase } from './movable.ts'
-import { isReserved, paddingWriters } from './substitutes.ts'
+import { isReserved } from './reserved.ts'
+import { paddingWriters } from './substitutes.ts'
 import { Transfer, outcomes } from './transfer.ts'
 import type { EventRange, Operation, WrittenRange } from './transfer.ts'
 import { UnitRebase } from './units.ts'
@@ -67,22 +68,21 @@ export class Rebaser {
   /** Whether the target may have had a change, and has forgotten its writer since. It forgets the least recent writers first. */
   mayHaveForgotten({ replica, from }: EventRange): boolean {
     const { transfer } = this
-    const { graph } = transfer.into.state
-    const origin = transfer.sourceRecords.get(replica)?.origin ?? replica
-    if (!transfer.mayHaveForgottenWriters || graph.nextSeq(replica) + graph.nextSeq(origin) > 0) return false
-    for (const [rid, count] of graph.ground?.counts ?? []) {
-      if (graph.ground?.heads.some((head) => head.rid === rid) === true) continue
-      const oldest = transfer.from.graph.lvOf(rid, count - 1)
-      return oldest < 0 || !hasSeen(transfer.from.graph, transfer.from.graph.lvOf(replica, from), oldest)
-    }
-    return true
+    const { sourceRecords, targetRecords } = transfer
+    const limit = targetRecords.forgottenUpTo
+    const origin = sourceRecords.get(replica)?.origin ?? replica
+    if (limit === undefined || targetRecords.countOf(replica) + targetRecords.countOf(origin) > 0) return false
+    if (limit.seq >= sourceRecords.countOf(limit.rid)) return true
+    const { graph } = transfer.from
+    return !hasSeen(graph, graph.lvOf(replica, from), graph.lvOf(limit.rid, limit.seq))
   }
 
   /** Whether another device may rebase a change: its own device would notice that, and has not left the change out itself. */
   mayTakeOver({ replica, upTo }: EventRange): boolean {
     const { sourceRecords, targetRecords, from } = this.transfer
     const last = sourceRecords.originOf({ rid: replica, seq: upTo - 1 })
-    if (targetRecords.ofOrigin(last.rid).some((later) => later.from > last.seq)) return false
+    // An older release may commit the rest of a substitute for all, and the log checks only the beginning of one.
+    if (targetRecords.ofOrigin(last.rid).some((other) => other.from > last.seq || other.isForAll)) return false
     return last.rid !== replica || (this.padding ??= paddingWriters(from)).has(replica)
   }
 

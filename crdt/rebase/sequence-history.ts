@@ -44,6 +44,21 @@ export class SequenceHistory {
     return insertsBeside(this.log, this.walker, unit, step)
   }
 
+  /** The same behind a unit, or all units for -1. */
+  *behind(unit: number): Generator<number, void> {
+    if (unit >= 0) return yield* this.beside(unit, 1)
+    const { tree } = this.walker
+    tree.seekStart()
+    if (!tree.toNextItem()) return
+    const first = this.lvOf(tree.id)
+    yield first
+    yield* this.beside(first, 1)
+  }
+
+  precedes(unit: number, other: number): boolean {
+    return this.walker.tree.compare(this.log.ordinalOf(unit), this.log.ordinalOf(other)) < 0
+  }
+
   /** Whether a unit was visible right after an event. */
   wasVisible(unit: number, lv: number): boolean {
     this.walker.moveTo([lv])

@@ -6,8 +6,7 @@
  *
  *     record of s: origin a, from 7, start 1        s0 is the record, s1 repeats a7, s2 repeats a8, and so on
  *
- * Two writers that cover the same event are *rivals*, and no document may have both. A record is a mark on an empty text,
- * which every release keeps through compaction and none shows.
+ * Two writers that cover the same event are *rivals*, and no document may have both.
  */
 import { ByteReader } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -17,18 +16,15 @@ import type { DocCore } from '../doc/core.ts'
 import type { Doc } from '../doc/doc.ts'
 import { spansIn } from '../doc/exchange.ts'
 import { prepare } from '../doc/receive.ts'
-import { textTag } from '../doc/sequence-types.ts'
 import type { TextContent } from '../doc/sequence-types.ts'
 import { DocState, shapesOf } from '../doc/state.ts'
-import type { Place } from '../doc/state.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { endAnchor, startAnchor } from '../text/anchors.ts'
 import type { MarkBody } from '../text/marks.ts'
 import { registerOps, registerType } from '../types/register.ts'
+import { earlierWritersOf } from './earlier-writers.ts'
+import { isReserved, recordsIn, reservedName } from './reserved.ts'
 import { isSubstituteId } from './writer-ids.ts'
-
-/** The name of the text with the records, and of the register that events without effect reset. */
-const reservedName = '\0rebased'
 
 export interface Substitute {
   readonly rid: number
@@ -48,6 +44,7 @@ export class Substitutes {
   private readonly byId = new Map<number, Substitute>()
   private readonly byOrigin = new Map<number, Substitute[]>()
   private marksRead = 0
+  private earlier: { readonly counts: ReadonlyMap<number, number>; readonly limit: Dot | undefined } | undefined
 
   private constructor(state: DocState) {
     this.state = state
@@ -78,6 +75,24 @@ export class Substitutes {
     return this.byOrigin.get(origin) ?? []
   }
 
+  /** A writer's event count, also if it has left the snapshot; 0 if it is unknown or forgotten. */
+  countOf(rid: number): number {
+    return this.state.graph.nextSeq(rid) || (this.readEarlier().counts.get(rid) ?? 0)
+  }
+
+  /** No event of a forgotten writer has seen this one. Undefined if no writer is forgotten. */
+  get forgottenUpTo(): Dot | undefined {
+    return this.readEarlier().limit
+  }
+
+  private readEarlier(): NonNullable<Substitutes['earlier']> {
+    if (this.earlier !== undefined) return this.earlier
+    const { writers, limit } = earlierWritersOf(this.state)
+    const counts = new Map(limit && [limit])
+    for (const [rid, count] of writers) counts.set(rid, count)
+    return (this.earlier = { counts, limit: limit && { rid: limit[0], seq: limit[1] - 1 } })
+  }
+
   /** The id under which an event was first made. */
   originOf(dot: Dot): Dot {
     const one = this.byId.get(dot.rid)
@@ -86,13 +101,12 @@ export class Substitutes {
 
   /** The id that an event of another document has here; undefined if it is not known to be here. */
   find(dot: Dot, other: Substitutes): Dot | undefined {
-    const { graph } = this.state
-    if (dot.seq < graph.nextSeq(dot.rid)) return dot
+    if (dot.seq < this.countOf(dot.rid)) return dot
     const origin = other.originOf(dot)
-    if (origin.seq < graph.nextSeq(origin.rid)) return origin
+    if (origin.seq < this.countOf(origin.rid)) return origin
     for (const { rid, from, start } of this.ofOrigin(origin.rid)) {
       const seq = start + origin.seq - from
-      if (seq >= start && seq < graph.nextSeq(rid)) return { rid, seq }
+      if (seq >= start && seq < this.countOf(rid)) return { rid, seq }
     }
     return undefined
   }
@@ -108,7 +122,7 @@ export class Substitutes {
       if (spans.some(({ rid, seq }) => seq === 0 && isSubstituteId(rid))) added.push(...substitutesIn(update))
     }
     if (added.length + this.byId.size === 0) return []
-    const endOf = ({ rid, from, start }: Substitute): number => from + (counts.get(rid) ?? graph.nextSeq(rid)) - start
+    const endOf = ({ rid, from, start }: Substitute): number => from + (counts.get(rid) ?? this.countOf(rid)) - start
     return [...counts.keys()].flatMap((rid) => {
       const one = this.byId.get(rid) ?? added.find((other) => other.rid === rid) ?? asItself(rid)
       return [asItself(one.origin), ...this.ofOrigin(one.origin)]
@@ -125,17 +139,13 @@ export class Substitutes {
       const lv = core.startEdit(place, text, 1)
       this.read(text.markBetween({ start: startAnchor, end: endAnchor }, String(rid), value, false, lv))
     }
-    const forgotten = [...this.byId.keys()].filter((rid) => this.state.graph.nextSeq(rid) === 0)
+    const forgotten = [...this.byId.keys()].filter((rid) => this.countOf(rid) === 0)
     write(core.replica, [origin, from, 1 + forgotten.length, Number(isForAll)])
     for (const rid of forgotten) {
       write(rid, null)
       this.byId.delete(rid)
     }
   }
-}
-
-export function isReserved({ parent, name }: Place): boolean {
-  return parent === undefined && name === reservedName
 }
 
 /** Adds events without effect. Releases before 0.4.0 make none, so they also show that their writer respects substitutes. */
@@ -150,10 +160,6 @@ export function paddingWriters(state: DocState): Set<number> {
   return new Set(rows.map(({ position }) => state.graph.dotOf(position).rid))
 }
 
-function recordsIn({ forest }: DocState): Place {
-  return forest.child(undefined, textTag, reservedName)
-}
-
 function asItself(rid: number): Substitute {
   return { rid, origin: rid, from: 0, start: 0, isForAll: true }
 }
@@ -166,7 +172,13 @@ function substituteOf({ key, value }: MarkBody): Substitute | undefined {
   return isSubstituteId(rid) ? { rid, origin, from, start, isForAll: forAll === 1 } : undefined
 }
 
-function substitutesIn(update: Uint8Array): Substitute[] {
+/** The substitutes that begin in an update. Throws `NotCanonical`, `UnsupportedFormat`. */
+export function substitutesIn(update: Uint8Array): Substitute[] {
+  return spansIn(update).some(({ rid, seq }) => seq === 0 && isSubstituteId(rid)) ? substitutesInHistory(update) : []
+}
+
+/** The same for the events of an update that may be a whole document. */
+export function substitutesInHistory(update: Uint8Array): Substitute[] {
   const { parsed } = decoding(() => prepare(new DocState(), readUpdate(new ByteReader(update), shapesOf)))
   const marks = parsed.flatMap(({ place, operations }) => (isReserved(place) ? (operations.marks ?? []) : []))
   return marks.flatMap(({ item }) => substituteOf(item) ?? [])

@@ -39,8 +39,6 @@ export interface Operation {
 /** What has become of a source's event in this rebase. An `awaited` one may still come from another device. */
 export const outcomes = { placed: 1, abandoned: 2, awaited: 3 } as const
 
-/** A document with fewer writers has forgotten none. */
-const writersAlwaysKept = 800
 const nowhere: Dot = { rid: 0, seq: maxSeq - 1 }
 
 export class Transfer {
@@ -50,7 +48,6 @@ export class Transfer {
   readonly targetRecords: Substitutes
   /** By local version of the source; 0 for events that this rebase has not dealt with. */
   readonly outcomes: Uint8Array
-  readonly mayHaveForgottenWriters: boolean
   readonly random: () => number
   private readonly takenFrom: ReadonlyMap<number, number>
   /** For the events of either document that this rebase has paired, the local version in the other one. */
@@ -68,7 +65,6 @@ export class Transfer {
     this.sourceRecords = Substitutes.of(source)
     this.targetRecords = Substitutes.of(target)
     this.outcomes = new Uint8Array(this.from.graph.length)
-    this.mayHaveForgottenWriters = target.settledAt.size >= writersAlwaysKept
     this.random = random
     this.takenFrom = takenFrom
     this.writtenFrom = this.into.state.graph.nextSeq(target.replica)
@@ -99,7 +95,9 @@ export class Transfer {
   /** The local version that a target's event has in the source; -1 for none. */
   sourceOf(dot: Dot): number {
     const found = this.sourceRecords.find(dot, this.targetRecords)
-    return this.backward.get(dot) ?? (found === undefined ? -1 : this.from.graph.lvOf(found.rid, found.seq))
+    const { graph } = this.from
+    // The graph does not know the earlier writers, all of whose events are compacted.
+    return this.backward.get(dot) ?? (found === undefined ? -1 : Math.max(graph.base - 1, graph.lvOf(found.rid, found.seq)))
   }
 
   /** Whether the author of the source's event at `lv` had seen an event of either document. */
@@ -107,11 +105,11 @@ export class Transfer {
     const other = this.sourceOf(dot)
     if (other >= 0) return hasSeen(this.from.graph, lv, other)
     // Both documents have forgotten its writer.
-    return (this.from.graph.ground?.counts.size ?? 0) >= writersAlwaysKept && this.isUncounted(dot)
+    return this.sourceRecords.forgottenUpTo !== undefined && this.isUncounted(dot)
   }
 
   private isUncounted({ rid }: Dot): boolean {
-    return this.mayHaveForgottenWriters && this.into.state.graph.nextSeq(rid) === 0
+    return this.targetRecords.forgottenUpTo !== undefined && this.targetRecords.countOf(rid) === 0
   }
 
   /** Whether the target has never had a source's event. One that it has compacted is not missing. */

@@ -1,14 +1,17 @@
 /**
  * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion keeps the order that it has in the
- * source towards every unit that both documents have.
+ * source towards every unit that both documents have. Among the others it goes where a merge would put it, or, if their events
+ * are compacted, beside the text that it continues.
  */
 import { placeBeside } from '../doc/rebase-ids.ts'
 import { TextContent } from '../doc/sequence-types.ts'
 import type { ListContent } from '../doc/sequence-types.ts'
 import { deleteLocal, insertLocal } from '../doc/sequence.ts'
 import type { Place } from '../doc/state.ts'
+import { hasSeen } from '../graph/ancestry.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
+import { predecessorInMerge } from './concurrent-units.ts'
 import { MarkRebase } from './marks.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'
@@ -104,11 +107,40 @@ export class UnitRebase {
     // Repeated insertions in front of each other must not each search past all later ones.
     const isPrepended =
       right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
-    const beforeRight = Number.isNaN(afterLeft) && isPrepended ? this.shownAt(right) : undefined
-    if (beforeRight !== undefined) return beforeRight
-    const nearest = this.neighbours(first, -1).next().value
-    if (nearest === undefined && left < 0) return 0
-    const shown = this.shownAt(nearest ?? -1)
+    const beforeRight = isPrepended && history.originsOf(right)[0] === left ? this.shownAt(right) : undefined
+    if (beforeRight !== undefined && !(beforeRight < afterLeft)) return beforeRight
+    const nearest = this.neighbours(first, -1).next().value ?? -1
+    const at = this.positionInMerge(first, nearest) ?? this.positionBeside(first, last, nearest)
+    if (at === afterLeft) return at
+    // An earlier rebase may have given concurrent units another order than the source has. What the author saw comes first.
+    const least = (this.firstSeen(first, left, -1) ?? -1) + 1
+    return at <= least ? least : Math.max(least, Math.min(at, this.firstSeen(first, right, 1) ?? at))
+  }
+
+  /** Undefined if the target has compacted what decides it. `nearest` is the left neighbour that both documents have had. */
+  private positionInMerge(unit: number, nearest: number): number | undefined {
+    const { transfer, target } = this
+    const { graph } = transfer.into.state
+    const [left, right, after] = [...this.history.originsOf(unit), nearest].map((one) => {
+      if (one < 0) return -1
+      const id = this.idOf(one)
+      return target.positionOf({ at: 'after', ...id }) === undefined ? undefined : graph.itemOf(id.rid, id.seq)
+    })
+    if (left === undefined || right === undefined || after === undefined) return undefined
+    const { rid } = transfer.sourceRecords.originOf(transfer.from.graph.dotOf(unit))
+    const found = predecessorInMerge(transfer, new SequenceHistory(graph, target), { left, right, after, rid })
+    if (found === undefined) return undefined
+    return found < 0 ? 0 : target.positionOf({ at: 'after', ...graph.dotOf(found) })
+  }
+
+  /** A position at one end of the text that only the target has, which so stays in one piece. */
+  private positionBeside(first: number, last: number, nearest: number): number {
+    const { transfer, history, target } = this
+    // That text may continue a concurrent neighbour.
+    if (!hasSeen(transfer.from.graph, first, nearest) || this.continuesBackwards(first))
+      return this.firstShown(last, 1) ?? target.length
+    if (nearest < 0 && history.originsOf(first)[0] < 0) return 0
+    const shown = this.shownAt(nearest)
     if (shown !== undefined) return shown + 1
     // Only text that the source lacks is between these bounds. Deleted neighbours tell on which side of it to go.
     const least = (this.firstShown(first, -1) ?? -1) + 1
@@ -119,6 +151,24 @@ export class UnitRebase {
     return Math.max(least, Math.min(most, near ?? most))
   }
 
+  /** Whether a unit was typed in front of a recent insertion, from which a merge would not separate it. */
+  private continuesBackwards(unit: number): boolean {
+    const { transfer, history } = this
+    const { graph } = transfer.from
+    const [left, right] = history.originsOf(unit)
+    if (right < graph.base || this.shownAt(right) === undefined) return false
+    const [itsLeft, itsRight] = history.originsOf(right)
+    const isRebased = this.idOf(right).rid !== graph.dotOf(right).rid
+    return itsLeft === left && (isRebased || itsRight >= 0)
+  }
+
+  /** The position of the nearest unit, from one of its origins on, that the author of `unit` had and the target shows. */
+  private firstSeen(unit: number, origin: number, step: 1 | -1): number | undefined {
+    if (origin < 0) return undefined
+    const isSeen = (other: number): boolean => hasSeen(this.transfer.from.graph, unit, other)
+    return this.shownAt(origin) ?? this.firstShown(origin, step, isSeen)
+  }
+
   /** The neighbours in the source that the target has or once had. */
   private *neighbours(unit: number, step: 1 | -1): Generator<number, undefined> {
     const { transfer } = this
@@ -127,10 +177,10 @@ export class UnitRebase {
     return undefined
   }
 
-  private firstShown(unit: number, step: 1 | -1): number | undefined {
+  private firstShown(unit: number, step: 1 | -1, counts?: (other: number) => boolean): number | undefined {
     for (const other of this.history.beside(unit, step)) {
       const at = this.shownAt(other)
-      if (at !== undefined) return at
+      if (at !== undefined && counts?.(other) !== false) return at
     }
     return undefined
   }

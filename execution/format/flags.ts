@@ -79,7 +79,7 @@ export const lenientMethodsFlag = flagNumbers.lenientMethods
 /** Deleting a Yjs document leaves a record of its writers. */
 export const deletedWritersFlag = flagNumbers.lenientMethods
 
-/** A merge into a document understands `onlySubstitutes`. */
+/** A merge into a document understands `onlySubstitutes` and refuses rivals. Folds keep the counts of earlier writers. */
 export const rebasedChangesFlag = flagNumbers.rebasedChanges
 
 /** The flags that only BFT members offer. */
@@ -164,7 +164,7 @@ export const knownFlags: readonly Flag[] = [
   },
   {
     number: rebasedChangesFlag,
-    summary: 'Rebased changes of a document are committed without waiting for a pause of its other writers.',
+    summary: 'Rebased changes of a document are committed without waiting for a pause of its other writers, and only once even by older clients. A document remembers its writers for 30 days.',
   },
 ]
 

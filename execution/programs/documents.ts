@@ -6,7 +6,7 @@ import { emptyBytes, NitroError, isNitroError, latin1 } from '../../base/index.t
 import type { ByteReader } from '../../base/index.ts'
 import { documentHasFractions, hasFractions } from '../../crdt/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
-import { isSubstituteId, spansIn } from '../../crdt/internal.ts'
+import { beginsRival, isSubstituteId, spansIn } from '../../crdt/internal.ts'
 import { lengthOf, revisionOf } from '../documents/documents.ts'
 import type { Content, DocumentHead } from '../documents/documents.ts'
 import { evictableBytes, ledgerOf } from '../documents/ledger-cache.ts'
@@ -89,6 +89,7 @@ export function mergeContent(context: DocumentContext, args: MergeArgs, content:
   if (judged.unknown < args.fresh) throw conflict('replica')
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
+  if (head !== undefined && args.only === 0) checkRivals(context, head, ledger, args.update)
   if (head === undefined && args.lease !== 0) leases.checkAttach(args.lease, 1)
   if (!isFreeDeletion(context, head, judged.onlyRemoves, args.update.length))
     checkRoom(context.space, name, head, isInParts(content) ? 0 : content.length)
@@ -155,6 +156,17 @@ function checkMerge(
   if (only === 0 || head === undefined || head.changed <= seen) return
   const isNarrowed = lease === onlySubstitutes && context.activation.flagOn(rebasedChangesFlag)
   if (!isNarrowed || mayHaveSubstitutes(context, head, seen)) throw conflict('changed')
+}
+
+/** Releases before 0.4.0 commit a peer's rebased changes without a condition. This refusal makes them drop those. */
+function checkRivals({ activation, documents, meter }: DocumentContext, head: DocumentHead, ledger: Ledger, update: Uint8Array): void {
+  if (!activation.flagOn(rebasedChangesFlag)) return
+  const isRival = beginsRival(ledger, update, () => {
+    if (meter.isOn) meter.charge(Math.min(documents.wholeBytes(head), evictableBytes))
+    const updates = (head.tail?.updates ?? []).map((one) => documents.bytesOf(documents.updateContent(one)))
+    return { base: documents.bytesOf(documents.baseContent(head.base)), updates }
+  })
+  if (isRival) throw new NitroError('HistoryCompacted', 'another device has rebased these changes')
 }
 
 /** Whether changes that another device has rebased may have been merged after a revision. It reads a limited number of bytes. */

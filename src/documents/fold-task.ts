@@ -3,6 +3,7 @@
  * can pass between threads.
  */
 import { messageOf } from '../../base/index.ts'
+import type { WriterRetention } from '../../crdt/internal.ts'
 import { compareFold, foldDocument } from './fold.ts'
 import type { FoldResult } from './fold.ts'
 
@@ -13,6 +14,7 @@ export interface FoldTask {
   readonly updates: readonly Uint8Array[]
   /** Whether to discard all history. */
   readonly all: boolean
+  readonly retention?: WriterRetention | undefined
   /** The folded document to compare with; undefined for a task to fold. */
   readonly folded: Uint8Array | undefined
 }
@@ -26,10 +28,10 @@ export type FoldOutcome =
 const usualKeepBytes = 256 << 10
 
 /** Carries out a task. Beyond `keepBytes` of history, a fold forgets the older half of it. Never throws. */
-export function runFoldTask({ base, updates, all, folded }: FoldTask, keepBytes: number = usualKeepBytes): FoldOutcome {
+export function runFoldTask({ base, updates, all, retention, folded }: FoldTask, keepBytes: number = usualKeepBytes): FoldOutcome {
   try {
     if (folded !== undefined) return { difference: compareFold(base, updates, folded) }
-    return { folded: foldDocument(base, updates, all ? 'all' : { keepBytes }) }
+    return { folded: foldDocument(base, updates, all ? 'all' : { keepBytes }, retention) }
   } catch (error) {
     return { error: messageOf(error) }
   }

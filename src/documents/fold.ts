@@ -17,6 +17,8 @@
 import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { Doc, differenceOf, quietMoment } from '../../crdt/index.ts'
 import type { Version } from '../../crdt/index.ts'
+import { settleKeepingWriters } from '../../crdt/internal.ts'
+import type { WriterRetention } from '../../crdt/internal.ts'
 
 /**
  * `all` discards the whole history. Otherwise a history larger than `keepBytes` is cut to about half of `keepBytes`.
@@ -35,10 +37,11 @@ const writersKept = { usually: 1_000, withLargeCounts: 800 }
 const largeCount = 2 ** 20
 
 /** Folds a document; an empty base is that of a new one. Throws what `Doc.decode` and `Doc.apply` throw. */
-export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode): FoldResult {
+export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode, retention?: WriterRetention): FoldResult {
   const doc = open(base, updates)
   const frontier = how === 'all' ? doc.version() : chooseFrontier(doc, how.keepBytes)
-  if (frontier !== undefined) doc.settle(frontier)
+  if (frontier !== undefined && retention !== undefined) settleKeepingWriters(doc, frontier, retention)
+  else if (frontier !== undefined) doc.settle(frontier)
   return { document: doc.encode(), historyBytes: historyOf(doc, doc.settledAt) }
 }
 

@@ -4,6 +4,7 @@
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import { Doc, Ledger, hasFractions } from '../../crdt/index.ts'
+import { beginsRival } from '../../crdt/internal.ts'
 import {
   decodeDocumentKey,
   decodeDocumentList,
@@ -180,6 +181,8 @@ export class FakeLog implements Engine {
     }
     const seen = args.created === 0 ? 0 : args.only
     if (args.only !== 0 && (found?.changed ?? 0) > seen) throw new NitroError('Conflict', 'somebody came first')
+    const stored = () => ({ base: found.base, updates: found.updates.map(({ update }) => update) })
+    if (args.only === 0 && beginsRival(ledger, args.update, stored)) throw new NitroError('HistoryCompacted', 'a rival')
     if (found?.isHeld === true) throw new NitroError('Overloaded', 'held', { details: { reason: 'folding' } })
     const revision = ++this.revision
     const events: DecodedEvent[] = []

@@ -1,6 +1,7 @@
 /** The `documents` program: the updates that it accepts and rejects, and the watch events that it emits. */
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
+import { Rebaser } from '../../crdt/internal.ts'
 import { onlySubstitutes } from '../../execution/format/document-codec.ts'
 import { documentLimits } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
@@ -149,6 +150,22 @@ describe('an update is refused', () => {
     expect([rebased(1, created), rebased(2, created)]).toEqual(['ok', 'Conflict changed'])
     harness.fold('a')
     expect([rebased(2, created), rebased(2, harness.read('a').revision)]).toEqual(['Conflict changed', 'ok'])
+  })
+
+  test.each([false, true])('if an older client commits what another device has rebased too; folded: %s', (isFolded) => {
+    const [harness, ann] = begun()
+    harness.run(activateCommand({ programs: [], flags: [1, 2, 3, 4, 23] }))
+    const bob = new Writer(3)
+    bob.doc.merge(ann.doc)
+    bob.type('12')
+    harness.fold('a', (doc) => doc.settle(doc.version()))
+    const rebased = (id: number, upTo: number): Uint8Array =>
+      new Rebaser(bob.doc, harness.open('a'), { random: () => id, nowMs: 0 }).repeat({ replica: 3, from: 0, upTo }, true)[0].update
+    const [first, rival] = [rebased(1, 1), rebased(2, 2)]
+    harness.merge('a', first)
+    if (isFolded) harness.fold('a')
+    expect([rival, first, rebased(3, 2)].map((one) => harness.try(merge('a', one)))).toEqual(['HistoryCompacted', 'ok', 'ok'])
+    expect(harness.open('a').text('body').toString()).toBe('hello12')
   })
 
   test('if its author knew of no document, and the first change of the store has begun one', () => {

@@ -1,5 +1,8 @@
 /** Test fixture: devices in a mesh under virtual time, each with a connection to one log that the test can cut. */
-import { NitroError, silentLogger } from '../../base/index.ts'
+import { ByteWriter, NitroError, silentLogger, utf8 } from '../../base/index.ts'
+import { Doc } from '../../crdt/index.ts'
+import type { Version } from '../../crdt/index.ts'
+import { settleKeepingWriters } from '../../crdt/internal.ts'
 import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'
 import type { RelayConnection, RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { MemoryNetwork } from '../../net/index.ts'
@@ -116,6 +119,9 @@ export class MeshFixture {
   readonly random: ReturnType<typeof seededRandom>
   /** By host, how far its wall clock is ahead. */
   readonly aheadMs = new Map<string, number>()
+  /** Whether a frame that a device sends to its mesh gets there. */
+  passes: (frame: Uint8Array) => boolean = () => true
+  private writers = 0
   private readonly lives = new Map<string, number>()
 
   constructor(seed = 1) {
@@ -137,6 +143,14 @@ export class MeshFixture {
     return openMesh({ name: 'shed', label: host, listen: `${host}:1`, join: ['a:1', 'b:1'], ports, ...options })
   }
 
+  private filtered(line: RelayConnection): RelayConnection {
+    const open = (listener: RelayListener): RelayHandle => {
+      const handle = line.open(listener)
+      return { send: (frame) => void (this.passes(frame) && handle.send(frame)), close: () => handle.close() }
+    }
+    return { kind: line.kind, open }
+  }
+
   kill(host: string): void {
     this.lives.set(host, (this.lives.get(host) ?? 0) + 1)
     this.network.killHost(host)
@@ -154,7 +168,7 @@ export class MeshFixture {
     const documents = new Documents({
       engine: way,
       ports: { ...this.portsOf(host), network, warn: (warning) => void warnings.push(warning) },
-      lines: hasMesh ? [member, (await this.mesh(host)).line] : [member],
+      lines: hasMesh ? [member, this.filtered((await this.mesh(host)).line)] : [member],
       maintenance: (parts) => new DeviceMaintenance(parts, storage, silentLogger),
     })
     const note = await this.time.until(documents.doc('n', options))
@@ -196,8 +210,26 @@ export class MeshFixture {
     return folds
   }
 
-  /** Compacts the document's whole history in the log. */
-  forget(): void {
-    this.log.fold('n', (doc) => doc.settle(doc.version()))
+  /** Compacts the document's history in the log, by default all of it. */
+  forget(frontierOf = (doc: Doc): Version => doc.version()): void {
+    const retention = { day: Math.floor(this.time.wallMs() / 86_400_000), writersMax: Infinity }
+    this.log.fold('n', (doc) => settleKeepingWriters(doc, frontierOf(doc), retention))
+  }
+
+  /** Commits one change each of so many new writers, and compacts the history. */
+  addWriters(count: number): void {
+    this.log.fold('n')
+    const { base, created } = this.log.documents.get('n')
+    const doc = Doc.decode(base, { replica: 0 })
+    for (let left = count; left > 0; left -= 100) {
+      const before = doc.version()
+      for (let i = 0; i < Math.min(100, left); i++) {
+        doc.core.replica = ++this.writers
+        doc.core.allGiven()
+        doc.transact((one) => one.counter('views').add(1))
+      }
+      this.log['merge']({ key: utf8('n'), created, fresh: 0, only: 0, lease: 0, update: doc.since(before) }, new ByteWriter())
+    }
+    this.forget()
   }
 }

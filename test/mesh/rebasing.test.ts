@@ -1,6 +1,5 @@
 /** Two devices agree on a sentence without the cluster, which drops the document's history meanwhile. */
 import { expect, test } from 'vitest'
-import { Doc } from '../../crdt/index.ts'
 import { MeshFixture } from './fixture.ts'
 
 const agreed = 'Plan. Give 20 mg daily.'
@@ -11,17 +10,9 @@ function correct(doc): void {
   doc.counter('corrections').add(1)
 }
 
-/** Compacts the log's document after so many further writers have changed it. */
-function addWriters({ log }: MeshFixture, first: number, count: number): void {
-  log.fold('n', (doc) => {
-    const scratch = Doc.decode(doc.encode(), { replica: 0 })
-    for (let replica = first; replica < first + count; replica++) {
-      scratch.core.replica = replica
-      scratch.core.allGiven()
-      doc.apply(scratch.transact((one) => one.counter('views').add(1)))
-    }
-    doc.settle(doc.version())
-  })
+function skipDays({ time }: MeshFixture, days: number): void {
+  const before = time.wallMs.bind(time)
+  time.wallMs = () => before() + days * 86_400_000
 }
 
 async function collaborated(earlierWriters = 0) {
@@ -30,7 +21,8 @@ async function collaborated(earlierWriters = 0) {
   const office = await shed.device('c', {}, false)
   office.online()
   await time.until(office.type('Plan. ').anchored())
-  addWriters(shed, 1, earlierWriters)
+  shed.addWriters(earlierWriters)
+  skipDays(shed, 40)
   const [ann, ben] = [await shed.device('a'), await shed.device('b')]
   for (const device of [ann, ben]) device.online()
   await time.pass(2_000)
@@ -40,7 +32,7 @@ async function collaborated(earlierWriters = 0) {
   const corrected = ben.note.change(correct)
   await time.pass(2_000)
   expect(ann.text).toBe(agreed)
-  addWriters(shed, 10_000, 1)
+  shed.addWriters(1)
   return { shed, time, ann, ben, receipts: [written, corrected] }
 }
 
@@ -87,6 +79,25 @@ test('a document that has forgotten earlier writers still takes the changes', as
   ben.online()
   await time.pass(3_000)
   expect([shed.log.value('n').body, ben.refused]).toEqual([agreed, []])
+})
+
+test.each([
+  { days: 30, isCommitted: false, state: 'anchored' },
+  { days: 30, isCommitted: true, state: 'anchored' },
+  { days: 32, isCommitted: true, state: 'refused' },
+])('after 1,100 other writers and $days days a change is $state; a peer committed it: $isCommitted', async (trial) => {
+  const { shed, time, ann, ben, receipts } = await collaborated()
+  shed.network.partition('a', 'b')
+  ann.online(trial.isCommitted)
+  await time.pass(3_000)
+  await ann.kill()
+  shed.addWriters(1_100)
+  skipDays(shed, trial.days)
+  shed.addWriters(1)
+  shed.log.compacted = shed.log.revision - 1
+  ben.online()
+  await time.pass(3_000)
+  expect([shed.log.value('n'), receipts[1].state]).toEqual([{ body: agreed, corrections: 1, views: 1_102 }, trial.state])
 })
 
 test('a correction of text that a restore has removed is left out whole, and kept until it is discarded', async () => {

@@ -266,7 +266,7 @@ export class PeerExchange {
    * Applies a peer's update and returns whether it was new. One with missing dependencies is buffered or dropped; its
    * sender's offer will follow. Throws as `Doc.apply`.
    */
-  private take(tell: TellMessage, { created, floorAt, bytes }: Update): boolean {
+  private take(tell: TellMessage, { type, created, floorAt, bytes }: Update): boolean {
     const { pipeline } = this
     const { copy, changes, barred, parts } = pipeline
     const { doc } = copy
@@ -283,7 +283,7 @@ export class PeerExchange {
       void this.owner.refusals.offeredAgain(barredWriter)
     if (writers.length === 0 || barredWriter !== undefined) return false
     if (hasRival(doc, [bytes])) {
-      if (tell.to !== '') this.whileOffline(tell.seat, () => giveWay(pipeline, bytes))
+      if (tell.to !== '') this.whileOffline(tell.seat, () => giveWay(pipeline, bytes, type === 'update'))
       throw new NitroError('HistoryCompacted', 'this copy has the same changes under other ids')
     }
     if (!hasPastOf(doc, spans)) {

@@ -16,8 +16,8 @@ export function foldingBy(run: (task: FoldTask) => Promise<FoldOutcome>, close: 
     return found
   }
   return {
-    async fold({ base, updates }: FoldSource, all: boolean): Promise<Folded> {
-      const found = await outcome({ base, updates, all, folded: undefined })
+    async fold({ base, updates, retention }: FoldSource, all: boolean): Promise<Folded> {
+      const found = await outcome({ base, updates, all, retention, folded: undefined })
       return (found as { readonly folded: Folded }).folded
     },
     async compare({ base, updates }: FoldSource, folded: Uint8Array): Promise<string | undefined> {

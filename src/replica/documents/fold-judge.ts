@@ -41,14 +41,15 @@ export class FoldJudge {
   }
 
   /** Folds a document, and compares the result with it. Throws `Conflict` if it is replaced meanwhile, and `StateDamaged`. */
-  async attempt(name: string, upTo: number, isHeld: boolean): Promise<FoldAttempt> {
+  async attempt(name: string, upTo: number, isHeld: boolean, daysAgo = 0): Promise<FoldAttempt> {
     const { folding } = this.options
     // Folding and comparing each consume what they are given.
     const [toFold, toCompare] = [await this.read(name, upTo), await this.read(name, upTo)]
     if (toFold.created !== toCompare.created || toFold.after !== toCompare.after) throw replaced()
     const { wholeMax, foldedMax } = this.limitsFor(toFold)
     try {
-      const folded = await folding.fold(toFold, isHeld)
+      const retention = toFold.retention && { ...toFold.retention, day: Math.max(0, toFold.retention.day - daysAgo) }
+      const folded = await folding.fold({ ...toFold, retention }, isHeld)
       const bytes = folded.document.length
       if (!isHeld && bytes > wholeMax) return { outcome: 'large' }
       if (bytes > foldedMax) return { outcome: 'failed', reason: `its new base has ${bytes} bytes` }
@@ -95,6 +96,9 @@ export class FoldJudge {
     const own = await this.attempt(name, upTo, found.isHeld)
     if (own.outcome !== 'folded') return own.outcome === 'large' ? 'the document needs a hold' : own.reason
     if (await equalInTurns(this.options.scheduler, own.document, document)) return undefined
+    // The asker may have begun before midnight.
+    const earlier = documents.retention && (await this.attempt(name, upTo, found.isHeld, 1))
+    if (earlier?.outcome === 'folded' && (await equalInTurns(this.options.scheduler, earlier.document, document))) return undefined
     return this.refuseOtherBytes(name, asker, found.upTo)
   }
 

@@ -1,9 +1,11 @@
 /**
  * Adapts the documents in the state machine to the read interfaces that folding (compaction) and document watches use.
  */
+import { flagNumbers } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
 import {
   baseKey,
+  documentLimits,
   inPartsError,
   inPartsVersion,
   isComplete,
@@ -23,6 +25,10 @@ import type {
 } from '../../../execution/index.ts'
 import type { EventSource, WatchSpec } from '../watch/types.ts'
 import type { MachineDocuments } from './read-document.ts'
+
+const dayMs = 86_400_000
+/** An earlier writer takes about six bytes, so they fill at most a fifth of a document. */
+const documentBytesPerWriter = 32
 
 /** One adapter is cached per machine, because watches ask for it constantly. */
 const adapters = new WeakMap<Machine, DocumentsAdapter>()
@@ -52,6 +58,13 @@ class DocumentsAdapter implements MachineDocuments, EventSource {
   get documentBytes(): number | undefined {
     const { activation, settings } = this.machine
     return activation.flagOn(largeDocumentsFlag) ? settings.values.documentBytes : undefined
+  }
+
+  get retention(): MachineDocuments['retention'] {
+    const { activation, wallTime } = this.machine
+    if (!activation.flagOn(flagNumbers.rebasedChanges)) return undefined
+    const writersMax = Math.floor((this.documentBytes ?? documentLimits.baseBytes) / documentBytesPerWriter)
+    return { day: Math.floor(wallTime / dayMs), writersMax }
   }
 
   get compactRevision(): number {

@@ -23,6 +23,7 @@ export interface MachineDocuments {
   readonly count: number
   /** The setting `documentBytes`; undefined without flag 16. */
   readonly documentBytes: number | undefined
+  readonly retention?: FoldSource['retention']
   /** All documents with updates or a hold. */
   unfolded(): Iterable<UnfoldedDocument>
   /** Finds an unfolded document by its name as latin1. */
@@ -65,6 +66,7 @@ export async function readWholeDocument(
   const first = documents()?.base(name)
   if (first === undefined || first.kind !== documentKinds.nitro) return undefined
   const { created, upTo: after } = first
+  const retention = documents()?.retention
   const base = await readStored(documents, scheduler, name, first.document)
   if (base === undefined) return undefined
   const updates: Uint8Array[] = []
@@ -73,13 +75,13 @@ export async function readWholeDocument(
     const next = documents()?.updates(name, last, turnBytes)
     if (next?.created !== created || next.upTo !== after) return undefined
     for (const { revision, update } of next.updates) {
-      if (revision > upTo) return { created, after, base, updates, upTo: last }
+      if (revision > upTo) return { created, after, base, updates, retention, upTo: last }
       const bytes = isInParts(update) ? await readStored(documents, scheduler, name, update) : update
       if (bytes === undefined) return undefined
       updates.push(bytes)
       last = revision
     }
-    if (!next.more) return { created, after, base, updates, upTo: last }
+    if (!next.more) return { created, after, base, updates, retention, upTo: last }
   }
 }
 

@@ -3,12 +3,13 @@
  *
  * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once. The order of
  * concurrent insertions into one gap depends on random writer ids, so the edits of `body` avoid those and its order is compared
- * exactly. The edits of `notes` avoid nothing, and only its letters are compared.
+ * exactly. The edits of `notes` avoid nothing, and `order.ts` judges it.
  */
 import { below } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
 import type { TreeNode } from '../../../crdt/index.ts'
 import type { DocumentChanges, DocumentValues } from '../../../src/api/index.ts'
+import { TextOrder } from './order.ts'
 
 /** A letter, key, element or node, with the changes that made and removed it. */
 interface Item {
@@ -32,7 +33,7 @@ export function contentOf(doc: DocumentValues) {
     nodes.flatMap(({ value, children }) => [`${parent}/${value as string}`, ...edges(children, value as string)])
   return {
     body: doc.text('body').toString(),
-    notes: doc.text('notes').toString().split('').sort(),
+    notes: doc.text('notes').toString(),
     keys: [...doc.map('keys').keys()].sort(),
     cards: (doc.movableList('cards').values() as string[]).sort(),
     outline: edges(doc.tree('outline').nodes(), '').sort(),
@@ -44,8 +45,9 @@ export function contentOf(doc: DocumentValues) {
 export class Reference {
   /** For each change, the changes that its author's copy had. */
   readonly seen: ReadonlySet<number>[] = []
+  readonly notes = new TextOrder(this.seen)
   private readonly random: Random
-  private readonly items = { body: [], notes: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
+  private readonly items = { body: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
   /** The changes that set the title, in the order of time. */
   private readonly titles: number[] = []
   private letters = 0
@@ -60,7 +62,7 @@ export class Reference {
     this.seen.push(new Set([...countsIn(doc).keys(), change]))
     doc.map('counts').counter(String(change)).add(1)
     doc.map('fields').set(`${change % fields.length}`, change)
-    if (change === 0) return this.insert(doc, 'body', 0, 16)
+    if (change === 0) return ['body', 'notes'].forEach((name) => this.insert(doc, name, 0, 16))
     const below = (bound: number): number => this.below(bound)
     for (const name of ['body', 'body', 'notes']) {
       const text = doc.text(name).toString()
@@ -98,20 +100,28 @@ export class Reference {
   }
 
   private insert(doc: DocumentChanges, name: string, at: number, length: number): void {
-    const all = this.items[name]
+    const all = this.items.body
     const left = doc.text(name).toString()[at - 1]
     const place = all.findIndex((one) => one.name === left) + 1
     const madeBy = this.seen.length - 1
     const word = Array.from({ length }, () => String.fromCodePoint(0x4e00 + this.letters++))
+    if (name === 'notes') {
+      doc.text(name).insert(at, word.join(''))
+      return this.notes.inserted(word.join(''), doc.text(name).toString())
+    }
     all.splice(place, 0, ...word.map((letter) => ({ name: letter, madeBy, removedBy: [] })))
-    if (name === 'body' && this.hasTie()) all.splice(place, length)
+    if (this.hasTie()) all.splice(place, length)
     else doc.text(name).insert(at, word.join(''))
   }
 
   private delete(doc: DocumentChanges, name: string, at: number): void {
+    if (name === 'notes') {
+      this.notes.deleted(doc.text(name).toString()[at])
+      return doc.text(name).delete(at, 1)
+    }
     const { removedBy } = this.find(name, doc.text(name).toString()[at])
     removedBy.push(this.seen.length - 1)
-    if (name === 'body' && this.hasTie()) removedBy.pop()
+    if (this.hasTie()) removedBy.pop()
     else doc.text(name).delete(at, 1)
   }
 
@@ -132,19 +142,18 @@ export class Reference {
   }
 
   /** The content of a document that has exactly these changes. */
-  contentWith(has: (change: number) => boolean): ReturnType<typeof contentOf> {
+  contentWith(has: (change: number) => boolean): Omit<ReturnType<typeof contentOf>, 'notes'> {
     const left = (kind: string): string[] =>
       this.items[kind]
         .filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has))
         .map(({ name, parent }) => (parent === undefined ? name : `${parent}/${name}`))
-    const [notes, keys, cards, outline] = ['notes', 'keys', 'cards', 'outline'].map((kind) => left(kind).sort())
+    const [keys, cards, outline] = ['keys', 'cards', 'outline'].map((kind) => left(kind).sort())
     const latest = fields.map((field) =>
       [...this.seen.keys()].findLast((one) => one % fields.length === field && has(one)),
     )
     return {
       fields: latest,
       body: left('body').join(''),
-      notes,
       keys,
       cards,
       outline,

@@ -1,6 +1,7 @@
 /**
- * One seeded run of the content checker. Devices edit a document through partitions, crashes, folds, `forgetDoc`, long absences
- * and restores. In the end the document must equal the reference. A change may be missing only after a restore, and only if it was reported.
+ * One seeded run of the content checker. Devices edit a document through partitions, crashes, folds, `forgetDoc`, long absences,
+ * crowds of other writers and restores. In the end the document must equal the reference.
+ * A change may be missing only after a restore or beside an older release, and only if it was reported.
  */
 import { below } from '../../../base/index.ts'
 import { Doc, quietMoment } from '../../../crdt/index.ts'
@@ -8,12 +9,15 @@ import type { Receipt } from '../../../src/api/index.ts'
 import { MemoryDisk } from '../../../src/documents/offline/memory.ts'
 import { MeshFixture } from '../../mesh/fixture.ts'
 import type { Device } from '../../mesh/fixture.ts'
+import { OldCourier } from './courier.ts'
 import { Reference, contentOf, countsIn } from './reference.ts'
 
 const dayMs = 86_400_000
 /** `c` and `d` are processes on one storage. The office is in no mesh, and always online. */
 const hosts = ['a', 'b', 'c', 'd']
 const steps = 50
+/** More writers than a snapshot counts. */
+const crowd = 1_010
 
 export interface Verdict {
   readonly failure: string | undefined
@@ -27,6 +31,7 @@ export class ContentRun {
   private readonly seed: number
   private readonly shed: MeshFixture
   private readonly reference: Reference
+  private readonly courier: OldCourier | undefined
   private readonly trace: (line: string) => void
   private readonly devices = new Map<string, Device>()
   private readonly everyDevice: Device[] = []
@@ -43,6 +48,7 @@ export class ContentRun {
     this.trace = trace
     this.shed = new MeshFixture(seed)
     this.reference = new Reference(this.shed.random)
+    this.courier = seed % 10 === 6 ? new OldCourier(this.shed) : undefined
     const { time, disks } = this.shed
     time.wallMs = () => dayMs + this.skippedMs + time.monotonicMs()
     disks.set('c', new MemoryDisk()).set('d', disks.get('c'))
@@ -53,12 +59,19 @@ export class ContentRun {
     shed.foldWhenHeld()
     await this.start('office')
     await shed.time.until(this.edit('office').anchored())
+    if (this.hasCrowds) {
+      shed.addWriters(crowd)
+      this.skippedMs += 20 * dayMs
+    }
     for (const host of hosts) (await this.start(host)).online()
     await shed.time.pass(1_200)
     for (const host of hosts) devices.get(host).online(false)
     for (let step = 0; step < steps; step++) {
+      if (this.hasCrowds && step % 20 === 19) shed.addWriters(crowd)
+      if (this.hasCrowds && step === 30) await this.restart(hosts, 30 * dayMs)
       const what = await this.step(hosts[this.below(hosts.length)])
       await shed.time.pass([1, 5, 100, 400, 1_200][this.below(5)])
+      if (step % 10 === 9) await this.courier?.commit()
       this.look(what)
     }
     const losesDevice = this.seed % 4 === 1
@@ -69,13 +82,19 @@ export class ContentRun {
     shed.network.healAll()
     for (const device of devices.values()) device.online()
     await shed.time.pass(3_000)
+    await this.courier?.commit()
     for (let left = 60; left > 0 && !this.isSettled(); left--) await shed.time.pass(1_000)
     this.look('end')
     return this.judge(losesDevice)
   }
 
+  /** Such a run has one absence, of 30 days, in which the first crowd is forgotten. */
+  private get hasCrowds(): boolean {
+    return this.seed % 10 === 2
+  }
+
   private async step(host: string): Promise<string> {
-    const { log, network } = this.shed
+    const { network } = this.shed
     const dice = this.below(40)
     const isUp = this.below(5) < 2
     if (dice < 16) this.edit(host)
@@ -84,10 +103,10 @@ export class ContentRun {
     else if (dice < 28) for (const other of hosts) network.partition(host, other)
     else if (dice < 30) network.healAll()
     else if (dice < 32) await this.restart([host], 0)
-    else if (dice < 34) log.fold('n', (doc) => doc.settle(quietMoment(doc, doc.events - 1)?.version ?? doc.settledAt))
+    else if (dice < 34) this.shed.forget((doc) => quietMoment(doc, doc.events - 1)?.version ?? doc.settledAt)
     else if (dice < 37) await this.shed.time.until(this.devices.get('office').forget())
     else if (this.seed % 4 === 3) this.backUpOrRestore()
-    else if (dice === 37) await this.restart(hosts, (isUp ? 29 : 45) * dayMs)
+    else if (dice === 37 && !this.hasCrowds) await this.restart(hosts, (isUp ? 29 : 45) * dayMs)
     else this.paste()
     return `${dice} ${host} ${isUp}`
   }
@@ -166,19 +185,21 @@ export class ContentRun {
     const copies = this.everyDevice.flatMap(({ warnings }) => warnings.flatMap(({ kept }) => kept?.read() ?? []))
     const reported = new Set(copies.flatMap((copy) => [...countsIn(copy).keys()]))
     const missing = [...this.receipts.keys()].filter((change) => !counts.has(change))
+    const mayLeaveOut = this.isRestored || this.courier !== undefined
     if (!this.isSettled()) this.failure ??= 'the devices and the log do not come to agree'
     for (const change of missing) {
       const { state } = this.receipts[change]
       const wentWithDevice = losesDevice && !this.passedOn.has(change) && state === 'local'
-      if (!wentWithDevice && !(this.isRestored && reported.has(change)))
+      if (!wentWithDevice && !(mayLeaveOut && reported.has(change)))
         this.failure ??= `change ${change} is missing; it is ${state}, and ${reported.has(change) ? '' : 'not '}reported`
     }
-    if (!this.isRestored && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
+    if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
     const found = contentOf(doc)
     for (const [name, wanted] of Object.entries(this.reference.contentWith((change) => counts.has(change)))) {
       if (String(found[name]) !== String(wanted))
         this.failure ??= `${name} is ${String(found[name])}, not ${String(wanted)}`
     }
+    this.failure ??= this.reference.notes.faultOf(found.notes, (change) => counts.has(change))
     const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
     return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases }
   }

@@ -65,6 +65,12 @@ export async function releases(report: Report, cluster: Cluster, directory: stri
     report.section(`release ${release.version}`)
     for (const [name, trial] of Object.entries(trials))
       await report.check(name, () => collaborate(mkdtempSync(join(directory, 'mixed-')), { ...usual, ...trial }))
+    await report.check('brings a change that a new device has committed too, which takes effect once', () =>
+      commitTwice(mkdtempSync(join(directory, 'twice-')), usual.address, old),
+    )
+    await report.check('edits a document that has had 1,100 writers, and so does a device that was away', () =>
+      crowded(`crowded-${release.version}`, usual.address, old),
+    )
   }
 }
 
@@ -109,4 +115,71 @@ async function collaborate(folder: string, trial): Promise<void> {
       () => ben.warnings.some(({ kept }) => kept && textOf(kept.read()) === agreed),
       patience,
     )
+}
+
+async function deviceOf(release, address: string, key: string, options) {
+  const link = await proxyTo(Number(address.split(':')[1]))
+  const client = await release.connect({ endpoints: [link.address], followLeader: false, ...options })
+  return { link, note: await client.store.doc(key), [Symbol.asyncDispose]: () => client.close() }
+}
+
+/** Ann never reaches the cluster again. Ben and an old device each take her sentence there. */
+async function commitTwice(folder: string, address: string, old): Promise<void> {
+  const key = folder.slice(-12)
+  await using office = await connect({ endpoints: [address] })
+  const note = await office.store.doc(key)
+  await note.change((doc) => doc.text('body').insert(0, 'Plan. ')).anchored()
+  await using mesh = await openMesh({ name: key, listen: '127.0.0.1:0' })
+  await using ann = await deviceOf(current, address, key, { mesh, storage: join(folder, 'ann') })
+  await using bens = await openMesh({ name: key, join: [mesh.address] })
+  await using ben = await deviceOf(current, address, key, { mesh: bens, storage: join(folder, 'ben') })
+  await shows('Plan. ', ann.note, ben.note)
+  for (const { link } of [ann, ben]) link.set(true)
+  ann.note.change((doc) => doc.text('body').insert(6, 'Rest.'))
+  await shows('Plan. Rest.', ben.note)
+  await bens.close()
+  await note.change(prefix).anchored()
+  await office.store.forgetDoc(key)
+  const storage = join(folder, 'old')
+  {
+    await using reader = await deviceOf(old, address, key, { storage })
+    await shows('New Plan. ', reader.note)
+  }
+  const link = await proxyTo(Number(address.split(':')[1]))
+  link.set(true)
+  await using olds = await old.openMesh({ name: key, join: [mesh.address] })
+  await using courier = await old.connect({ endpoints: [link.address], followLeader: false, mesh: olds, storage })
+  const carried = await courier.store.doc(key)
+  await shows('New Plan. Rest.', carried)
+  ben.link.set(false)
+  await shows('New Plan. Rest.', note)
+  ann.note.change((doc) => doc.text('body').insert(15, ' Eat.'))
+  link.set(false)
+  await shows('New Plan. Rest. Eat.', note, ann.note, carried)
+}
+
+async function crowded(key: string, address: string, old): Promise<void> {
+  await using office = await connect({ endpoints: [address] })
+  const visit = async (): Promise<void> => {
+    await using note = await office.store.doc(key)
+    await note.change((doc) => doc.counter('views').add(1)).anchored()
+  }
+  await visit()
+  await using mesh = await openMesh({ name: key, listen: '127.0.0.1:0' })
+  await using bens = await openMesh({ name: key, join: [mesh.address] })
+  await using ann = await deviceOf(current, address, key, { mesh })
+  await using ben = await deviceOf(current, address, key, { mesh: bens })
+  for (const { link } of [ann, ben]) link.set(true)
+  const receipt = ann.note.change((doc) => doc.text('body').insert(0, 'Plan.'))
+  await shows('Plan.', ben.note)
+  for (let visits = 1; visits <= 1_100; visits++) {
+    await visit()
+    if (visits % 100 === 0) await office.store.forgetDoc(key)
+  }
+  ann.link.set(false)
+  await receipt.anchored()
+  await using reader = await deviceOf(old, address, key, {})
+  await reader.note.change(prefix).anchored()
+  await shows('New Plan.', ann.note, reader.note)
+  expect(Object.keys(reader.note.value()).length === 2, 'the old release shows the records')
 }
