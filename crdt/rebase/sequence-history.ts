@@ -55,7 +55,9 @@ export class SequenceHistory {
     yield* this.beside(first, 1)
   }
 
+  /** Here -1 is the start. */
   precedes(unit: number, other: number): boolean {
+    if (unit < 0 || other < 0 || unit === other) return unit < other
     return this.walker.tree.compare(this.log.ordinalOf(unit), this.log.ordinalOf(other)) < 0
   }
 

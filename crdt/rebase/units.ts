@@ -11,8 +11,8 @@ import type { Place } from '../doc/state.ts'
 import { hasSeen } from '../graph/ancestry.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
-import { predecessorInMerge } from './concurrent-units.ts'
 import { MarkRebase } from './marks.ts'
+import { MergeOrder } from './merge-order.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'
 
@@ -20,6 +20,7 @@ export class UnitRebase {
   private readonly transfer: Transfer
   private readonly source: TextContent | ListContent
   private readonly history: SequenceHistory
+  private readonly order: MergeOrder
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
 
@@ -27,6 +28,7 @@ export class UnitRebase {
     this.transfer = transfer
     this.source = content as TextContent | ListContent
     this.history = new SequenceHistory(transfer.from.graph, this.source)
+    this.order = new MergeOrder(transfer, this.history)
     this.place = place
     if (content instanceof TextContent) this.marks = new MarkRebase(transfer, content, this.history, place, this)
   }
@@ -68,7 +70,7 @@ export class UnitRebase {
     const { transfer, source, place, target } = this
     const first = source.log.contentOf(source.log.ordinalOf(lv))
     const content = source.contentOf(first, first + length)
-    const at = this.positionFor(unit, length)
+    const at = this.positionFor(unit, length, lv === unit ? this.order.place(unit, length, target) : undefined)
     transfer.write(lv, length, length, () => insertLocal(transfer.into, place, target, at, content, length))
   }
 
@@ -98,7 +100,7 @@ export class UnitRebase {
   }
 
   /** Where the source's units from `first` on belong in the target, which does not show them. */
-  positionFor(first: number, length: number): number {
+  positionFor(first: number, length: number, inMerge?: number): number {
     const { history, target } = this
     const [left, right] = history.originsOf(first)
     const afterLeft = left < 0 ? 0 : (this.shownAt(left) ?? NaN) + 1
@@ -109,46 +111,36 @@ export class UnitRebase {
       right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
     const beforeRight = isPrepended && history.originsOf(right)[0] === left ? this.shownAt(right) : undefined
     if (beforeRight !== undefined && !(beforeRight < afterLeft)) return beforeRight
-    const nearest = this.neighbours(first, -1).next().value ?? -1
-    const at = this.positionInMerge(first, nearest) ?? this.positionBeside(first, last, nearest)
+    const at = inMerge === undefined ? this.positionBeside(first, last) : this.amongKnown(first, last, inMerge)
     if (at === afterLeft) return at
     // An earlier rebase may have given concurrent units another order than the source has. What the author saw comes first.
     const least = (this.firstSeen(first, left, -1) ?? -1) + 1
     return at <= least ? least : Math.max(least, Math.min(at, this.firstSeen(first, right, 1) ?? at))
   }
 
-  /** Undefined if the target has compacted what decides it. `nearest` is the left neighbour that both documents have had. */
-  private positionInMerge(unit: number, nearest: number): number | undefined {
-    const { transfer, target } = this
-    const { graph } = transfer.into.state
-    const [left, right, after] = [...this.history.originsOf(unit), nearest].map((one) => {
-      if (one < 0) return -1
-      const id = this.idOf(one)
-      return target.positionOf({ at: 'after', ...id }) === undefined ? undefined : graph.itemOf(id.rid, id.seq)
-    })
-    if (left === undefined || right === undefined || after === undefined) return undefined
-    const { rid } = transfer.sourceRecords.originOf(transfer.from.graph.dotOf(unit))
-    const found = predecessorInMerge(transfer, new SequenceHistory(graph, target), { left, right, after, rid })
-    if (found === undefined) return undefined
-    return found < 0 ? 0 : target.positionOf({ at: 'after', ...graph.dotOf(found) })
+  /** The position nearest to `at` that keeps the order of the source. */
+  private amongKnown(first: number, last: number, at: number): number {
+    const least = (this.firstShown(first, -1) ?? -1) + 1
+    return at <= least ? least : Math.max(least, Math.min(at, this.firstShown(last, 1) ?? at))
   }
 
   /** A position at one end of the text that only the target has, which so stays in one piece. */
-  private positionBeside(first: number, last: number, nearest: number): number {
+  private positionBeside(first: number, last: number): number {
     const { transfer, history, target } = this
-    // That text may continue a concurrent neighbour.
-    if (!hasSeen(transfer.from.graph, first, nearest) || this.continuesBackwards(first))
-      return this.firstShown(last, 1) ?? target.length
+    const nearest = this.neighbours(first, -1).next().value ?? -1
+    // That text may continue a concurrent neighbour that the target had before.
+    const mayGoOn = (unit: number): boolean => transfer.outcomes[unit] === 0 && !hasSeen(transfer.from.graph, first, unit)
+    if (mayGoOn(nearest) || this.continuesBackwards(first)) return this.firstShown(last, 1) ?? target.length
     if (nearest < 0 && history.originsOf(first)[0] < 0) return 0
     const shown = this.shownAt(nearest)
     if (shown !== undefined) return shown + 1
-    // Only text that the source lacks is between these bounds. Deleted neighbours tell on which side of it to go.
-    const least = (this.firstShown(first, -1) ?? -1) + 1
-    const most = this.firstShown(last, 1) ?? target.length
-    const near = placeBeside(this.neighbours(first, -1), this.neighbours(last, 1), (unit, isAfter) =>
-      target.positionOf({ at: isAfter ? 'after' : 'before', ...this.idOf(unit) }),
-    )
-    return Math.max(least, Math.min(most, near ?? most))
+    // Deleted neighbours tell on which side of that text to go.
+    const near = placeBeside(this.neighbours(first, -1), this.neighbours(last, 1), (unit, isAfter) => {
+      const at = target.positionOf({ at: isAfter ? 'after' : 'before', ...this.idOf(unit) })
+      if (at === undefined || !mayGoOn(unit)) return at
+      return isAfter ? target.length : 0
+    })
+    return this.amongKnown(first, last, near ?? target.length)
   }
 
   /** Whether a unit was typed in front of a recent insertion, from which a merge would not separate it. */

@@ -9,7 +9,7 @@ const seeds = [...Array(Number(process.env['N'] ?? 150)).keys()]
 const textOf = (doc: Doc): string => doc.text('t').toString()
 
 /** With `isMixed`, the offline writers get some committed edits too. */
-function play(seed: number, isMixed: boolean) {
+function play(seed: number, isMixed: boolean, writers = [0, 1, 2, 3]) {
   const dice = diceOf(seed)
   const docs = [0, 1, 2, 3].map((at) => new Doc({ replica: 1 + 4 * dice(100) + at }))
   const changes: { replica: number; from: number; upTo: number }[] = []
@@ -18,7 +18,7 @@ function play(seed: number, isMixed: boolean) {
   const countOf = (doc: Doc, replica = doc.replica): number => doc.version().get(replica) ?? 0
   const idsIn = (doc: Doc) => [...changes.keys()].filter((at) => changes[at].upTo <= countOf(doc, changes[at].replica))
   for (let step = 0; step < 12; step++) {
-    const who = step === 0 ? 0 : dice(4)
+    const who = step === 0 ? 0 : writers[dice(writers.length)]
     const doc = docs[who]
     if (dice(2) === 0) doc.merge(docs[isMixed && who >= 2 ? dice(4) : who ^ 1].fork(0))
     const [text, from] = [doc.text('t'), countOf(doc)]
@@ -55,7 +55,7 @@ test('the order is that of a merge if the target has the concurrent events', () 
   }
 })
 
-test('without those events, no insertion is split or parted from the one that it continues', () => {
+test('without those events, no insertion is split or leaves the place that its author gave it', () => {
   for (const seed of seeds) {
     const { order, log, rebase, offline, merged } = play(seed, seed % 2 === 0)
     for (const source of offline) {
@@ -64,5 +64,17 @@ test('without those events, no insertion is split or parted from the one that it
     }
     expect.soft(order.faultOf(merged, () => true), `merge of seed ${seed}`).toBeUndefined()
     expect.soft(order.faultOf(textOf(log), () => true), `seed ${seed} ${merged}`).toBeUndefined()
+  }
+})
+
+test.each([
+  { who: 'two groups that were apart', isMixed: false, writers: [0, 1, 2, 3] },
+  { who: 'a writer who got a part of what another typed', isMixed: true, writers: [0, 2] },
+])('what was typed on at one cursor stays together: $who', ({ isMixed, writers }) => {
+  for (const seed of seeds) {
+    const { order, log, rebase, both, merged } = play(seed, isMixed, writers)
+    log.settle(log.version())
+    rebase(both)
+    expect.soft(order.partingIn(textOf(log)), `seed ${seed} ${isMixed} ${merged}`).toBe(order.partingIn(merged))
   }
 })

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
+import { Substitutes } from '../../crdt/internal.ts'
 import { compareFold, foldDocument } from '../../src/documents/fold.ts'
 import type { FoldMode } from '../../src/documents/fold.ts'
 import { docMoves, playDocs } from '../crdt/laws/doc-history.ts'
@@ -119,4 +120,24 @@ describe('comparing', () => {
     expect(compareFold(none, [one], foldDocument(none, [other], { keepBytes: 1_000 }).document)).toContain('history')
     expect(compareFold(none, [one], foldDocument(none, [other], 'all').document)).toBeUndefined()
   })
+})
+
+test('a fold keeps a limited number of earlier writers, and notices a fold that has not kept them', () => {
+  const doc = new Doc({ replica: 0 })
+  const updates = Array.from({ length: 1_110 }, (_none, at) => {
+    doc.core.replica = 2 ** 31 + at
+    doc.core.allGiven()
+    return doc.transact((one) => one.counter('views').add(1))
+  })
+  const [first, later] = [updates.slice(0, 1_100), updates.slice(1_100)]
+  const fold = (base: Uint8Array, more: Uint8Array[], writersMax?: number): Uint8Array => {
+    const { document } = foldDocument(base, more, 'all', writersMax && { day: 20_000, writersMax })
+    expect(compareFold(base, more, document)).toBeUndefined()
+    return document
+  }
+  const forgottenIn = (base: Uint8Array) => Substitutes.of(Doc.decode(base, { replica: 0 })).forgottenUpTo?.rid
+  const base = fold(none, first, 200)
+  expect(base.length - fold(none, first).length).toBeLessThan(660)
+  const bases = [fold(base, later, 200), fold(base, later, 50), fold(base, later)]
+  expect(bases.map(forgottenIn)).toEqual([undefined, 2 ** 31 + 59, 2 ** 31 + 110])
 })

@@ -43,6 +43,24 @@ export const mutants = [
     replace: 'return Math.max(0, shown)',
   },
   {
+    name: 'earlier writers are forgotten before 30 days have passed',
+    file: 'crdt/rebase/earlier-writers.ts',
+    find: 'const daysKept = 31',
+    replace: 'const daysKept = 29',
+  },
+  {
+    name: 'the log takes a change again from an older release',
+    file: 'crdt/rebase/stored-rivals.ts',
+    find: 'if (begun.length === 0) return false',
+    replace: 'return false',
+  },
+  {
+    name: 'an insertion splits a concurrent one',
+    file: 'crdt/rebase/units.ts',
+    find: 'return shown + 1',
+    replace: 'return Math.min(shown + 2, this.firstShown(last, 1) ?? target.length)',
+  },
+  {
     name: 'a rebased value gets the time of the rebase',
     file: 'crdt/rebase/cells.ts',
     find: 'op.key, op.value, op)',

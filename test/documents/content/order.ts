@@ -6,7 +6,6 @@
  * 2. An insertion keeps its order, and only authors who had it have written within it.
  * 3. It is on the side of every letter where its author put it. So the order of all insertions that are not tied is fixed.
  *    Only an author who saw tied ones in the other order may be disappointed, and only between those.
- * 4. Nothing concurrent with both comes between an insertion and one that continues it, forwards or backwards.
  */
 interface Insertion {
   readonly change: number
@@ -41,10 +40,16 @@ export class TextOrder {
     const wanted = insertions.flatMap(({ word }) => word.split('').filter((letter) => !gone.has(letter))).join('')
     if (text.split('').sort().join('') !== wanted) return `notes has the letters ${text}, not ${wanted}`
     for (const one of insertions) {
-      const fault = this.split(one, text) ?? this.misplaced(one, text) ?? this.interleaved(one, text)
+      const fault = this.split(one, text) ?? this.misplaced(one, text)
       if (fault !== undefined) return `in ${text}, change ${one.change} (${one.word} in ${one.view}) ${fault}`
     }
     return undefined
+  }
+
+  /** Describes an insertion that is parted from the one that it continues, by text that is concurrent with both. */
+  partingIn(text: string): string | undefined {
+    const parted = [...this.byLetter.values()].find((one) => this.isParted(one, text))
+    return parted && `in ${text}, ${parted.word} is parted from its neighbour in ${parted.view}`
   }
 
   private split({ word }: Insertion, text: string): string | undefined {
@@ -65,7 +70,7 @@ export class TextOrder {
     return wrong && `is on the wrong side of ${wrong}`
   }
 
-  private interleaved({ word, view }: Insertion, text: string): string | undefined {
+  private isParted({ word, view }: Insertion, text: string): boolean {
     const at = view.indexOf(word)
     const [left, right] = [view[at - 1], view[at + word.length]]
     for (const [own, neighbour, far] of [[word[0], left, right], [word.at(-1), right, left]]) {
@@ -74,9 +79,9 @@ export class TextOrder {
       const before = this.byLetter.get(neighbour).view
       if (before[before.indexOf(neighbour) + (neighbour === left ? 1 : -1)] !== far) continue
       const intruder = between(text, own, neighbour).find((other) => !this.saw(other, neighbour) && !this.saw(own, other))
-      if (intruder !== undefined) return `is parted from ${neighbour} by ${intruder}`
+      if (intruder !== undefined) return true
     }
-    return undefined
+    return false
   }
 
   private saw(letter: string, other: string): boolean {
