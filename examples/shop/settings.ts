@@ -11,6 +11,7 @@ const backup = {
   keep: 1,
   continuousMs: Number(setting('BACKUP_MS', '10000')),
   command: process.env['BACKUP_COMMAND'],
+  listCommand: process.env['BACKUP_LIST_COMMAND'],
   fetchCommand: process.env['BACKUP_FETCH_COMMAND'],
   encryptTo: process.env['BACKUP_ENCRYPT_TO']?.split(','),
   keyFile: process.env['BACKUP_KEY_FILE'],

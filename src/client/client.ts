@@ -36,7 +36,6 @@ import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
 import { ClientRelayConnection } from './relay-connection.ts'
-import { noteEndpoints } from './login/identity.ts'
 import { ClientLogin } from './login/login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
@@ -174,7 +173,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     verifier?: Verifier,
   ) {
     this.settings = settings
-    if (settings.identity !== undefined) noteEndpoints(settings.identity, settings.endpoints)
+    // An identity that an older copy of this package has made lacks the method.
+    settings.identity?.noteEndpoints?.(settings.endpoints)
     this.agreement = agreement
     this.verifier = verifier
     const { credentials } = settings

@@ -20,6 +20,10 @@ export interface IdentityFile {
   readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
   /** During a rotation, after the switch: the old authority. */
   readonly previous?: Uint8Array | undefined
+  /** The key and certificate from before a renewal at `renewedAt`, which may be the addresses of a trial restore. */
+  readonly former?:
+    | { readonly key: Uint8Array; readonly certificate: Uint8Array; readonly renewedAt: readonly string[] }
+    | undefined
   /** On BFT: the key with which the user signs commands. Renewals and rotations leave it as it is. */
   readonly signing?: IdentityKey | undefined
 }
@@ -61,9 +65,15 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
     const within = fields.has('next') ? fields.within('next') : undefined
     const next = within && { certificate: bytes('certificate', within), authority: bytes('authority', within) }
     const previous = fields.has('previous') ? bytes('previous') : undefined
+    const kept = fields.has('former') ? fields.within('former') : undefined
+    const former = kept && {
+      key: bytes('key', kept),
+      certificate: bytes('certificate', kept),
+      renewedAt: kept.texts('renewedAt'),
+    }
     // Parse them now. Otherwise a damaged file would look like an unreachable cluster.
     createPrivateKey({ key: Buffer.from(key), format: 'der', type: 'pkcs8' })
-    for (const one of [certificate, authority, next?.certificate, next?.authority, previous])
+    for (const one of [certificate, authority, next?.certificate, next?.authority, previous, former?.certificate])
       if (one !== undefined) new X509Certificate(one)
     return {
       key,
@@ -72,6 +82,7 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
       endpoints: fields.texts('endpoints'),
       ...(next && { next }),
       ...(previous && { previous }),
+      ...(former && { former }),
       ...(fields.has('signing') && { signing: readSigning(fields.within('signing')) }),
     }
   } catch (error) {
@@ -125,7 +136,7 @@ async function replaceContent(path: string, text: string): Promise<void> {
 
 function textOf(content: IdentityFile): string {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
-  const { key, certificate, authority, endpoints, next, previous, signing } = content
+  const { key, certificate, authority, endpoints, next, previous, former, signing } = content
   const json = {
     format,
     endpoints,
@@ -134,6 +145,7 @@ function textOf(content: IdentityFile): string {
     key: text(key),
     next: next && { certificate: text(next.certificate), authority: text(next.authority) },
     previous: previous && text(previous),
+    former: former && { ...former, key: text(former.key), certificate: text(former.certificate) },
     signing: signing && {
       key: text(signing.secret),
       clusterId: hex(signing.clusterId),

@@ -17,6 +17,7 @@ export interface ServerBackupOptions {
   readonly backupEncryptTo?: readonly string[] | undefined
   readonly backupCommand?: string | undefined
   readonly backupFetchCommand?: string | undefined
+  readonly backupListCommand?: string | undefined
   readonly backupKeyFile?: string | undefined
   readonly backupTimeoutMs?: number | undefined
 }
@@ -33,6 +34,7 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
       given.backupEncryptTo ??
       given.backupCommand ??
       given.backupFetchCommand ??
+      given.backupListCommand ??
       given.backupKeyFile ??
       given.backupTimeoutMs
     if (stray !== undefined) throw invalid(stray, 'scheduled backups need --backup-dir, the folder for the files')
@@ -50,6 +52,7 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
     backupEncryptTo: readList(given.backupEncryptTo),
     backupCommand: readText(given.backupCommand),
     backupFetchCommand: readText(given.backupFetchCommand),
+    backupListCommand: readText(given.backupListCommand),
     backupKeyFile: keyFile && homePath(keyFile),
     backupTimeoutMs: readMilliseconds(given.backupTimeoutMs, 1000, 604_800_000),
   }
@@ -63,6 +66,7 @@ export function backupOf(options: ServerBackupOptions): BackupOptions | undefine
     continuousMs: options.backupContinuous,
     environment: options.backupEnvironment,
     fetchCommand: options.backupFetchCommand,
+    listCommand: options.backupListCommand,
     keyFile: options.backupKeyFile,
   }
   return { dir, ...continuous, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }

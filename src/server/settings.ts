@@ -334,6 +334,11 @@ export const settings = {
     '--backup-fetch-command <command>',
     'with --discover: shell command that copies all shipped files into the folder "$1", so that empty replicas restore them (default: none)',
   ),
+  backupListCommand: setting(
+    withGroup,
+    '--backup-list-command <command>',
+    'shell command that prints the names of all shipped files; the fetch command then copies only those in the file "$2" (default: none)',
+  ),
   backupKeyFile: setting(
     withGroup,
     '--backup-key-file <file>',

@@ -44,7 +44,7 @@ export {
   verifyBackup,
 } from './snapshot/backup.ts'
 export type { BackupInfo } from './snapshot/backup.ts'
-export { SnapshotCheck, readSnapshotFile, saveSnapshotFile, verifySnapshotFile } from './snapshot/file.ts'
+export { SnapshotCheck, piecesOf, readSnapshotFile, saveSnapshotFile, verifySnapshotFile } from './snapshot/file.ts'
 export type { SnapshotFileInfo } from './snapshot/file.ts'
 export { changesFormat, chunkBytesMax, decodeChunk, encodeChunk, payloadBytesMax } from './snapshot/format.ts'
 export type { SnapshotHead } from './snapshot/format.ts'

@@ -12,6 +12,7 @@ import { archive } from './recover/archive.ts'
 import { backups } from './recover/backups.ts'
 import { clients } from './recover/clients.ts'
 import { identities } from './recover/identities.ts'
+import { interruptions } from './recover/interruptions.ts'
 import { mistake } from './recover/mistake.ts'
 import { procedures } from './recover/procedures.ts'
 import { rotation } from './recover/rotation.ts'
@@ -27,6 +28,7 @@ const parts: Readonly<Record<string, Part>> = {
   clients,
   backups,
   archive,
+  interruptions,
   mistake,
   scrubbing,
   rotation,

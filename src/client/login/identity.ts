@@ -30,6 +30,8 @@ export interface IdentityContent extends CertificateWithKey {
   readonly next?: { readonly certificate: Uint8Array; readonly authority: Uint8Array } | undefined
   /** During a rotation, after the switch: the old authority. */
   readonly previous?: Uint8Array | undefined
+  /** The key and certificate from before a renewal at `renewedAt`, which may be the addresses of a trial restore. */
+  readonly former?: (CertificateWithKey & { readonly renewedAt: readonly string[] }) | undefined
   /** On BFT: the key with which the user signs commands. Renewals and rotations leave it as it is. */
   readonly signing?: IdentityKey | undefined
 }
@@ -48,13 +50,6 @@ export interface IdentityPorts {
 /** The pause between two attempts to replace a certificate that members refuse. */
 const recoveryPauseMs = 5_000
 
-const usedElsewhere = new WeakSet<Identity>()
-
-/** Call with a client's endpoints. If the identity has none of them, they may lead to a copy of its cluster. */
-export function noteEndpoints(identity: Identity, endpoints: readonly string[]): void {
-  if (!endpoints.some((one) => identity.content.endpoints.includes(one))) usedElsewhere.add(identity)
-}
-
 /** An identity that is in use. Clients that share one also share its renewals. */
 export class Identity {
   static {
@@ -68,6 +63,8 @@ export class Identity {
   private shownNext: Credentials | undefined
   /** Whether a member has proved that the authority was rotated without this identity. */
   private isSuperseded = false
+  /** The endpoints of a client, if the identity has none of them. They may lead to a copy of its cluster. */
+  private usedAt: readonly string[] | undefined
   private recovering: Promise<void> | undefined
   private renewing: Promise<void> | undefined
   /** When a member last issued a certificate, by the local clock, and how long to wait before requesting another. */
@@ -103,6 +100,20 @@ export class Identity {
   endpointsFor(verifies: boolean): readonly string[] {
     const { endpoints, signing } = this.content
     return verifies ? [...new Set([...endpoints, ...(signing?.members ?? [])])] : endpoints
+  }
+
+  /**
+   * A client calls this with its endpoints. A cluster refuses the certificates of its copies, so away from the place of a doubtful
+   * renewal, the certificate from before it is used. Both clusters accept that one.
+   */
+  noteEndpoints(endpoints: readonly string[]): void {
+    const { former, ...content } = this.content
+    if (!overlap(endpoints, content.endpoints)) this.usedAt = endpoints
+    if (former === undefined || overlap(endpoints, former.renewedAt)) return
+    const { key, certificate } = former
+    if (!isValid(this.ports.certificates.read(certificate), this.ports.wallMs())) return
+    this.cooldown = { fromMs: -Infinity, forMs: 0 }
+    this.take({ ...content, key, certificate })
   }
 
   /** The id of the authority in use. */
@@ -299,20 +310,24 @@ export class Identity {
       const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'
       throw new NitroError('CertificateInvalid', message)
     }
-    const endpoints = await this.endpointsAfter(issued)
+    const kept = await this.keptAfter(issued)
     const { signing } = this.content
-    const content = { ...issued, endpoints, ...(signing && { signing }) }
+    const content = { ...issued, ...kept, ...(signing && { signing }) }
     await save?.(content)
     // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
     this.cooldown = { fromMs, forMs: spanMs / 4 }
     this.take(content)
   }
 
-  /** A new certificate comes with the addresses of its issuer. Those of a trial restore must not replace the original's. */
-  private async endpointsAfter({ endpoints }: IdentityContent): Promise<readonly string[]> {
-    if (!usedElsewhere.has(this)) return endpoints
-    const { endpoints: kept } = (await this.ports.load?.().catch(() => undefined)) ?? this.content
-    return kept.some((one) => endpoints.includes(one)) ? endpoints : kept
+  /** What must outlast a new certificate, if that may be from a trial restore: the original's addresses and certificate. */
+  private async keptAfter(issued: IdentityContent): Promise<Pick<IdentityContent, 'endpoints' | 'former'> | undefined> {
+    const { usedAt, content } = this
+    if (usedAt === undefined) return undefined
+    const { endpoints } = (await this.ports.load?.().catch(() => undefined)) ?? content
+    if (overlap(endpoints, issued.endpoints)) return undefined
+    if (issued.next !== undefined || !equalBytes(issued.authority, content.authority)) return { endpoints }
+    const { key, certificate } = content.former ?? content
+    return { endpoints, former: { key, certificate, renewedAt: usedAt } }
   }
 
   /**
@@ -335,7 +350,7 @@ export class Identity {
       return this.take(stored)
     const issued = await redeem?.(endpoints, signal)
     if (issued === undefined) return
-    const content = { ...issued, endpoints: await this.endpointsAfter(issued) }
+    const content = { ...issued, ...(await this.keptAfter(issued)) }
     this.cooldown = { fromMs: wallMs(), forMs: lifetimeOf(this.facts) / 4 }
     if (!this.isSameUser(content)) throw new NitroError('InviteInvalid', `the invite is not for ${this.user}`)
     // The old certificate is of no use, so the new one is taken even if it cannot be saved.
@@ -366,6 +381,10 @@ export class Identity {
     this.isSuperseded = false
     for (const run of this.listeners) run()
   }
+}
+
+function overlap(some: readonly string[], others: readonly string[]): boolean {
+  return some.some((one) => others.includes(one))
 }
 
 /** The identity after the switch of a rotation. */

@@ -12,19 +12,24 @@ export interface CommandResult {
 }
 
 /** The port for commands. When the signal aborts, the command and its children are killed. */
-export type RunCommand = (command: string, file: string, signal: AbortSignal) => Promise<CommandResult>
+export type RunCommand = (
+  command: string,
+  file: string,
+  signal: AbortSignal,
+  moreArguments?: readonly string[],
+) => Promise<CommandResult>
 
 const outputLengthMax = 2000
 /** How long output is awaited after the shell has ended. A child in the background may keep the pipes open. */
 const lastOutputMs = 200
 
 /** The path is never part of the shell's text: it is the argument `$1`, and a variable. */
-export const runShellCommand: RunCommand = (command, file, signal) =>
+export const runShellCommand: RunCommand = (command, file, signal, moreArguments = []) =>
   new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const path = absolute(file)
     const { NITROSTATE_JOIN_SECRET_VALUE: _, ...inherited } = process.env
-    const child = spawn('/bin/sh', ['-c', command, 'backup-command', path], {
+    const child = spawn('/bin/sh', ['-c', command, 'backup-command', path, ...moreArguments], {
       env: { ...inherited, NITROSTATE_BACKUP_FILE: path },
       stdio: ['ignore', 'pipe', 'pipe'],
       // It leads a process group, so that its children can be killed with it.

@@ -32,7 +32,14 @@ export interface BackupOptions {
    */
   readonly fetchCommand?: string | undefined
   /** Copies all shipped files into the folder, in place of `fetchCommand`. It must reject if it cannot. */
-  readonly fetch?: ((folder: string, signal: AbortSignal) => Promise<unknown>) | undefined
+  readonly fetch?: ((folder: string, signal: AbortSignal, names?: readonly string[]) => Promise<unknown>) | undefined
+  /**
+   * A shell command that prints the names of all shipped files, one on each line. It must fail if it cannot. A restore then fetches
+   * only the files that it needs: `fetchCommand` finds their names in the file `$2`, and `fetch` gets them as `names`.
+   */
+  readonly listCommand?: string | undefined
+  /** Returns the names of all shipped files, in place of `listCommand`. */
+  readonly list?: ((signal: AbortSignal) => Promise<readonly string[]>) | undefined
   /** The file with the private key that opens a fetched archive. */
   readonly keyFile?: string | undefined
   /** The time limit for one backup, including the command, and for one fetch. Default: one hour. */
@@ -74,6 +81,8 @@ const rules = new OptionRules<BackupOptions>(
     environment: 'string',
     fetchCommand: 'string',
     fetch: 'function',
+    listCommand: 'string',
+    list: 'function',
     keyFile: 'string',
     timeoutMs: 'number',
   },
@@ -105,7 +114,8 @@ export async function foundingArchiveOf(
   ports: ReplicaPorts,
   mayRestore: boolean,
 ): Promise<FoundingArchive | undefined> {
-  const { dir, encryptTo, fetch, fetchCommand, keyFile } = options
+  const { dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand } = options
+  checkListing(options)
   if (fetch === undefined && fetchCommand === undefined) {
     if (keyFile !== undefined)
       throw invalid('keyFile has no use without fetch or fetchCommand (--backup-fetch-command)')
@@ -121,7 +131,18 @@ export async function foundingArchiveOf(
   if (!mayRestore) throw invalid('only replicas with discover and dataDir fetch the archive')
   openArchive ??= (await loadOnDemand('archives', () => import('./archive/fetch.ts'))).fetchedArchive
   const { environment } = continuous
-  return openArchive({ dir, encryptTo, fetch, fetchCommand, keyFile, environment, timeoutMs }, ports)
+  return openArchive({ dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand, environment, timeoutMs }, ports)
+}
+
+function checkListing({ fetch, fetchCommand = '', list, listCommand }: BackupOptions): void {
+  if (list !== undefined && listCommand !== undefined) throw invalid('give listCommand or list, not both')
+  // With each of these mistakes, the archive could seem empty.
+  if (listCommand?.trim() === '') throw invalid('listCommand is empty; leave it out to fetch the whole archive')
+  const isListed = (list ?? listCommand) !== undefined
+  if (fetch === undefined && (isListed ? !/\$\{?[2@]/.test(fetchCommand) : fetchCommand.includes('"$2"')))
+    throw invalid(
+      'listCommand (--backup-list-command) goes together with a fetchCommand that copies the files named in "$2"',
+    )
 }
 
 async function continuousPlanOf({

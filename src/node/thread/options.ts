@@ -26,8 +26,14 @@ export function workerOptions(
   }
   const ship = typeof given.backup?.ship === 'function'
   const fetch = typeof given.backup?.fetch === 'function'
-  if (ship || fetch)
-    options['backup'] = { ...given.backup, ...(ship && { ship: undefined }), ...(fetch && { fetch: undefined }) }
+  const list = typeof given.backup?.list === 'function'
+  if (ship || fetch || list)
+    options['backup'] = {
+      ...given.backup,
+      ...(ship && { ship: undefined }),
+      ...(fetch && { fetch: undefined }),
+      ...(list && { list: undefined }),
+    }
   for (const [name, value] of Object.entries(options)) {
     try {
       structuredClone(value)
@@ -35,7 +41,7 @@ export function workerOptions(
       throw invalid(`${name}: with thread, it must be plain data: ${messageOf(error)}`)
     }
   }
-  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print), ship, fetch }
+  const forwards = { logger: Boolean(logger), metrics: Boolean(metrics), print: Boolean(print), ship, fetch, list }
   return { options, programsModule: moduleOf(programs), forwards }
 }
 

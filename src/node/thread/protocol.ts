@@ -22,7 +22,7 @@ export interface WorkerData {
   /** Only plain options. */
   readonly options: NodeOptions
   readonly programsModule: string | undefined
-  readonly forwards: Readonly<Record<'logger' | 'metrics' | 'print' | 'ship' | 'fetch', boolean>>
+  readonly forwards: Readonly<Record<'logger' | 'metrics' | 'print' | 'ship' | 'fetch' | 'list', boolean>>
 }
 
 export const slots = { unreadOutputBytes: 0, unreadRelayBytes: 1, blockingAnswers: 2 } as const
@@ -100,7 +100,8 @@ export interface ToApplication {
   metrics(calls: MetricCalls): void
   output(output: Output, sizeBytes: number): void
   ship(file: string): Promise<void>
-  fetch(folder: string): Promise<void>
+  fetch(folder: string, names: readonly string[] | undefined): Promise<void>
+  list(): Promise<readonly string[]>
   abortShipping(path: string): void
   lock(path: string, create: boolean): Promise<void>
   unlock(path: string): Promise<void>

@@ -33,7 +33,8 @@ export async function startS3(at: (name: string) => string) {
   return {
     server,
     command: `env -i ${variables.join(' ')} rclone copy --no-check-dest --s3-no-check-bucket "$1" offsite:bucket`,
-    fetchCommand: `env -i ${variables.join(' ')} rclone copy offsite:bucket "$1"`,
+    fetchCommand: `env -i ${variables.join(' ')} rclone copy --no-traverse --files-from "$2" offsite:bucket "$1"`,
+    listCommand: `env -i ${variables.join(' ')} rclone lsf offsite:bucket`,
     async fetch(): Promise<void> {
       const copy = rclone('copy', 'offsite:bucket', at('archive'))
       expect((await copy.ended).code === 0, copy.err)

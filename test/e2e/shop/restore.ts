@@ -28,6 +28,7 @@ export async function restore(report: Report, directory: string): Promise<void> 
       BACKUP_MS: String(intervalMs),
       BACKUP_COMMAND: s3.command,
       BACKUP_FETCH_COMMAND: s3.fetchCommand,
+      BACKUP_LIST_COMMAND: s3.listCommand,
       BACKUP_ENCRYPT_TO: publicKey,
       BACKUP_KEY_FILE: at('key'),
     })

@@ -13,6 +13,9 @@ const encryptTo = [(await generateBackupKey()).publicKey]
 test.each([
   ['not both', { fetch: async () => {} }, {}],
   ['into "$1"', { fetchCommand: 'cp -R archive/. ""' }, {}],
+  ['named in "$2"', { listCommand: 'ls archive' }, {}],
+  ['goes together', { fetchCommand: 'copy --files-from "$2" "$1"' }, {}],
+  ['listCommand is empty', { listCommand: ' ' }, {}],
   ['needs continuousMs', { continuousMs: undefined }, {}],
   ['keyFile has no use', { fetchCommand: undefined, keyFile: 'keys/other' }, {}],
   ['must have a private key', { encryptTo }, {}],

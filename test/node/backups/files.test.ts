@@ -1,6 +1,6 @@
 /** Backups of real nodes in real files: saved by the library, piped, and shipped by a function. */
 import { createWriteStream, existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -98,8 +98,9 @@ test("a node in a thread ships through the application's function", async () => 
 
 test("a replica in a thread fetches through the application's function, and gets its cluster secret back", async () => {
   await mkdir(at('b'))
-  const fetch = (folder) => cp(at('b'), folder, { recursive: true })
-  const backup = { dir: at('b'), continuousMs: 1_000, encryptTo, keyFile: at('key'), fetch }
+  const fetch = (folder, _, names) => Promise.all(names.map((name) => cp(at(`b/${name}`), join(folder, name))))
+  const list = () => readdir(at('b'))
+  const backup = { dir: at('b'), continuousMs: 1_000, encryptTo, keyFile: at('key'), fetch, list }
   const secretOfNew = async (dataDir) => {
     const discover = `127.0.0.1:${(await freePorts(1))[0]}`
     await using node = await openNode({ thread: true, discover, voters: 1, joinSecret, dataDir, sizes, backup })

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
@@ -8,6 +8,7 @@ import { Replicas } from './world.ts'
 class Shipping extends Replicas {
   bucket = new Bucket()
   backup = {}
+  list = async () => [...this.bucket.stored.keys()]
 
   override start(host: string, options = {}) {
     const backup = { ...this.bucket.optionsFor(this.disk(host), this.time), ...this.backup }
@@ -24,6 +25,27 @@ class Shipping extends Replicas {
   async read(host = 'a') {
     await this.ready(host)
     return (await this.at(host).store.get('key'))?.text()
+  }
+
+  /** Restarts the only replica, which begins a chain, writes, and stops it. Returns the new files in the order of shipping. */
+  async again(how: 'kill' | 'wipe', value: string) {
+    await this.end(how)
+    const { size } = this.bucket.stored
+    await this.run('a')
+    await this.write(value)
+    await this.kill('a')
+    return (await this.list()).slice(size)
+  }
+
+  async end(how: 'kill' | 'wipe') {
+    if (this.nodes.has('a')) await this.kill('a')
+    if (how === 'wipe') this.disks.delete('a')
+  }
+
+  async restored() {
+    await this.end('wipe')
+    await this.start('a')
+    return this.read()
   }
 
   /** The host that logs this text next. */
@@ -75,6 +97,14 @@ test.each([
   ['has only the beginning of a chain', 'SnapshotInvalid', without(/snap|[1-9]\.nsc/)],
   ['has only a full backup', 'NotFound', without(/nsc/)],
   ['has only other names', 'SnapshotInvalid', (world) => (world.bucket.stored = new Map([['all.tar', utf8('x')]]))],
+  ['cannot be listed', 'Unavailable', (world) => (world.backup = { list: () => Promise.reject(new Error('no')) })],
+  ['is listed with folders', 'SnapshotInvalid', (world) => (world.backup = { list: async () => ['a/b'] })],
+  ['is listed as an object', 'SnapshotInvalid', (world) => (world.backup = { list: async () => ({}) })],
+  [
+    'is listed, but not fetched',
+    'Unavailable',
+    (world) => (world.backup = { list: world.list, fetch: async () => {} }),
+  ],
   ['leaves no folder', 'SnapshotInvalid', (world) => (world.backup = { fetch: (to) => world.disk('a').remove(to) })],
 ])('an archive that %s leads to no cluster', async (_, code, spoil) => {
   const world = await used(['a'])
@@ -177,4 +207,91 @@ test('a replica without the option founds nothing with those that have it', asyn
   for (const host of ['a', 'b']) await world.start(host)
   const node = await world.start('c', { backup: undefined })
   await expect(node.ready({ timeoutMs: 15_000 })).rejects.toThrow('the archive that they fetch')
+})
+
+describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) => {
+  async function begin() {
+    const world = await used(['a'])
+    if (mode !== 'whole') world.backup = { list: world.list }
+    const { stored } = world.bucket
+    const cut = (name) => stored.set(name, stored.get(name).slice(0, -20))
+    const remove = (names) => names.forEach((name) => stored.delete(name))
+    const refuses = async (why) => {
+      await world.end('wipe')
+      await world.start('a')
+      await world.logs(why)
+      await expect(world.at('a').ready({ timeoutMs: 20_000 })).rejects.toThrow('no cluster is founded')
+    }
+    return { world, stored, cut, remove, refuses }
+  }
+
+  test.each([0, 1, -1])('is restored with a warning, and again later, if upload %i of a chain was cut', async (at) => {
+    const { world, cut, remove } = await begin()
+    const names = await world.again('kill', 'second')
+    cut(names.at(at))
+    remove(names.slice(at).slice(1))
+    expect(await world.restored()).toBe(at < 0 ? 'second' : 'first')
+    expect(world.lines.find((line) => line.includes('has a flaw'))).toContain(names.at(at))
+    await world.write('third')
+    expect(await world.restored()).toBe('third')
+  })
+
+  test.each(['two cut files', 'a cut base', 'no file 0', 'only cut files'])(
+    'is refused with %s in its last chain',
+    async (flaw) => {
+      const { world, cut, remove, refuses } = await begin()
+      const names = await world.again('kill', 'second')
+      if (flaw === 'no file 0') remove([names[0]])
+      else ({ 'two cut files': names.slice(-2), 'a cut base': [names[1]] }[flaw] ?? names).forEach(cut)
+      await refuses('could not be restored')
+    },
+  )
+
+  test.each([2, 3])(
+    'has a fork only if a cluster that was passed over has shipped changes: %i files',
+    async (count) => {
+      const { world, stored, remove, refuses } = await begin()
+      const names = await world.again('wipe', 'lost')
+      const late = names.slice(1, count).map((name) => [name, stored.get(name)])
+      remove(names.slice(1))
+      for (const value of ['second', 'third', 'fourth']) await world.again('wipe', value)
+      for (const [name, bytes] of late) stored.set(name, bytes)
+      if (count === 3) await refuses('more than one history')
+      else expect(await world.restored()).toBe('fourth')
+    },
+  )
+
+  test('is restored although an old chain cannot be read at all, as after a change of the key', async () => {
+    const { world, stored } = await begin()
+    await world.kill('a')
+    const old = await world.list()
+    await world.again('kill', 'second')
+    for (const name of old) stored.set(name, utf8('age-encryption.org/v1'))
+    expect(await world.restored()).toBe('second')
+  })
+
+  test('is restored wherever a rule of the bucket has cut off its old files', async () => {
+    const { world } = await begin()
+    await world.again('wipe', 'second')
+    const { length } = await world.again('wipe', 'third')
+    const files = [...world.bucket.stored]
+    for (let count = 1; count <= files.length - length; count++) {
+      await world.end('wipe')
+      world.bucket.stored = new Map(files.slice(count))
+      await world.start('a')
+      expect(await world.read()).toBe('third')
+    }
+  })
+})
+
+test('with a list, only two chains of the last cluster and of its parent are fetched', async () => {
+  const world = await used(['a'])
+  const bases = []
+  for (const how of ['wipe', 'kill', 'kill', 'wipe', 'kill', 'kill'])
+    bases.push((await world.again(how, `${bases.length}`))[1])
+  world.backup = { list: world.list }
+  world.bucket.fetched.length = 0
+  expect(await world.restored()).toBe('5')
+  expect(world.bucket.fetched.filter((name) => name.endsWith('.snap'))).toEqual([1, 2, 4, 5].map((at) => bases[at]))
+  expect(world.lines.filter((line) => line.includes('has a flaw'))).toEqual([])
 })

@@ -1,6 +1,7 @@
 /** Tokens, identities and invites in a cluster and in the copies that are restored from its backups. */
 import { expect, test } from 'vitest'
 import { replaceFile, utf8 } from '../../../base/index.ts'
+import { Identity } from '../../../src/client/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { generateBackupKey, saveBackup } from '../../../src/storage/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
@@ -256,4 +257,16 @@ test('the upgrade of a cluster that was never restored changes neither its keys 
   await world.until(() => upgraded.replica.group.machine.activation.flagOn(18))
   expect((await upgraded.trust.invite({ user: 'ada' })).number).toBe(1)
   expect(upgraded.auth.loginKeys()).toEqual(keys)
+})
+
+test('an identity that was renewed at a copy still works at the original, and at the copy', async () => {
+  await using world = new Restores()
+  const original = await world.original(encrypted)
+  const identity = await world.identity(original, { user: 'ada', role: 'root' })
+  const copy = await world.restore('copy', await world.backUp(original))
+  await using client = await world.client(['copy0'], { identity })
+  for (const _ of 'ab') await identity.renew((key) => client.calls.change('trust.renew', { publicKey: key }))
+  const loaded = (changes = {}) => new Identity({ ...identity.content, ...changes }, identity.ports)
+  expect(await world.writes(original, loaded({ former: undefined }))).not.toBe('ok')
+  expect([await world.writes(original, loaded()), await world.writes(copy, loaded())]).toEqual(['ok', 'ok'])
 })

@@ -44,8 +44,8 @@ export const replicas: readonly Mutant[] = [
     patches: [
       {
         file: 'src/node/backups/archive/fetch.ts',
-        find: 'await fetchInto(folder, plan, ports, signal)',
-        replace: 'await fetchInto(folder, plan, ports, signal).catch(() => undefined)',
+        find: 'await download.run()',
+        replace: "await download.run().catch(() => 'empty')",
       },
     ],
     breaks: ['acknowledged is kept'],

@@ -16,6 +16,7 @@ export class Bucket {
   isDown = false
   fetchMs = 100
   fetches = 0
+  readonly fetched: string[] = []
 
   optionsFor(files: Files, scheduler: Scheduler): BackupOptions {
     return {
@@ -25,10 +26,14 @@ export class Bucket {
         if (this.isDown || bytes === undefined) throw new Error('the bucket is down')
         this.stored.set(path.slice(usual.dir.length + 1), bytes.slice())
       },
-      fetch: async (folder, signal) => {
+      fetch: async (folder, signal, names) => {
         this.fetches++
         if (this.isDown) throw new Error('the bucket is down')
-        for (const [name, bytes] of new Map(this.stored)) await replaceFile(files, folder, name, bytes)
+        for (const [name, bytes] of new Map(this.stored)) {
+          if (names?.includes(name) === false) continue
+          this.fetched.push(name)
+          await replaceFile(files, folder, name, bytes)
+        }
         await pause(scheduler, this.fetchMs, signal)
       },
     }

@@ -1,5 +1,5 @@
-/** Finds the chains in a folder. Names only group the files: every position and time comes from their contents. */
-import { NitroError, concatBytes, hex, messageOf } from '../../../../base/index.ts'
+/** Finds the chains in a folder. Names group the files; every restorable point comes from their contents. */
+import { NitroError, concatBytes, hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Crypto, Files } from '../../../../base/index.ts'
 import { SnapshotReceiver, keysIn, nodeCrypto, nodeFiles, openBackup, verifyBackup } from '../../../storage/index.ts'
 import type { DecryptionKeys, SnapshotHead } from '../../../storage/index.ts'
@@ -24,6 +24,8 @@ export interface StoredChain {
   readonly name: string
   /** The beginning of its cluster's id. */
   readonly cluster: string
+  /** The time in its names. */
+  readonly namedMs: number
   /** The head of its last readable file of changes. */
   readonly head: ChangesHead | undefined
   /** The files of changes up to `end`. */
@@ -34,7 +36,9 @@ export interface StoredChain {
   readonly knownIndex: number | undefined
   /** Whether its last file is unreadable, so that it may have gone beyond `knownIndex`. */
   readonly mayGoFurther: boolean
-  /** Whether it has only file 0, as when shipping the base has failed. */
+  /** Whether only its last file is cut or damaged, as after an interrupted upload. */
+  readonly hasCutEnd: boolean
+  /** Whether it has only file 0 and at most a part of its base, as when shipping the base has failed. */
   readonly isAbandoned: boolean
   /** What is wrong with it. */
   readonly problems: readonly string[]
@@ -96,22 +100,30 @@ export class Archive {
 
   /** The files are in the order of their names, so the base comes first. */
   private async chainOf(files: readonly BackupName[], depth: Depth): Promise<StoredChain> {
-    const { name, cluster, number } = files[0] as BackupName
+    const { name, cluster, number, timeMs } = files[0] as BackupName
     const problems = number === undefined ? [] : [`the backup that ${name} follows is missing`]
     const base = number === undefined ? await this.baseOf(name, depth).catch(noteIn(problems, name)) : undefined
     const changes = files.filter((file) => file.number !== undefined)
     const { usable, head } = await this.lastHeads(changes, depth, problems)
     const fits = base !== undefined && hex(base.clusterId) === head?.clusterId && base.index === head.base.index
     if (base && head && !fits) problems.push(`${name} is not the backup that its changes follow`)
+    // The next file is shipped only after the base, so only such a base can be incomplete.
+    const endsWithBase = number === undefined && changes.at(-1)?.number === 0
+    const hasCutBase = endsWithBase && (await isDamaged(this.baseOf(name, 'all')))
+    if (hasCutBase) problems.push(`${name} is cut or damaged`)
+    const unread = usable && changes.length === usable.number + 2 ? changes.at(-1) : undefined
+    const isNext = unread !== undefined && unread.number === changes.length - 1
     return {
       name,
+      namedMs: timeMs,
       cluster: (head?.clusterId ?? (base ? hex(base.clusterId) : cluster)).slice(0, cluster.length),
       head,
       changes: changes.slice(0, (usable?.number ?? -1) + 1),
       end: fits ? usable && endOf(usable) : undefined,
       knownIndex: head === undefined ? base?.index : endOf(head).index,
       mayGoFurther: head?.number !== changes.at(-1)?.number,
-      isAbandoned: files.length === 1 && number === 0,
+      hasCutEnd: isNext && (await isDamaged(decodeChanges(this.crypto, this.chunksOf(unread.name)))),
+      isAbandoned: hasCutBase || (files.length === 1 && number === 0),
       problems: [...new Set(problems)],
     }
   }
@@ -154,6 +166,14 @@ export class Archive {
 
 export function invalid(message: string): NitroError {
   return new NitroError('SnapshotInvalid', message)
+}
+
+/** A wrong key, a later format and an error of the disk are no damage. */
+function isDamaged(reading: Promise<unknown>): Promise<boolean> {
+  return reading.then(
+    () => false,
+    (error: unknown) => isNitroError(error, 'SnapshotInvalid'),
+  )
 }
 
 function noteIn(problems: string[], name: string): (error: unknown) => undefined {

@@ -20,6 +20,8 @@ export interface Target {
   readonly cluster?: string | undefined
   /** The environment that all chains must have. Default: any, if it is the same. */
   readonly environment?: string | undefined
+  /** A cut last file counts as not shipped, and gives only a warning. */
+  readonly skipsCutEnd?: boolean | undefined
 }
 
 export type UsableChain = StoredChain & { readonly head: ChangesHead; readonly end: Point }
@@ -46,14 +48,14 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
     const whose = target.cluster === undefined ? '' : ` of the cluster ${target.cluster}`
     throw new NitroError('NotFound', `the folder has no continuous backup${whose}; a full backup needs no merge`)
   }
-  const ancestors = checkAncestry(chains, warnings)
+  const ancestors = checkAncestry(chains, lineOf(wanted), warnings)
   if ((target.atMs ?? target.beforeRevision) !== undefined)
     return { chain: covering(usable, target, warnings), warnings }
   const age = ({ cluster }: StoredChain): number => Number(ancestors.has(cluster))
   const chain = usable.toSorted(
     (a, b) => age(a) - age(b) || b.end.index - a.end.index || b.head.base.index - a.head.base.index,
   )[0] as UsableChain
-  const newer = chains.find((one) => mayBeNewer(one, chain, ancestors))
+  const newer = chains.find((one) => mayBeNewer(one, chain, ancestors, target))
   if (newer === undefined) return { chain, warnings }
   const why = newer.problems[0] ?? `${newer.name} is a full backup without changes`
   throw invalid(
@@ -72,12 +74,25 @@ function checkEnvironment(chains: readonly StoredChain[], { environment }: Targe
   throw new NitroError('WrongCluster', `the archive has files of the environment ${found.join(' and of ')}: ${advice}`)
 }
 
-/** Returns the clusters from which another was restored. */
-function checkAncestry(chains: readonly StoredChain[], warnings: string[]): ReadonlySet<string> {
+/** The chains of the clusters that have shipped data, and of their ancestors. Even an abandoned chain links two clusters. */
+function lineOf(all: readonly StoredChain[]): readonly StoredChain[] {
+  const clusters = new Set(all.filter(({ isAbandoned }) => !isAbandoned).map(({ cluster }) => cluster))
+  const parents = new Map(all.flatMap(({ cluster, head }) => (head?.origin ? [[cluster, head.origin.clusterId]] : [])))
+  for (const cluster of clusters) clusters.add((parents.get(cluster) ?? cluster).slice(0, cluster.length))
+  return all.filter(({ cluster }) => clusters.has(cluster))
+}
+
+/** Returns the clusters that another has followed. */
+function checkAncestry(
+  chains: readonly StoredChain[],
+  line: readonly StoredChain[],
+  warnings: string[],
+): ReadonlySet<string> {
   const fork = (what: string): NitroError =>
     new NitroError('WrongCluster', `the archive has more than one history: ${what}. Choose one with --cluster`)
   const ancestors = new Set<string>()
-  for (const { head, cluster } of chains) {
+  const restored = new Map(line.filter(({ head }) => head?.origin).map(({ cluster, head }) => [cluster, head]))
+  for (const [cluster, head] of restored) {
     if (head?.origin === undefined) continue
     const { clusterId, index } = head.origin
     const parent = clusterId.slice(0, cluster.length)
@@ -92,14 +107,39 @@ function checkAncestry(chains: readonly StoredChain[], warnings: string[]): Read
   const last = new Set(
     chains.filter(({ head, cluster }) => head && !ancestors.has(cluster)).map(({ cluster }) => cluster),
   )
+  for (const cluster of last) {
+    if (!wasOvertaken(cluster, line)) continue
+    warnings.push(`the first backup of the cluster ${cluster} arrived after the next restore, and is not used`)
+    ancestors.add(cluster)
+    last.delete(cluster)
+  }
   if (last.size > 1) throw fork(`of the clusters ${[...last].join(' and ')}, none was restored from another`)
   return ancestors
 }
 
-/** An unreadable end does not count if the best chain began after it, as when a maker died while it shipped. */
-function mayBeNewer(other: StoredChain, best: UsableChain, ancestors: ReadonlySet<string>): boolean {
+/** Whether a cluster was lost while it shipped its first base, so that its parent was restored again, at higher revisions. */
+function wasOvertaken(cluster: string, line: readonly StoredChain[]): boolean {
+  const others = line.flatMap((one) => (one.cluster === cluster ? [] : (one.head ?? [])))
+  const isOvertaken = ({ head, mayGoFurther }: StoredChain): boolean =>
+    head?.origin !== undefined &&
+    head.number === 0 &&
+    !mayGoFurther &&
+    others.some(
+      ({ origin, base }) => origin?.clusterId === head.origin?.clusterId && base.revision > head.base.revision,
+    )
+  return line.filter((one) => one.cluster === cluster).every(isOvertaken)
+}
+
+/**
+ * An unreadable end does not count if the best chain began after it, as when a maker died while it shipped. Names decide only where
+ * contents cannot: for the files of a former key, and for the full backups of an unrelated cluster.
+ */
+function mayBeNewer(other: StoredChain, best: UsableChain, ancestors: ReadonlySet<string>, target: Target): boolean {
+  const isComparable = other.cluster === best.cluster ? other.knownIndex !== undefined : other.head !== undefined
+  if (!isComparable && other.namedMs < best.namedMs) return false
   if (other.cluster !== best.cluster) return !ancestors.has(other.cluster)
-  const { knownIndex = Infinity, mayGoFurther } = other
+  const { knownIndex = Infinity } = other
+  const mayGoFurther = other.mayGoFurther && !(other.hasCutEnd && target.skipsCutEnd === true)
   return knownIndex > best.end.index || (mayGoFurther && knownIndex >= best.head.base.index)
 }
 

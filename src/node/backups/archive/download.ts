@@ -1,0 +1,132 @@
+/** Copies the archive into a folder, with the operator's commands or functions. */
+import { resolve as absolute } from 'node:path'
+import { NitroError, fromLatin1, latin1, messageOf, replaceFile } from '../../../../base/index.ts'
+import type { ArchiveRequest, ReplicaPorts } from '../../../replica/index.ts'
+import { piecesOf } from '../../../storage/index.ts'
+import { unlessAborted } from '../../../waiting/index.ts'
+import { runShellCommand } from '../command.ts'
+import { parseNames } from '../names.ts'
+import type { BackupOptions } from '../options.ts'
+import { Archive, invalid } from './archive.ts'
+import { fetchLatest } from './selection.ts'
+import type { RemoteArchive } from './selection.ts'
+
+export type FetchPlan = BackupOptions & { readonly environment: string; readonly timeoutMs: number }
+
+/** What an empty place may hold. */
+const ignoredName = /^(?:lost\+found\/?|\.keep|)$/
+const pageBytes = 64 << 10
+const pageNames = 1_000
+
+export class Download {
+  readonly folder: string
+  private readonly plan: FetchPlan
+  private readonly ports: ReplicaPorts
+  private readonly request: ArchiveRequest
+
+  constructor(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveRequest) {
+    this.folder = `${request.scratch}/archive`
+    this.plan = plan
+    this.ports = ports
+    this.request = request
+  }
+
+  /** Returns the files whose chains were left out on purpose. Throws `Unavailable`, `Timeout`, `SnapshotInvalid`. */
+  async run(): Promise<readonly string[] | 'empty'> {
+    const { folder } = this
+    const { files, crypto } = this.ports
+    await files.makeDirectory(folder)
+    const pages = await this.list()
+    if (pages === undefined) return (await isEmpty([await this.fetch()])) ? 'empty' : []
+    if (await isEmpty(pages())) return 'empty'
+    const archive = await Archive.open({ folder, keyFile: this.plan.keyFile, files, crypto })
+    return fetchLatest({ pages, fetch: (names) => this.fetchNamed(names) }, archive, this.request.signal)
+  }
+
+  private async list(): Promise<RemoteArchive['pages'] | undefined> {
+    const { list, listCommand } = this.plan
+    if (list !== undefined) {
+      const names = await this.inTime((signal) => unlessAborted(Promise.resolve(list(signal)), signal))
+      if (!Array.isArray(names as unknown)) throw invalid('the function list must return an array of names')
+      return function* () {
+        for (let at = 0; at < names.length; at += pageNames) yield names.slice(at, at + pageNames)
+      }
+    }
+    if (listCommand === undefined) return undefined
+    const path = `${this.request.scratch}/listed`
+    await this.command(`exec > "$1"; ${listCommand}`, path)
+    return () => linesOf(piecesOf(this.ports.files, path, pageBytes))
+  }
+
+  private async fetchNamed(names: readonly string[]): Promise<void> {
+    if (names.length === 0) return
+    const arrived = new Set(await this.fetch(names))
+    const missing = names.find((name) => !arrived.has(name))
+    if (missing !== undefined) throw new NitroError('Unavailable', `${missing} is listed, but was not fetched`)
+  }
+
+  /** Returns the names in the folder. */
+  private async fetch(names?: readonly string[]): Promise<readonly string[]> {
+    const { folder } = this
+    const { fetch, fetchCommand } = this.plan
+    const { files } = this.ports
+    const { scratch } = this.request
+    if (fetch !== undefined)
+      await this.inTime((signal) => unlessAborted(Promise.resolve(fetch(folder, signal, names)), signal))
+    if (fetchCommand !== undefined) {
+      if (names !== undefined) await replaceFile(files, scratch, 'wanted', fromLatin1(`${names.join('\n')}\n`))
+      await this.command(fetchCommand, folder, names && [absolute(`${scratch}/wanted`)])
+    }
+    if (!(await files.list(scratch)).includes('archive')) throw invalid('the fetch has removed its folder')
+    return files.list(folder)
+  }
+
+  private command(command: string, path: string, more?: readonly string[]): Promise<void> {
+    return this.inTime(async (signal) => {
+      const { failure, output } = await runShellCommand(command, path, signal, more)
+      if (failure !== undefined) throw new Error(`the command ended with ${failure}: ${output}`)
+    })
+  }
+
+  private async inTime<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { timeoutMs } = this.plan
+    const late = new AbortController()
+    const timer = this.ports.scheduler.after(timeoutMs, () =>
+      late.abort(new NitroError('Timeout', `fetching the archive has taken more than ${timeoutMs} ms`)),
+    )
+    const signal = AbortSignal.any([late.signal, this.request.signal])
+    try {
+      signal.throwIfAborted()
+      const result = await work(signal)
+      // A function may return early when it is aborted.
+      signal.throwIfAborted()
+      return result
+    } catch (error) {
+      signal.throwIfAborted()
+      throw new NitroError('Unavailable', `the archive could not be fetched: ${messageOf(error)}`)
+    } finally {
+      timer.cancel()
+    }
+  }
+}
+
+/** Throws if there are names, but none of a backup. */
+async function isEmpty(pages: ReturnType<RemoteArchive['pages']>): Promise<boolean> {
+  let stray: string | undefined
+  for await (const page of pages) {
+    if (parseNames(page).length > 0) return false
+    stray ??= page.find((name) => !ignoredName.test(name))
+  }
+  if (stray === undefined) return true
+  throw invalid(`the archive has ${stray}, but no backup: shipped files must be listed and fetched without folders`)
+}
+
+async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncIterable<readonly string[]> {
+  let rest = ''
+  for await (const piece of pieces) {
+    const lines = (rest + latin1(piece)).split(/\r?\n/)
+    rest = lines.pop() ?? ''
+    yield lines
+  }
+  yield [rest]
+}
