@@ -174,7 +174,9 @@ test('a renewal moves an identity to entirely new addresses only if its own have
     await identity.renew(async () => ({ ...content, endpoints: issued }))
     await writeIdentityFile(at('renewed.json'), identity.content)
     const { former } = identity.content
-    expect((await readIdentityFile(at('renewed.json')))?.former).toEqual(former && { ...former, key: Uint8Array.from(content.key) })
+    expect((await readIdentityFile(at('renewed.json')))?.former).toEqual(
+      former && { ...former, key: Uint8Array.from(content.key) },
+    )
     return identity.content.endpoints
   }
   expect(await renewed(['live:1'], ['trial:1'])).toEqual(['live:1'])

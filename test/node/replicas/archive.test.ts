@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { utf8 } from '../../../base/index.ts'
+import { NitroError, utf8 } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
 import { Bucket, continuousMs } from '../../sim/replicas/archive.ts'
@@ -29,7 +29,7 @@ class Shipping extends Replicas {
 
   /** Restarts the only replica, which begins a chain, writes, and stops it. Returns the new files in the order of shipping. */
   async again(how: 'kill' | 'wipe', value: string) {
-    await this.end(how)
+    await this.takeDown(how)
     const { size } = this.bucket.stored
     await this.run('a')
     await this.write(value)
@@ -37,13 +37,13 @@ class Shipping extends Replicas {
     return (await this.list()).slice(size)
   }
 
-  async end(how: 'kill' | 'wipe') {
+  async takeDown(how: 'kill' | 'wipe') {
     if (this.nodes.has('a')) await this.kill('a')
     if (how === 'wipe') this.disks.delete('a')
   }
 
   async restored() {
-    await this.end('wipe')
+    await this.takeDown('wipe')
     await this.start('a')
     return this.read()
   }
@@ -217,7 +217,7 @@ describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) =>
     const cut = (name) => stored.set(name, stored.get(name).slice(0, -20))
     const remove = (names) => names.forEach((name) => stored.delete(name))
     const refuses = async (why) => {
-      await world.end('wipe')
+      await world.takeDown('wipe')
       await world.start('a')
       await world.logs(why)
       await expect(world.at('a').ready({ timeoutMs: 20_000 })).rejects.toThrow('no cluster is founded')
@@ -276,7 +276,7 @@ describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) =>
     const { length } = await world.again('wipe', 'third')
     const files = [...world.bucket.stored]
     for (let count = 1; count <= files.length - length; count++) {
-      await world.end('wipe')
+      await world.takeDown('wipe')
       world.bucket.stored = new Map(files.slice(count))
       await world.start('a')
       expect(await world.read()).toBe('third')
@@ -294,4 +294,21 @@ test('with a list, only two chains of the last cluster and of its parent are fet
   expect(await world.restored()).toBe('5')
   expect(world.bucket.fetched.filter((name) => name.endsWith('.snap'))).toEqual([1, 2, 4, 5].map((at) => bases[at]))
   expect(world.lines.filter((line) => line.includes('has a flaw'))).toEqual([])
+})
+
+test.each(['archive/', 'merged', 'seed'])('a fetched restore goes on once the disk has room for %s', async (name) => {
+  const world = await used(['a'])
+  await world.wipe('a')
+  const disk = world.disk('a')
+  const open = disk.open.bind(disk)
+  disk.open = async (path, options) => {
+    const file = await open(path, options)
+    if (path.includes(`/${name}`)) file.write = () => Promise.reject(new NitroError('DiskFull', 'no room'))
+    return file
+  }
+  await world.start('a')
+  await world.logs('no room')
+  expect(await disk.list('data/fetched')).toEqual([])
+  disk.open = open
+  expect(await world.read()).toBe('first')
 })
