@@ -216,13 +216,13 @@ describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) =>
     const { stored } = world.bucket
     const cut = (name) => stored.set(name, stored.get(name).slice(0, -20))
     const remove = (names) => names.forEach((name) => stored.delete(name))
-    const refuses = async (why) => {
+    const expectRefusal = async (why) => {
       await world.takeDown('wipe')
       await world.start('a')
       await world.logs(why)
       await expect(world.at('a').ready({ timeoutMs: 20_000 })).rejects.toThrow('no cluster is founded')
     }
-    return { world, stored, cut, remove, refuses }
+    return { world, stored, cut, remove, expectRefusal }
   }
 
   test.each([0, 1, -1])('is restored with a warning, and again later, if upload %i of a chain was cut', async (at) => {
@@ -239,24 +239,24 @@ describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) =>
   test.each(['two cut files', 'a cut base', 'no file 0', 'only cut files'])(
     'is refused with %s in its last chain',
     async (flaw) => {
-      const { world, cut, remove, refuses } = await begin()
+      const { world, cut, remove, expectRefusal } = await begin()
       const names = await world.again('kill', 'second')
       if (flaw === 'no file 0') remove([names[0]])
       else ({ 'two cut files': names.slice(-2), 'a cut base': [names[1]] }[flaw] ?? names).forEach(cut)
-      await refuses('could not be restored')
+      await expectRefusal('could not be restored')
     },
   )
 
   test.each([2, 3])(
     'has a fork only if a cluster that was passed over has shipped changes: %i files',
     async (count) => {
-      const { world, stored, remove, refuses } = await begin()
+      const { world, stored, remove, expectRefusal } = await begin()
       const names = await world.again('wipe', 'lost')
       const late = names.slice(1, count).map((name) => [name, stored.get(name)])
       remove(names.slice(1))
       for (const value of ['second', 'third', 'fourth']) await world.again('wipe', value)
       for (const [name, bytes] of late) stored.set(name, bytes)
-      if (count === 3) await refuses('more than one history')
+      if (count === 3) await expectRefusal('more than one history')
       else expect(await world.restored()).toBe('fourth')
     },
   )
