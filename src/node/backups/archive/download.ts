@@ -3,7 +3,7 @@ import { resolve as absolute } from 'node:path'
 import { NitroError, fromLatin1, latin1, messageOf, replaceFile } from '../../../../base/index.ts'
 import type { ArchiveRequest, ReplicaPorts } from '../../../replica/index.ts'
 import { piecesOf } from '../../../storage/index.ts'
-import { unlessAborted } from '../../../waiting/index.ts'
+import { pause, unlessAborted } from '../../../waiting/index.ts'
 import { runShellCommand } from '../command.ts'
 import { parseNames } from '../names.ts'
 import type { BackupOptions } from '../options.ts'
@@ -48,8 +48,14 @@ export class Download {
     if (list !== undefined) {
       const names = await this.inTime((signal) => unlessAborted(Promise.resolve(list(signal)), signal))
       if (!Array.isArray(names as unknown)) throw invalid('the function list must return an array of names')
-      return function* () {
-        for (let at = 0; at < names.length; at += pageNames) yield names.slice(at, at + pageNames)
+      const { ports, request } = this
+      return async function* () {
+        for (let at = 0; at < names.length; at += pageNames) {
+          // The replica must go on answering the others.
+          await pause(ports.scheduler, 1, request.signal)
+          request.signal.throwIfAborted()
+          yield names.slice(at, at + pageNames)
+        }
       }
     }
     if (listCommand === undefined) return undefined
