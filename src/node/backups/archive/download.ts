@@ -47,7 +47,7 @@ export class Download {
     const { list, listCommand } = this.plan
     if (list !== undefined) {
       const names = await this.inTime((signal) => unlessAborted(Promise.resolve(list(signal)), signal))
-      if (!Array.isArray(names as unknown)) throw invalid('the function list must return an array of names')
+      if (!Array.isArray(names)) throw invalid('the function list must return an array of names')
       const { ports, request } = this
       return async function* () {
         for (let at = 0; at < names.length; at += pageNames) {
