@@ -135,6 +135,7 @@ test('every setting can be given in each of its three ways, and reaches the opti
     backupEncryptTo: 'age1a,age1b',
     backupCommand: 'cp "$1" /mnt',
     backupFetchCommand: 'cp -R /mnt/. "$1"',
+    backupListCommand: 'ls archive',
     backupKeyFile: 'backup.key',
     backupTimeoutMs: '60000',
     watchProgressMs: '5000',
