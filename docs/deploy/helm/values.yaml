@@ -38,6 +38,8 @@ backup:
   encryptTo: ''
   # Copies all shipped files into the folder "$1", from which empty pods restore the cluster. It needs `continuous`.
   fetchCommand: ''
+  # Prints the names of the shipped files, so that fetchCommand need copy only those in the file "$2".
+  listCommand: ''
   # A Secret with the key `backup.key`: the private key that opens the fetched files.
   keySecretName: ''
 

@@ -129,6 +129,8 @@ export async function foundingArchiveOf(
     )
   if (continuous === undefined) throw invalid('fetching the archive needs continuousMs (--backup-continuous)')
   if (!mayRestore) throw invalid('only replicas with discover and dataDir fetch the archive')
+  if (options.ship === undefined && options.command === undefined)
+    ports.logger.warn({ dir }, 'backups are fetched but not shipped, so they are lost if this folder is lost')
   openArchive ??= (await loadOnDemand('archives', () => import('./archive/fetch.ts'))).fetchedArchive
   const { environment } = continuous
   return openArchive({ dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand, environment, timeoutMs }, ports)

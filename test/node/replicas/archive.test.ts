@@ -312,3 +312,12 @@ test.each(['archive/', 'merged', 'seed'])('a fetched restore goes on once the di
   disk.open = open
   expect(await world.read()).toBe('first')
 })
+
+test('a replica that fetches backups warns only if it ships none', async () => {
+  const world = await used(['a'])
+  expect(world.lines.join()).not.toContain('fetched but not shipped')
+  await world.kill('a')
+  world.backup = { ship: undefined }
+  await world.run('a')
+  expect(world.lines.join()).toContain('fetched but not shipped')
+})
