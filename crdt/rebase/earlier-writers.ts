@@ -101,7 +101,7 @@ function decode(bytes: Uint8Array, oldest: Count): EarlierWriters | undefined {
     if (reader.uint() !== oldest[0] || reader.uint() !== oldest[1]) return undefined
     const limit = [reader.uint(), reader.uint()] as const
     const writers: [number, number, number][] = []
-    for (let day = 0; reader.remaining > 0; ) {
+    for (let day = 0; reader.remaining > 0;) {
       const [first, count] = [reader.uint(), reader.uint()]
       if (count === 0) day = first
       else writers.push([first, count, day])

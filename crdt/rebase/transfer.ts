@@ -97,7 +97,9 @@ export class Transfer {
     const found = this.sourceRecords.find(dot, this.targetRecords)
     const { graph } = this.from
     // The graph does not know the earlier writers, all of whose events are compacted.
-    return this.backward.get(dot) ?? (found === undefined ? -1 : Math.max(graph.base - 1, graph.lvOf(found.rid, found.seq)))
+    return (
+      this.backward.get(dot) ?? (found === undefined ? -1 : Math.max(graph.base - 1, graph.lvOf(found.rid, found.seq)))
+    )
   }
 
   /** Whether the author of the source's event at `lv` had seen an event of either document. */

@@ -129,7 +129,8 @@ export class UnitRebase {
     const { transfer, history, target } = this
     const nearest = this.neighbours(first, -1).next().value ?? -1
     // That text may continue a concurrent neighbour that the target had before.
-    const mayGoOn = (unit: number): boolean => transfer.outcomes[unit] === 0 && !hasSeen(transfer.from.graph, first, unit)
+    const mayGoOn = (unit: number): boolean =>
+      transfer.outcomes[unit] === 0 && !hasSeen(transfer.from.graph, first, unit)
     if (mayGoOn(nearest) || this.continuesBackwards(first)) return this.firstShown(last, 1) ?? target.length
     if (nearest < 0 && history.originsOf(first)[0] < 0) return 0
     const shown = this.shownAt(nearest)

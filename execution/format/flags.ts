@@ -164,7 +164,8 @@ export const knownFlags: readonly Flag[] = [
   },
   {
     number: rebasedChangesFlag,
-    summary: 'Rebased changes of a document are committed without waiting for a pause of its other writers, and only once even by older clients. A document remembers its writers for 30 days.',
+    summary:
+      'Rebased changes of a document are committed without waiting for a pause of its other writers, and only once even by older clients. A document remembers its writers for 30 days.',
   },
 ]
 

@@ -159,7 +159,12 @@ function checkMerge(
 }
 
 /** Releases before 0.4.0 commit a peer's rebased changes without a condition. This refusal makes them drop those. */
-function checkRivals({ activation, documents, meter }: DocumentContext, head: DocumentHead, ledger: Ledger, update: Uint8Array): void {
+function checkRivals(
+  { activation, documents, meter }: DocumentContext,
+  head: DocumentHead,
+  ledger: Ledger,
+  update: Uint8Array,
+): void {
   if (!activation.flagOn(rebasedChangesFlag)) return
   const isRival = beginsRival(ledger, update, () => {
     if (meter.isOn) meter.charge(Math.min(documents.wholeBytes(head), evictableBytes))

@@ -28,7 +28,10 @@ export type FoldOutcome =
 const usualKeepBytes = 256 << 10
 
 /** Carries out a task. Beyond `keepBytes` of history, a fold forgets the older half of it. Never throws. */
-export function runFoldTask({ base, updates, all, retention, folded }: FoldTask, keepBytes: number = usualKeepBytes): FoldOutcome {
+export function runFoldTask(
+  { base, updates, all, retention, folded }: FoldTask,
+  keepBytes: number = usualKeepBytes,
+): FoldOutcome {
   try {
     if (folded !== undefined) return { difference: compareFold(base, updates, folded) }
     return { folded: foldDocument(base, updates, all ? 'all' : { keepBytes }, retention) }

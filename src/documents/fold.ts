@@ -37,7 +37,12 @@ const writersKept = { usually: 1_000, withLargeCounts: 800 }
 const largeCount = 2 ** 20
 
 /** Folds a document; an empty base is that of a new one. Throws what `Doc.decode` and `Doc.apply` throw. */
-export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode, retention?: WriterRetention): FoldResult {
+export function foldDocument(
+  base: Uint8Array,
+  updates: readonly Uint8Array[],
+  how: FoldMode,
+  retention?: WriterRetention,
+): FoldResult {
   const doc = open(base, updates)
   const frontier = how === 'all' ? doc.version() : chooseFrontier(doc, how.keepBytes)
   if (frontier !== undefined && retention !== undefined) settleKeepingWriters(doc, frontier, retention)

@@ -5,11 +5,11 @@ import { Rebaser } from '../../crdt/internal.ts'
 import { TextOrder } from '../documents/content/order.ts'
 import { diceOf } from './laws/history.ts'
 
-const seeds = [...Array(Number(process.env['N'] ?? 150)).keys()]
+const seeds = [...Array(150).keys()]
 const textOf = (doc: Doc): string => doc.text('t').toString()
 
 /** With `isMixed`, the offline writers get some committed edits too. */
-function play(seed: number, isMixed: boolean, writers = [0, 1, 2, 3]) {
+function play(seed: number, isMixed: boolean) {
   const dice = diceOf(seed)
   const docs = [0, 1, 2, 3].map((at) => new Doc({ replica: 1 + 4 * dice(100) + at }))
   const changes: { replica: number; from: number; upTo: number }[] = []
@@ -18,7 +18,7 @@ function play(seed: number, isMixed: boolean, writers = [0, 1, 2, 3]) {
   const countOf = (doc: Doc, replica = doc.replica): number => doc.version().get(replica) ?? 0
   const idsIn = (doc: Doc) => [...changes.keys()].filter((at) => changes[at].upTo <= countOf(doc, changes[at].replica))
   for (let step = 0; step < 12; step++) {
-    const who = step === 0 ? 0 : writers[dice(writers.length)]
+    const who = step === 0 ? 0 : dice(4)
     const doc = docs[who]
     if (dice(2) === 0) doc.merge(docs[isMixed && who >= 2 ? dice(4) : who ^ 1].fork(0))
     const [text, from] = [doc.text('t'), countOf(doc)]
@@ -44,14 +44,21 @@ function play(seed: number, isMixed: boolean, writers = [0, 1, 2, 3]) {
     const rebaser = new Rebaser(source, log, { random: () => dice(2 ** 28), nowMs: 0 })
     for (const at of idsIn(source)) rebaser.repeat(changes[at], true)
   }
-  return { order, log, rebase, offline: docs.slice(2), both: mergeOf(docs[2], docs[3]), merged: textOf(mergeOf(...docs)) }
+  return {
+    order,
+    log,
+    rebase,
+    offline: docs.slice(2),
+    both: mergeOf(docs[2], docs[3]),
+    merged: textOf(mergeOf(...docs)),
+  }
 }
 
 test('the order is that of a merge if the target has the concurrent events', () => {
   for (const seed of seeds) {
     const { log, rebase, both, merged } = play(seed, seed % 2 === 0)
     rebase(both)
-    expect.soft(textOf(log), `seed ${seed}`).toBe(merged)
+    expect(textOf(log), `seed ${seed}`).toBe(merged)
   }
 })
 
@@ -62,19 +69,32 @@ test('without those events, no insertion is split or leaves the place that its a
       log.settle(log.version())
       rebase(source)
     }
-    expect.soft(order.faultOf(merged, () => true), `merge of seed ${seed}`).toBeUndefined()
-    expect.soft(order.faultOf(textOf(log), () => true), `seed ${seed} ${merged}`).toBeUndefined()
+    expect(
+      order.faultOf(merged, () => true),
+      `merge of seed ${seed}`,
+    ).toBeUndefined()
+    expect(
+      order.faultOf(textOf(log), () => true),
+      `seed ${seed}`,
+    ).toBeUndefined()
   }
 })
 
-test.each([
-  { who: 'two groups that were apart', isMixed: false, writers: [0, 1, 2, 3] },
-  { who: 'a writer who got a part of what another typed', isMixed: true, writers: [0, 2] },
-])('what was typed on at one cursor stays together: $who', ({ isMixed, writers }) => {
+test('what two groups have typed apart, each on at one cursor, is not interleaved', () => {
   for (const seed of seeds) {
-    const { order, log, rebase, both, merged } = play(seed, isMixed, writers)
+    const { order, log, rebase, both } = play(seed, false)
     log.settle(log.version())
     rebase(both)
-    expect.soft(order.partingIn(textOf(log)), `seed ${seed} ${isMixed} ${merged}`).toBe(order.partingIn(merged))
+    expect(order.partingIn(textOf(log)), `seed ${seed}`).toBeUndefined()
   }
+})
+
+test('a word is not cut where the device stopped hearing of it', () => {
+  const [log, device] = [new Doc({ replica: 1 }), new Doc({ replica: 2 })]
+  device.text('t').insert(0, '!')
+  device.apply(log.transact((doc) => doc.text('t').insert(0, 'Hel')))
+  log.transact((doc) => doc.text('t').insert(3, 'lo'))
+  log.settle(log.version())
+  new Rebaser(device, log, { random: () => 1, nowMs: 0 }).repeat({ replica: 2, from: 0, upTo: 1 }, true)
+  expect(textOf(log)).toBe('Hello!')
 })

@@ -160,11 +160,18 @@ describe('an update is refused', () => {
     bob.type('12')
     harness.fold('a', (doc) => doc.settle(doc.version()))
     const rebased = (id: number, upTo: number): Uint8Array =>
-      new Rebaser(bob.doc, harness.open('a'), { random: () => id, nowMs: 0 }).repeat({ replica: 3, from: 0, upTo }, true)[0].update
+      new Rebaser(bob.doc, harness.open('a'), { random: () => id, nowMs: 0 }).repeat(
+        { replica: 3, from: 0, upTo },
+        true,
+      )[0].update
     const [first, rival] = [rebased(1, 1), rebased(2, 2)]
     harness.merge('a', first)
     if (isFolded) harness.fold('a')
-    expect([rival, first, rebased(3, 2)].map((one) => harness.try(merge('a', one)))).toEqual(['HistoryCompacted', 'ok', 'ok'])
+    expect([rival, first, rebased(3, 2)].map((one) => harness.try(merge('a', one)))).toEqual([
+      'HistoryCompacted',
+      'ok',
+      'ok',
+    ])
     expect(harness.open('a').text('body').toString()).toBe('hello12')
   })
 

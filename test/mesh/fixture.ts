@@ -228,7 +228,10 @@ export class MeshFixture {
         doc.core.allGiven()
         doc.transact((one) => one.counter('views').add(1))
       }
-      this.log['merge']({ key: utf8('n'), created, fresh: 0, only: 0, lease: 0, update: doc.since(before) }, new ByteWriter())
+      this.log['merge'](
+        { key: utf8('n'), created, fresh: 0, only: 0, lease: 0, update: doc.since(before) },
+        new ByteWriter(),
+      )
     }
     this.forget()
   }

@@ -97,7 +97,10 @@ test.each([
   shed.log.compacted = shed.log.revision - 1
   ben.online()
   await time.pass(3_000)
-  expect([shed.log.value('n'), receipts[1].state]).toEqual([{ body: agreed, corrections: 1, views: 1_102 }, trial.state])
+  expect([shed.log.value('n'), receipts[1].state]).toEqual([
+    { body: agreed, corrections: 1, views: 1_102 },
+    trial.state,
+  ])
 })
 
 test('a correction of text that a restore has removed is left out whole, and kept until it is discarded', async () => {

@@ -219,6 +219,16 @@ describe('a signer of folds', () => {
     }
   }
 
+  test('with flag 23, takes a fold with the date of today or yesterday', async () => {
+    const { box, folding, onFold } = signer()
+    box.try(activateCommand({ programs: [], flags: [1, 2, 3, 4, 23] }), 100 * 86_400_000)
+    folding.fold = async ({ retention }) => ({ document: Uint8Array.of(retention.day), historyBytes: 0 })
+    folding.compare = async () => undefined
+    const signed = []
+    for (const day of [98, 99, 100, 101]) if ((await onFold(1, Uint8Array.of(day))) === undefined) signed.push(day)
+    expect(signed).toEqual([99, 100])
+  })
+
   test('lets history go only under a hold, and then insists on it', async () => {
     const { box, onFold, whole, withoutHistory } = signer()
     expect([await onFold(1, whole), await onFold(1, withoutHistory)]).toEqual([

@@ -20,7 +20,8 @@ export function giveWay(pipeline: CommitPipeline, update: Uint8Array, isPlain: b
   const areSubstitutes = rivals.every(([theirs, ours]) => (records.get(ours)?.origin ?? theirs) !== theirs)
   const isForAll = isPlain && [...losers].every((ours) => records.get(ours)?.isForAll === true)
   // Older releases get other substitutes only from the log, which will refuse ours.
-  const isCommitted = isForAll && substitutesIn(update).some((one) => !one.isForAll && rivals.some(([theirs]) => theirs === one.rid))
+  const isCommitted =
+    isForAll && substitutesIn(update).some((one) => !one.isForAll && rivals.some(([theirs]) => theirs === one.rid))
   const wins = isCommitted || Math.min(...rivals.map(([theirs]) => theirs)) < Math.min(...losers)
   if (!areSubstitutes || !wins) return false
   const state = committedStateOf(pipeline)

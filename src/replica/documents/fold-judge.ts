@@ -98,7 +98,8 @@ export class FoldJudge {
     if (await equalInTurns(this.options.scheduler, own.document, document)) return undefined
     // The asker may have begun before midnight.
     const earlier = documents.retention && (await this.attempt(name, upTo, found.isHeld, 1))
-    if (earlier?.outcome === 'folded' && (await equalInTurns(this.options.scheduler, earlier.document, document))) return undefined
+    if (earlier?.outcome === 'folded' && (await equalInTurns(this.options.scheduler, earlier.document, document)))
+      return undefined
     return this.refuseOtherBytes(name, asker, found.upTo)
   }
 

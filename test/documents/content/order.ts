@@ -64,7 +64,8 @@ export class TextOrder {
     const [own] = common(word, text)
     if (own === undefined) return undefined
     const others = common(view, text).filter((letter) => !word.includes(letter))
-    const isSwapped = (a: string, b: string): boolean => view.indexOf(a) < view.indexOf(b) !== text.indexOf(a) < text.indexOf(b)
+    const isSwapped = (a: string, b: string): boolean =>
+      view.indexOf(a) < view.indexOf(b) !== text.indexOf(a) < text.indexOf(b)
     // It has gone along with a letter of an earlier insertion. That is judged on its own, so a swap can begin only at a tie.
     const wrong = others.find((other) => isSwapped(own, other) && !others.some((third) => isSwapped(third, other)))
     return wrong && `is on the wrong side of ${wrong}`
@@ -73,12 +74,17 @@ export class TextOrder {
   private isParted({ word, view }: Insertion, text: string): boolean {
     const at = view.indexOf(word)
     const [left, right] = [view[at - 1], view[at + word.length]]
-    for (const [own, neighbour, far] of [[word[0], left, right], [word.at(-1), right, left]]) {
+    for (const [own, neighbour, far] of [
+      [word[0], left, right],
+      [word.at(-1), right, left],
+    ]) {
       if (neighbour === undefined || !text.includes(own) || !text.includes(neighbour)) continue
       // It continues the neighbour if both were typed at one cursor, with no other edit of that gap.
       const before = this.byLetter.get(neighbour).view
       if (before[before.indexOf(neighbour) + (neighbour === left ? 1 : -1)] !== far) continue
-      const intruder = between(text, own, neighbour).find((other) => !this.saw(other, neighbour) && !this.saw(own, other))
+      const intruder = between(text, own, neighbour).find(
+        (other) => !this.saw(other, neighbour) && !this.saw(own, other),
+      )
       if (intruder !== undefined) return true
     }
     return false
