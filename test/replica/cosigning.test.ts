@@ -60,7 +60,7 @@ function configure({ machine }: DocumentHarness, table): void {
 
 /** A state with the document `note`, made at revision 1. */
 function stateWithNote(): DocumentHarness {
-  const box = new DocumentHarness({ flags: [1, 2, 3, 4, 12] })
+  const box = new DocumentHarness({ flags: [1, 2, 3, 4, 12, 23] })
   configure(box, first)
   box.run(activateCommand({ programs: [], flags: [12] }))
   box.merge('note', new Writer(2).type('text'))
@@ -221,7 +221,7 @@ describe('a signer of folds', () => {
 
   test('with flag 23, takes a fold with the date of today or yesterday', async () => {
     const { box, folding, onFold } = signer()
-    box.try(activateCommand({ programs: [], flags: [1, 2, 3, 4, 23] }), 100 * 86_400_000)
+    box.try(activateCommand({ programs: [], flags: [23] }), 100 * 86_400_000)
     folding.fold = async ({ retention }) => ({ document: Uint8Array.of(retention.day), historyBytes: 0 })
     folding.compare = async () => undefined
     const signed = []

@@ -45,7 +45,7 @@ export function contentOf(doc: DocumentValues) {
 export class Reference {
   /** For each change, the changes that its author's copy had. */
   readonly seen: ReadonlySet<number>[] = []
-  readonly notes = new TextOrder(this.seen)
+  readonly texts = { body: new TextOrder(this.seen), notes: new TextOrder(this.seen) }
   private readonly random: Random
   private readonly items = { body: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
   /** The changes that set the title, in the order of time. */
@@ -105,24 +105,23 @@ export class Reference {
     const place = all.findIndex((one) => one.name === left) + 1
     const madeBy = this.seen.length - 1
     const word = Array.from({ length }, () => String.fromCodePoint(0x4e00 + this.letters++))
-    if (name === 'notes') {
-      doc.text(name).insert(at, word.join(''))
-      return this.notes.inserted(word.join(''), doc.text(name).toString())
+    if (name === 'body') {
+      all.splice(place, 0, ...word.map((letter) => ({ name: letter, madeBy, removedBy: [] })))
+      if (this.hasTie()) return void all.splice(place, length)
     }
-    all.splice(place, 0, ...word.map((letter) => ({ name: letter, madeBy, removedBy: [] })))
-    if (this.hasTie()) all.splice(place, length)
-    else doc.text(name).insert(at, word.join(''))
+    doc.text(name).insert(at, word.join(''))
+    this.texts[name].inserted(word.join(''), doc.text(name).toString())
   }
 
   private delete(doc: DocumentChanges, name: string, at: number): void {
-    if (name === 'notes') {
-      this.notes.deleted(doc.text(name).toString()[at])
-      return doc.text(name).delete(at, 1)
+    const letter = doc.text(name).toString()[at]
+    if (name === 'body') {
+      const { removedBy } = this.find(name, letter)
+      removedBy.push(this.seen.length - 1)
+      if (this.hasTie()) return void removedBy.pop()
     }
-    const { removedBy } = this.find(name, doc.text(name).toString()[at])
-    removedBy.push(this.seen.length - 1)
-    if (this.hasTie()) removedBy.pop()
-    else doc.text(name).delete(at, 1)
+    doc.text(name).delete(at, 1)
+    this.texts[name].deleted(letter)
   }
 
   /** Whether two concurrent letters have no lasting one between them that both authors had. */

@@ -93,6 +93,10 @@ export class ContentRun {
     return this.seed % 10 === 2
   }
 
+  private get mayLeaveOut(): boolean {
+    return this.isRestored || this.courier !== undefined
+  }
+
   private async step(host: string): Promise<string> {
     const { network } = this.shed
     const dice = this.below(40)
@@ -156,6 +160,7 @@ export class ContentRun {
   private look(what: string): void {
     const lines = [...this.devices].map(([host, { note }]) => {
       const counts = countsIn(note)
+      if (this.mayLeaveOut) for (const text of Object.values(this.reference.texts)) text.shown((one) => counts.has(one))
       for (const [change, count] of counts) {
         if (count !== 1) this.failure ??= `${host} shows change ${change} ${count} times`
         if (host !== 'a') this.passedOn.add(change)
@@ -185,7 +190,8 @@ export class ContentRun {
     const copies = this.everyDevice.flatMap(({ warnings }) => warnings.flatMap(({ kept }) => kept?.read() ?? []))
     const reported = new Set(copies.flatMap((copy) => [...countsIn(copy).keys()]))
     const missing = [...this.receipts.keys()].filter((change) => !counts.has(change))
-    const mayLeaveOut = this.isRestored || this.courier !== undefined
+    const { mayLeaveOut } = this
+    const { texts } = this.reference
     if (!this.isSettled()) this.failure ??= 'the devices and the log do not come to agree'
     for (const change of missing) {
       const { state } = this.receipts[change]
@@ -196,10 +202,12 @@ export class ContentRun {
     if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
     const found = contentOf(doc)
     for (const [name, wanted] of Object.entries(this.reference.contentWith((change) => counts.has(change)))) {
+      if (name === 'body' && texts.body.hasRegained(found.body)) continue
       if (String(found[name]) !== String(wanted))
         this.failure ??= `${name} is ${String(found[name])}, not ${String(wanted)}`
     }
-    this.failure ??= this.reference.notes.faultOf(found.notes, (change) => counts.has(change))
+    for (const [name, text] of Object.entries(texts))
+      this.failure ??= text.faultOf(found[name], (change) => counts.has(change))
     const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
     return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases }
   }
