@@ -1,4 +1,5 @@
 /** The CRDT internals that `src/documents` and the state machine use for syncing. The package does not export them. */
+export { spansIn } from './codec/spans.ts'
 export { copyContent } from './doc/copy-content.ts'
 export { updateOfLast } from './doc/encode.ts'
 export { fitsOneUpdate } from './doc/ledger.ts'
@@ -7,7 +8,6 @@ export {
   frontierCheckOf,
   hasPastOf,
   headsOf,
-  spansIn,
   spansLackedBy,
   spansOfWriter,
   updateOfSpans,

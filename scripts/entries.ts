@@ -22,7 +22,7 @@ export const programSources: readonly string[] = [
 ]
 
 /** Sources that are often used without the rest of their folder. As further inputs of the bundler they get chunks of their own. */
-export const usedAlone: readonly string[] = ['./base/bytes.ts', './crdt/doc/ledger.ts']
+export const usedAlone: readonly string[] = ['./base/bytes.ts', './crdt/doc/ledger.ts', './crdt/rebase/writer-ids.ts']
 
 /** An entry point has the same path in `dist/` or `dist/browser/` as its source has in the project. */
 export function sourceOf(output: string): string {

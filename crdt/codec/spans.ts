@@ -10,11 +10,11 @@
  *   spans      count; for each: replica (place in the list); length - 1; 2 * parents + (its own previous event is one);
  *              the other parents: replica, and how far back from the last event named by then
  */
-import type { ByteReader, ByteWriter } from '../../base/index.ts'
-import { NitroError } from '../../base/index.ts'
+import type { ByteWriter } from '../../base/index.ts'
+import { ByteReader, NitroError } from '../../base/index.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { compareDots, maxReplicaId, maxSeq } from '../kernel/dot.ts'
-import { notCanonical } from './errors.ts'
+import { decoding, notCanonical } from './errors.ts'
 
 /**
  * The most writers, and the most spans, that a ledger accepts in one update. Validating more would stall the node that
@@ -377,4 +377,14 @@ class SpanHeap {
   private order(a: number, b: number): number {
     return compareDots(this.spans[a] as WireSpan, this.spans[b] as WireSpan)
   }
+}
+
+/** Reads the events of an update without decoding their operations. Throws `NotCanonical`. */
+export function spansIn(update: Uint8Array): readonly WireSpan[] {
+  return decoding(() => {
+    const reader = new ByteReader(update)
+    reader.u8()
+    if (reader.u8() !== 0) throw notCanonical('a whole document where an update is due')
+    return readSpans(reader)
+  })
 }

@@ -1,10 +1,4 @@
-/**
- * Functions for peer-to-peer sync of documents: list the events in an update, find the events that a peer lacks, and
- * encode them within a size limit.
- */
-import { ByteReader } from '../../base/index.ts'
-import { decoding, notCanonical } from '../codec/errors.ts'
-import { readSpans } from '../codec/spans.ts'
+/** Functions for peer-to-peer sync of documents: find the events that a peer lacks, and encode them within a size limit. */
 import type { WireSpan } from '../codec/spans.ts'
 import type { Span } from '../graph/graph.ts'
 import { completed } from '../graph/versions.ts'
@@ -15,16 +9,6 @@ import type { Doc, Version } from './doc.ts'
 import { missingFor } from './receive.ts'
 import { firstConcurrentEvent } from './frontier-check.ts'
 import { includes } from './versions.ts'
-
-/** Reads the events of an update without decoding their operations. Throws `NotCanonical`. */
-export function spansIn(update: Uint8Array): readonly WireSpan[] {
-  return decoding(() => {
-    const reader = new ByteReader(update)
-    reader.u8()
-    if (reader.u8() !== 0) throw notCanonical('a whole document where an update is due')
-    return readSpans(reader)
-  })
-}
 
 /**
  * Whether a document has all dependencies of these events. Throws `HistoryCompacted` if it has dropped their writer's

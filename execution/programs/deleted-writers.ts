@@ -39,7 +39,7 @@ const leastRandomId = 1_024
 export function rememberWriters(context: DocumentContext, head: DocumentHead, revision: number): void {
   const found = writersOf(context, head)
   if (found.length === 0) return
-  const key = keyOf(fromLatin1(head.name))
+  const key = writersKey(fromLatin1(head.name))
   const writers = [...new Set([...found, ...decodeWriters(storedAt(context, key))])].slice(0, writersMax)
   context.state.put(fromLatin1(key), encodeWriters(writers), revision, 0)
   // Forgetting two names for each new one approaches a quota that was lowered.
@@ -51,10 +51,10 @@ export function rememberWriters(context: DocumentContext, head: DocumentHead, re
 /** Answers the query documents.deletedWriters. Throws `StateDamaged`. */
 export function readDeletedWriters(context: DocumentContext, args: Uint8Array): Uint8Array {
   const name = decodeDocumentKey(new ByteReader(args))
-  return name.length > context.limits.keyBytes ? answer() : concatBytes([answer(), storedAt(context, keyOf(name))])
+  return name.length > context.limits.keyBytes ? answer() : concatBytes([answer(), storedAt(context, writersKey(name))])
 }
 
-function keyOf(name: Uint8Array): string {
+function writersKey(name: Uint8Array): string {
   return tag + latin1(portableSha256(name).subarray(0, 16))
 }
 
