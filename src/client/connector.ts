@@ -37,7 +37,8 @@ const spreadMs = 5_000
 
 /** How long the client waits for silent endpoints while others lead to another cluster. A restored cluster may be smaller. */
 const replacedAfterMs = 10_000
-const replacedAdvice = 'if that cluster was restored or recovered, restart this program, or connect a new client'
+const replacedAdvice =
+  'if that cluster was restored or recovered, restart this program, reload the page, or connect a new client'
 /** The id is stored with the key, so a restart would not help. */
 const keyAdvice =
   'if that cluster was restored or recovered, an identity needs "nitrostate login --renew --cluster ID", a device verify: { clusterId }, and a service a new invite'

@@ -150,6 +150,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.rooms = this.parts.rooms()
     this.sharing = this.rooms.share(this.pipeline)
     this.pipeline.sharing = this.sharing
+    if (!this.parts.isBackground) this.pipeline.sender.reportRefusal()
   }
 
   /** The presence joins the document's room when it is first used. */
@@ -391,6 +392,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.readRetries.hurry()
     this.pipeline.sender.skipBackoff()
     this.pipeline.sender.wake()
+    if (!this.parts.isBackground) this.pipeline.sender.reportRefusal()
   }
 
   /** Adopts the changes that another handle on this device left behind when it ended. */

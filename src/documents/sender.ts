@@ -233,11 +233,25 @@ export class Sender {
     }
   }
 
+  /** Reports that the cluster turns this client away. Without pending changes, no request would show that. */
+  reportRefusal(): void {
+    const { network } = this.ports
+    if (this.isClosed || this.open.hasAny()) return
+    const refusal = network?.isUp() === false ? network.refusal : undefined
+    if (refusal === undefined) this.reported.clear()
+    else this.report(refusal, 'the document can neither receive nor send changes')
+  }
+
   private meet(obstacle: NitroError | undefined): void {
     this.obstacle = obstacle
-    if (obstacle === undefined || this.reported.has(obstacle.code) || !this.open.hasAny()) return
+    if (obstacle === undefined || !this.open.hasAny()) return
+    this.report(obstacle, 'changes are kept, but the cluster does not take them')
+  }
+
+  private report(obstacle: NitroError, effect: string): void {
+    if (this.reported.has(obstacle.code)) return
     this.reported.add(obstacle.code)
-    const message = `changes are kept, but the cluster does not take them: ${obstacle.message}`
+    const message = `${effect}: ${obstacle.message}`
     this.open.heldUp(new NitroError(obstacle.code, message, { details: obstacle.details, cause: obstacle }))
   }
 

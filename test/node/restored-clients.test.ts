@@ -4,6 +4,7 @@ import { hex, silentLogger } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import { clientHello, connectSession } from '../../net/index.ts'
 import type { Session } from '../../net/index.ts'
+import { MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { NodeOptions } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
@@ -83,6 +84,23 @@ test.each([
   expect(mirror.snapshot()).toMatchObject({ stale: true, error: refusal })
   await expect(client.store.put('k', 'v')).rejects.toMatchObject(refusal)
   expect(logged.filter((line) => line.startsWith('another cluster has replaced'))).toHaveLength(1)
+})
+
+test('a document that is only read warns once that it gets no more changes, also if it is opened later', async () => {
+  const { replace } = await backedUp()
+  const warned: unknown[] = []
+  const client = await world.client(all, {
+    storage: 'notes',
+    ports: { ...world.clientPorts, openStorage: async () => new MemoryStorage() },
+    onWarning: ({ key, reason, error }) => void warned.push([key, reason, error]),
+  })
+  await client.store.doc('before')
+  await replace(all)
+  await world.pass(15_000)
+  await client.store.doc('after')
+  await world.pass(15_000)
+  const error = { code: 'WrongCluster', message: expect.stringContaining('reload the page') }
+  expect(warned).toMatchObject(['before', 'after'].map((key) => [key, 'unsent', error]))
 })
 
 test('a client with an identity learns that the restored cluster has another authority', async () => {
