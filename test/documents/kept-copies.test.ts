@@ -63,6 +63,15 @@ test('the copy opens offline and takes further edits, until it is discarded', as
   expect(await session(async (documents) => expect((await documents.doc('n')).value()).toEqual({}))).toEqual([])
 })
 
+test('a document that was seen missing opens with its content right after it is sent again', async () => {
+  const { log, time, session, keptOn } = await setUp()
+  log.restore(new Map())
+  await session()
+  await session((documents) => documents.doc('n'))
+  await time.until((await keptOn()).resend())
+  await session(async (documents) => expect((await documents.doc('n')).value()).toEqual({ t: 'work' }))
+})
+
 test('the key stays usable, and its new document is not overwritten', async () => {
   const { log, time, session, write, keptOn } = await setUp()
   log.restore(new Map())

@@ -40,6 +40,8 @@ export function lossByRestore(): Loss {
 
 interface KeptCopiesParts {
   readonly storage: DocumentStorage
+  /** Removes a record that only says that there is no document. */
+  readonly removeIfEmpty: (name: string) => Promise<void>
   readonly log: DocumentLog
   readonly ports: DocumentPorts
   /** Removes the record of a document if it has this create revision. */
@@ -119,7 +121,10 @@ export class KeptCopies {
       read: () => openCopy(copy),
       discard,
       resend: async (target = key) => {
-        await resend(log, ports, latin1(utf8(keyOf(target))), openCopy(copy))
+        const name = latin1(utf8(keyOf(target)))
+        await resend(log, ports, name, openCopy(copy))
+        // Otherwise the document would open empty, and get its content only later.
+        await this.parts.removeIfEmpty(name)
         await discard()
       },
     }

@@ -71,7 +71,13 @@ export class Device {
     this.ports = ports
     this.storage = storage
     this.logger = logger
-    this.copies = new KeptCopies({ storage, log, ports, removeRecord: (name, created) => this.remove(name, created) })
+    this.copies = new KeptCopies({
+      storage,
+      removeIfEmpty: (name) => this.removeIfEmpty(name),
+      log,
+      ports,
+      removeRecord: (name, created) => this.remove(name, created),
+    })
   }
 
   /** The names of the stored documents under a prefix. Other data has names that begin with a zero byte. */
@@ -136,6 +142,11 @@ export class Device {
     if (there?.created !== created) return
     await this.copies.add({ ...there, name, isMissing: true }, lossByRestore())
     await this.storage.remove(name)
+  }
+
+  private async removeIfEmpty(name: string): Promise<void> {
+    const there = await this.read(name)
+    if (there?.created === 0 && isWithin(there, new Map())) await this.storage.remove(name)
   }
 
   /** Loads a document for a new handle: starts a journal, reads the record and takes over orphaned journals. */
