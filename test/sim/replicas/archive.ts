@@ -7,7 +7,7 @@ import type { ReplicaPorts } from '../../../src/replica/index.ts'
 import { pause } from '../../../src/waiting/index.ts'
 
 export const continuousMs = 2_000
-const usual = { dir: 'backups', continuousMs, fetch: () => Promise.resolve() }
+const usual = { dir: 'backups', continuousMs, ship: async () => undefined, fetch: () => Promise.resolve() }
 // Virtual time would not wait for these imports.
 await foundingArchiveOf(usual, await backupPlanOf(usual, 0), {} as ReplicaPorts, true)
 
