@@ -72,7 +72,8 @@ export class Connector {
   private readonly connections = new Set<Connection>()
   /** The names through which connections were found, if these stand for several machines. */
   private readonly names = new WeakMap<Connection, string>()
-  private clusterId: Uint8Array
+  /** Empty until it is known. It never changes after that. */
+  clusterId: Uint8Array
   /** Whether a node may lie. */
   private readonly isWary: boolean
   /** Whether the cluster consists of discovered replicas, which may found a new one without an operator. */

@@ -7,11 +7,13 @@ import type { Network } from '../documents/index.ts'
 
 export class ClientNetwork implements Network {
   readonly isUp: () => boolean
+  readonly clusterId: () => Uint8Array
   refusal: NitroError | undefined
   private isKnown = false
   private waiting: (() => void)[] = []
 
-  constructor(isUp: () => boolean) {
+  constructor(isUp: () => boolean, clusterId: () => Uint8Array) {
+    this.clusterId = clusterId
     this.isUp = isUp
   }
 

@@ -16,6 +16,7 @@ import { warn } from './offline/warnings.ts'
 import { PendingChanges, newWriter, rangeOf } from './pending-changes.ts'
 import type { MergeRequest, PendingChange, Writer } from './pending-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
+import { areOtherClusters, clusterOf } from './restore-gap.ts'
 import { rivalCondition } from './rival-condition.ts'
 import { Sender } from './sender.ts'
 import type { DocumentPorts, SendAttempt } from './sender.ts'
@@ -33,7 +34,7 @@ export interface CommitPipelineOwner {
   recover(request: MergeRequest, error: Error): Promise<void>
   refused(refused: RefusedChange): void
   /** The log no longer has the document. Unless that is known to be a deletion, `revision` is that of the read. */
-  gone(revision?: number): void
+  gone(revision?: number | 'unreadable'): void
   /** Reports a copy with changes that the cluster has lost, and keeps it on the device. Call it before `rebuilt`. */
   keep(copy: Doc, loss: Loss): void
   /** A commit has made the device's record out of date. */
@@ -78,6 +79,8 @@ export class CommitPipeline {
   readonly sender: Sender
   /** The create revision, which identifies the document; 0 while it does not exist in the log. */
   created: number
+  /** The cluster to which the revisions of the working copy belong; 0 if it is unknown. */
+  cluster = 0
   readonly parts: CommitPipelineParts
   writer: Writer
   /** Undefined until the document has been started. */
@@ -215,7 +218,13 @@ export class CommitPipeline {
     this.wakeWaiters()
   }
 
+  /** Whether the working copy comes from another cluster than the client's. Nothing is sent until the two are compared. */
+  get isOfOtherCluster(): boolean {
+    return areOtherClusters(this.cluster, clusterOf(this.parts.ports))
+  }
+
   private next(): SendAttempt | undefined {
+    if (this.isOfOtherCluster) return undefined
     const request = this.changes.next(this.copy.doc)
     if (request === undefined) return undefined
     const { isLong } = request
@@ -286,6 +295,7 @@ export class CommitPipeline {
   committedInto(created: number, count: () => void): void {
     const isOther = this.created !== 0 && this.created !== created
     if (created >= this.created) {
+      if (this.created === 0) this.cluster ||= clusterOf(this.parts.ports)
       this.created = created
       count()
     }

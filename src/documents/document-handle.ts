@@ -35,12 +35,12 @@ import { warn } from './offline/warnings.ts'
 import { openState } from './log.ts'
 import type { StartState, DocumentLog } from './log.ts'
 import { pendingBytesMax } from './pending-changes.ts'
-import { mayHaveLost } from './restore-gap.ts'
+import { areOtherClusters, clusterOf, mayHaveLost } from './restore-gap.ts'
 import { RetryLoop, within } from './retry.ts'
 import { DocumentPresence } from './presence.ts'
 import { CommittedView } from './committed-view.ts'
 import { ChangeReceipt } from './receipt.ts'
-import { checkForRestore, readAndRebuild, recover } from './recovery.ts'
+import { changeCluster, checkForRestore, readAndRebuild, recover } from './recovery.ts'
 import type { Rooms } from './rooms/rooms.ts'
 import type { ChangeSharing } from './rooms/sharing.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -84,7 +84,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   private readonly persistence: DocumentPersistence | undefined
   private readonly trimmer: HistoryTrimmer | undefined
 
-  constructor(parts: DocumentHandleParts, { created, revision, open }: StartState) {
+  constructor(parts: DocumentHandleParts, { cluster, created, revision, open }: StartState) {
     super()
     const { name, key, log, ports, lease, stored } = parts
     this.parts = parts
@@ -121,6 +121,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
       created,
       open,
     )
+    this.pipeline.cluster = cluster ?? clusterOf(ports)
     const lost = (copy: Doc): void => this.reportLost(copy, goneError())
     this.persistence = stored && new DocumentPersistence(this.pipeline, stored, ports, parts.isBackground, lost)
     this.trimmer = parts.trimsHistory
@@ -144,7 +145,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   start(initial: InitialContent | undefined): void {
     this.persistence?.start()
     if (initial !== undefined) this.pipeline.fill(initial)
-    if (this.reached === 0) this.catchUp()
+    if (this.reached === 0 || this.pipeline.isOfOtherCluster) this.catchUp()
     else this.watcher.follow(this.reached)
     if (this.pipeline.ended !== undefined) return
     this.rooms = this.parts.rooms()
@@ -236,6 +237,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Records that the working copy is complete up to this revision. */
   hasReached(revision: number): void {
     this.reached = Math.max(this.reached, revision)
+    if (this.reached === revision) this.pipeline.cluster ||= clusterOf(this.parts.ports)
     void this.trimmer?.check()
   }
 
@@ -247,7 +249,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
       .then(
         () => {
           this.catchingUp = undefined
-          if (!this.isOver) this.watcher.follow(this.reached)
+          if (!this.isOver && !this.pipeline.isOfOtherCluster) this.watcher.follow(this.reached)
         },
         (error: unknown) => {
           if (isNitroError(error, 'UnsupportedFormat')) warn(this.parts, 'unsent', error)
@@ -261,8 +263,15 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   }
 
   private async readOn(options: ReadOptions): Promise<void> {
-    const created = this.createRevision
+    const { pipeline } = this
+    if (pipeline.isOfOtherCluster) {
+      await pipeline.sender.whilePaused(() => changeCluster(pipeline, options))
+      if (pipeline.ended !== undefined) return
+    }
+    const { created, cluster } = pipeline
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
+    // The read has waited for the first connection, and asked for a revision of another cluster.
+    if (areOtherClusters(cluster, clusterOf(this.parts.ports))) return this.readOn(options)
     await checkForRestore(this.pipeline, state.revision)
     if (this.end !== undefined) return
     const isSame = created === 0 || state.created === created
@@ -299,18 +308,28 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   private keep(copy: Doc, loss: Loss, isMissing: boolean): void {
     const { stored } = this.parts
     if (stored === undefined) return warn(this.parts, loss.reason, loss.error, copy)
-    stored.keep({ created: this.createRevision, revision: this.reached, isMissing, document: copy.encode() }, loss)
+    const { cluster, created } = this.pipeline
+    stored.keep({ cluster, created, revision: this.reached, isMissing, document: copy.encode() }, loss)
+  }
+
+  /** Whether the document may be missing for another reason than a deletion. */
+  private mayBeLost(revision: number | 'unreadable'): boolean {
+    const { cluster, created, isOfOtherCluster } = this.pipeline
+    if (created === 0) return false
+    if (isOfOtherCluster) return true
+    if (revision === 'unreadable') return cluster === 0 && this.persistence !== undefined
+    return mayHaveLost(Math.max(this.reached, created), revision)
   }
 
   /** The document was deleted, or a read at `revision` has not found it. */
-  private gone(revision?: number): void {
+  private gone(revision?: number | 'unreadable'): void {
     if (this.end !== undefined) return
     const error = goneError()
     this.end = error
     const { changes, copy } = this.pipeline
     const lost = changes.all.flatMap(({ receipts }) => receipts)
     const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.persistence?.untaken() ?? [])]
-    const isLost = revision !== undefined && mayHaveLost(Math.max(this.reached, this.createRevision), revision)
+    const isLost = revision !== undefined && this.mayBeLost(revision)
     if (isLost) for (const one of new Set([...copies, copy.doc])) this.keep(one, lossByRestore(), true)
     else if (copies.length > 0 && this.parts.isBackground) {
       // Leave the changes on the device, so that the next application to open the document gets them.
@@ -355,14 +374,15 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   async reach(revision: number, options: RequestOptions = {}): Promise<void> {
     checkCount(revision, 'a revision')
     requestRules.check(options, 'reach')
+    const isBehind = (): boolean => this.reached < revision || this.pipeline.isOfOtherCluster
     const read = async (): Promise<void> => {
-      while (this.reached < revision) {
+      while (isBehind()) {
         this.checkOpen()
         await this.readOn({ signal: options.signal })
         if (this.reached < revision) await pause(this.parts.ports.scheduler, 50)
       }
     }
-    if (this.reached < revision) await this.inTime(read(), options)
+    if (isBehind()) await this.inTime(read(), options)
   }
 
   async read(options: ReadOptions = {}): Promise<DocumentReading> {
@@ -388,6 +408,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
 
   /** Retries at once, because the log is reachable again. */
   retryNow(): void {
+    if (this.pipeline.isOfOtherCluster) this.catchUp()
     this.readRetries.hurry()
     this.pipeline.sender.skipBackoff()
     this.pipeline.sender.wake()

@@ -227,6 +227,8 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
 
 /** The state from which a document handle starts. */
 export interface StartState {
+  /** The cluster of a state that does not come from the log; 0 if it is unknown. */
+  readonly cluster?: number
   readonly created: number
   readonly revision: number
   readonly open: (options: DocOptions) => Doc

@@ -17,6 +17,7 @@ import { newWriter } from './pending-changes.ts'
 import type { PendingChange, MergeRequest, Writer } from './pending-changes.ts'
 import { keepLeftOut, reportRefused } from './reapply.ts'
 import { rebase, sameEvents } from './rebase.ts'
+import { clusterOf } from './restore-gap.ts'
 import { toleranceMs, warnOfClock } from './rooms/peer-clocks.ts'
 import { countOf, isShared, isVoid, keepForeign, keepShared } from './shared-changes.ts'
 
@@ -48,9 +49,9 @@ export async function recover(pipeline: CommitPipeline, request: MergeRequest, e
   const [first] = request.changes as readonly [PendingChange]
   const isAhead = correctsClock(pipeline, error)
   const state = await readFor(pipeline).catch((second: unknown) => {
-    // Without permission to read, the handle cannot recover.
-    if (!isNitroError(second, 'PermissionDenied')) throw second
-    pipeline.end(second)
+    const isLasting = isNitroError(second, 'PermissionDenied') || isNitroError(second, 'UnsupportedFormat')
+    if (code !== 'DocumentGone' || !isLasting) return endIfForbidden(pipeline, second)
+    pipeline.parts.owner.gone('unreadable')
     return undefined
   })
   // A peer may have committed the change meanwhile.
@@ -74,6 +75,13 @@ export async function recover(pipeline: CommitPipeline, request: MergeRequest, e
   else if (request.changes.length > 1) changes.separate(request)
   else if (isOutdated) rebuildCopy(pipeline, state, { outdated: first })
   else await dropFirst(pipeline, state, error)
+}
+
+/** Without permission to read, the handle cannot recover. Other errors are thrown. */
+function endIfForbidden(pipeline: CommitPipeline, error: unknown): undefined {
+  if (!isNitroError(error, 'PermissionDenied')) throw error
+  pipeline.end(error)
+  return undefined
 }
 
 /**
@@ -127,6 +135,28 @@ export async function checkForRestore(pipeline: CommitPipeline, revision: number
   })
 }
 
+/** Moves a working copy of another cluster to the client's. What that lacks becomes pending, or is kept as a copy. */
+export async function changeCluster(pipeline: CommitPipeline, options: ReadOptions): Promise<void> {
+  const { owner, journal, ports } = pipeline.parts
+  const state = await readFor(pipeline, options).catch((error: unknown) => endIfForbidden(pipeline, error))
+  if (state === undefined || !pipeline.isOfOtherCluster) return
+  const { cluster, created, changes, copy } = pipeline
+  if (created !== 0) {
+    const log = openState(state, { replica: 0 })
+    // Two clusters may have created unrelated documents at the same revision.
+    if (![...copy.doc.version().keys()].some((writer) => countOf(log, writer) > 0)) return owner.gone(state.revision)
+    if (requeueLost(pipeline, log) === 'compacted') owner.keep(copy.doc, lossByRestore())
+    // The new record will lack what has become pending.
+    await journal?.flush()
+    if (pipeline.ended !== undefined || !pipeline.isOfOtherCluster) return
+  }
+  pipeline.cluster = clusterOf(ports)
+  if (state.created === 0 && !changes.isDoubtful) owner.rebuilt(state.revision)
+  else rebuildCopy(pipeline, state)
+  // A background handle has left the copy as it was.
+  if (pipeline.ended !== undefined) pipeline.cluster = cluster
+}
+
 function leadOf({ details }: NitroError): number {
   return Number(details['latestMs']) - Number(details['wallMs'])
 }
@@ -142,14 +172,14 @@ export function correctsClock(pipeline: CommitPipeline, error: Error): boolean {
 
 /**
  * Reads the whole committed document. Returns undefined if the handle has ended, as it does when the document was
- * deleted or recreated.
+ * deleted or recreated, or one of Yjs has taken the key.
  */
 async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise<DocumentState | undefined> {
   const { log, name, owner } = pipeline.parts
   const state = await log.read(name, 0, options)
   const { created, ended } = pipeline
   if (ended !== undefined) return undefined
-  if (state.created === created || created === 0) return state
+  if (state.base?.kind !== documentKinds.yjs && (state.created === created || created === 0)) return state
   owner.gone(state.revision)
   return undefined
 }

@@ -26,6 +26,8 @@ export interface DocumentPorts {
 
 export interface Network {
   isUp(): boolean
+  /** Empty until the first connection. A client never moves on to another cluster. */
+  clusterId?(): Uint8Array
   /** While it is down: why the cluster turns this client away, if it does. */
   readonly refusal?: NitroError | undefined
   /** Resolves when the log can be reached, or a first attempt has failed. */

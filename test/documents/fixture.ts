@@ -60,6 +60,8 @@ export class Fixture {
   readonly disk = new MemoryDisk()
   /** Those of all processes. */
   readonly warnings: DocumentWarning[] = []
+  /** While it is empty, devices have only the revisions to go by. */
+  clusterId = new Uint8Array()
   private readonly lines = new Set<LogConnection>()
   private seed: number
 
@@ -74,7 +76,9 @@ export class Fixture {
   } {
     const { time, log } = this
     const storage = disk === null ? undefined : new MemoryStorage(disk)
-    const network = { isUp: () => log.network !== 'down', known: () => Promise.resolve() }
+    let known = new Uint8Array()
+    const clusterId = (): Uint8Array => (log.network === 'down' ? known : (known = this.clusterId))
+    const network = { clusterId, isUp: () => log.network !== 'down', known: () => Promise.resolve() }
     const warn = (warning: DocumentWarning): void => void this.warnings.push(warning)
     const ports = { clock: time, scheduler: time, random: seededRandom(this.seed++), network, warn }
     const line = new LogConnection(log)

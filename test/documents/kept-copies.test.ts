@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { MemoryDisk } from '../../src/documents/offline/memory.ts'
@@ -14,8 +14,9 @@ const type = (note, text) => note.change((doc) => doc.text('t').insert(doc.text(
 const forgetAll = (doc) => doc.settle(doc.version())
 
 /** The device has committed "work" and closed the document. */
-async function setUp() {
+async function setUp(clusterId = new Uint8Array()) {
   const fixture = new Fixture()
+  fixture.clusterId = clusterId
   const { log, time, warnings } = fixture
   /** Runs a process from start to end, and returns its warnings. */
   const session = async (work = (_documents) => undefined, disk = fixture.disk) => {
@@ -182,6 +183,79 @@ test('a copy without its history is sent whole and once, although an answer is l
   expect(note.value()).toEqual({ ...before, tree: expect.anything() })
   expect(note.tree('tree').nodes()).toMatchObject([{ value: 'parent', children: [{ value: 'child' }] }])
   expect([note.text('t').spans(), note.epoch('register', 'r')]).toEqual([kept.read().text('t').spans(), 1])
+})
+
+describe.each([-1, 0, 5])('another cluster whose revision differs by %i', (lead) => {
+  function replace(fixture: Fixture, backup): void {
+    const { log } = fixture
+    const revision = log.revision + lead
+    log.restore(backup)
+    Object.assign(log, { revision, compacted: 0, history: [] })
+    fixture.clusterId = Uint8Array.of(2)
+  }
+  const editOffline = (fixture: Fixture) => async (documents) => {
+    type(await documents.doc('n'), '!')
+    fixture.reconnect()
+  }
+
+  test.each(['', '!'])('has not deleted what it lacks, with the offline edit "%s"', async (edit) => {
+    const { fixture, log, session } = await setUp(Uint8Array.of(1))
+    await session()
+    replace(fixture, new Map())
+    if (edit) log.network = 'down'
+    expect(await session(edit ? editOffline(fixture) : undefined)).toEqual([['restored', `work${edit}`]])
+  })
+
+  test.each(['', '!'])('gets the newer changes back, with the offline edit "%s"', async (edit) => {
+    const { fixture, log, session, write } = await setUp(Uint8Array.of(1))
+    log.fold('n')
+    const backup = log.backup()
+    await write(' more')
+    replace(fixture, backup)
+    await session(async (documents) => (await documents.doc('n')).change((doc) => doc.text('t').insert(0, 'I ')), null)
+    if (edit) log.network = 'down'
+    expect(await session(edit ? editOffline(fixture) : undefined)).toEqual([])
+    const t = `I work more${edit}`
+    expect(log.value('n')).toEqual({ t })
+    log.network = 'down'
+    await session(async (documents) => expect((await documents.doc('n')).value()).toEqual({ t }))
+    log.network = 'up'
+    log.remove('n')
+    log.compacted = log.revision
+    expect(await session((documents) => documents.doc('n'))).toEqual([])
+  })
+})
+
+test.each([
+  ['the same', Uint8Array.of(1), []],
+  ['an unknown', new Uint8Array(), [['restored', 'work!']]],
+])('a writer that may not read learns that the document is gone from %s cluster', async (_, clusterId, warnings) => {
+  const { log, session } = await setUp(clusterId)
+  log.documents.clear()
+  vi.spyOn(log, 'query').mockRejectedValue(new NitroError('PermissionDenied', 'may only write'))
+  const edit = async (documents) =>
+    expect(type(await documents.doc('n'), '!').anchored()).rejects.toMatchObject({ code: 'DocumentGone' })
+  expect(await session(edit)).toEqual(warnings)
+})
+
+test('an unrelated document with the same create revision in a new cluster is not taken for the stored one', async () => {
+  const storage = await mkdtemp(join(tmpdir(), 'nitrostate-kept-'))
+  onTestFinished(() => rm(storage, { recursive: true }))
+  await using first = await openNode({ listen: '127.0.0.1:0' })
+  await using second = await openNode({ listen: '127.0.0.1:0' })
+  const other = await second.store.doc('n')
+  await type(other, 'other').anchored()
+  {
+    await using client = await connect({ endpoints: [first.address], storage })
+    const note = await client.store.doc('n')
+    await type(note, 'work').anchored()
+    expect(note.createRevision).toBe(other.createRevision)
+  }
+  let onWarning
+  const warning = new Promise((resolve) => (onWarning = resolve))
+  await using client = await connect({ endpoints: [second.address], storage, onWarning })
+  await client.store.doc('n')
+  expect([(await warning).kept.read().value(), (await other.read()).value()]).toEqual([{ t: 'work' }, { t: 'other' }])
 })
 
 test.each(['open', 'closed'])('a real backup without any document is noticed: %s', async (state) => {

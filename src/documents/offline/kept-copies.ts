@@ -3,7 +3,7 @@
  * them. A copy is stored apart from the document's record, so the key stays usable. Its name begins with a zero byte, as no
  * key does.
  *
- *   copy   u8 format, blob name, uint created, uint revision, u8 whether the document is missing, blob document
+ *   copy   u8 format, blob name, u32 cluster, uint created, uint revision, u8 whether the document is missing, blob document
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, fromLatin1, latin1, text, utf8 } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
@@ -21,6 +21,7 @@ const allCopies = '\0kept/'
 
 export interface StoredCopy {
   readonly name: string
+  readonly cluster: number
   readonly created: number
   readonly revision: number
   /** Whether the cluster lacks the document, and not just some of its changes. */
@@ -42,8 +43,8 @@ interface KeptCopiesParts {
   readonly storage: DocumentStorage
   readonly log: DocumentLog
   readonly ports: DocumentPorts
-  /** Removes the record of a document if it has this create revision. */
-  readonly removeRecord: (name: string, created: number) => Promise<void>
+  /** Removes the record of a document if it has this create revision, and is not of another cluster. */
+  readonly removeRecord: (name: string, created: number, cluster: number) => Promise<void>
 }
 
 export class KeptCopies {
@@ -111,7 +112,7 @@ export class KeptCopies {
     const discard = async (): Promise<void> => {
       this.discarded.set(copy.created, { name: copy.name, revision: copy.revision, version: openCopy(copy).version() })
       // Opening the copy offline has made a record of it again.
-      if (copy.isMissing) await removeRecord(copy.name, copy.created)
+      if (copy.isMissing) await removeRecord(copy.name, copy.created, copy.cluster)
       await storage.remove(storageNameOf(copy))
       this.reported.delete(storageNameOf(copy))
     }
@@ -130,8 +131,8 @@ export class KeptCopies {
     const bytes = await this.parts.storage.read(at)
     if (bytes?.[0] !== copyFormat) return undefined
     const reader = new ByteReader(bytes.subarray(1))
-    const [name, created, revision] = [latin1(reader.blob()), reader.uint(), reader.uint()]
-    return { name, created, revision, isMissing: reader.u8() === 1, document: reader.blob() }
+    const [name, cluster, created, revision] = [latin1(reader.blob()), reader.u32(), reader.uint(), reader.uint()]
+    return { name, cluster, created, revision, isMissing: reader.u8() === 1, document: reader.blob() }
   }
 }
 
@@ -153,13 +154,14 @@ function prefixOf(name: string): string {
 
 /** Tabs with different copies never overwrite each other's. */
 function storageNameOf(copy: StoredCopy): string {
-  return `${prefixOf(copy.name)}${copy.created}/${checksum32(encodeCopy({ ...copy, revision: 0 }))}`
+  return `${prefixOf(copy.name)}${copy.created}/${checksum32(encodeCopy({ ...copy, cluster: 0, revision: 0 }))}`
 }
 
-function encodeCopy({ name, created, revision, isMissing, document }: StoredCopy): Uint8Array {
+function encodeCopy({ name, cluster, created, revision, isMissing, document }: StoredCopy): Uint8Array {
   const out = new ByteWriter(document.length + name.length + 32)
   out.u8(copyFormat)
   out.blob(fromLatin1(name))
+  out.u32(cluster)
   out.uint(created)
   out.uint(revision)
   out.u8(Number(isMissing))

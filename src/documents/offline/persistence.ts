@@ -221,7 +221,7 @@ export class DocumentPersistence {
     const lost = this.copyWith(one.content)
     const { created } = one.content
     if (lost !== undefined && mayHaveLost(created, Math.max(this.pipeline.certainRevision, this.pipeline.created)))
-      this.stored.keep({ created, revision: created, isMissing: true, document: lost.copy.encode() }, lossByRestore())
+      this.stored.keep({ cluster: 0, created, revision: created, isMissing: true, document: lost.copy.encode() }, lossByRestore())
     this.stored.drop(one)
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }
@@ -317,6 +317,7 @@ export class DocumentPersistence {
     const beganMs = this.ports.clock.monotonicMs()
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const record = {
+      cluster: this.pipeline.cluster,
       created,
       revision: this.pipeline.certainRevision,
       document: doc.encode(),

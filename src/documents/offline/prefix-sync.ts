@@ -8,6 +8,7 @@ import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { BackgroundSync } from './background-sync.ts'
 import type { DocumentLog } from '../log.ts'
+import { areOtherClusters, clusterOf } from '../restore-gap.ts'
 import { RetryLoop } from '../retry.ts'
 import type { DocumentPorts } from '../sender.ts'
 import type { Device } from './stored-document.ts'
@@ -63,7 +64,8 @@ export class PrefixSync implements KeptDocuments {
         after = latin1(key)
         gone.delete(after)
         const record = await device.read(after)
-        if (record?.created !== created || record.revision < changed) differing.push(after)
+        const isOther = areOtherClusters(record?.cluster ?? 0, clusterOf(device.ports))
+        if (isOther || record?.created !== created || record.revision < changed) differing.push(after)
       }
       more = page.more && page.documents.length > 0
     }

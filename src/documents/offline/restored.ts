@@ -10,9 +10,9 @@ import { spansRestore } from '../restore-gap.ts'
 import { markShared } from '../shared-changes.ts'
 
 /** Whether a cluster that is at `revision` may have been restored since the working copy last followed it. */
-export function mayBeRestored({ created, parts }: CommitPipeline, revision: number): boolean {
+export function mayBeRestored({ created, parts, isOfOtherCluster }: CommitPipeline, revision: number): boolean {
   const reached = parts.owner.revision()
-  return created !== 0 && reached > 0 && spansRestore(reached, revision)
+  return created !== 0 && (isOfOtherCluster || (reached > 0 && spansRestore(reached, revision)))
 }
 
 /**

@@ -49,6 +49,7 @@ export async function startStateOnDevice(
   // Orphaned journals may name the create revision of their document.
   const created = Math.max(0, ...left.map(({ content }) => content.created))
   const startState = committed ?? {
+    cluster: 0,
     created,
     revision: 0,
     open: (writer) => new Doc(writer),
@@ -57,8 +58,8 @@ export async function startStateOnDevice(
   return startState
 }
 
-function startStateFrom({ created, revision, document }: DocumentRecord | StoredCopy): StartState {
-  return { created, revision, open: (writer) => Doc.decode(document, writer) }
+function startStateFrom({ cluster, created, revision, document }: DocumentRecord | StoredCopy): StartState {
+  return { cluster, created, revision, open: (writer) => Doc.decode(document, writer) }
 }
 
 async function readLog(

@@ -2,10 +2,10 @@
  * Reads and writes the documents that a device stores for offline use. A document's record holds its committed state at
  * one revision. Uncommitted changes are in separate journals.
  *
- *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
+ *   record   u8 format, uint created, uint revision, blob document, blob older, [uint stamp, blob each]
  *
  * `older` is the document as it was before its history was last rewritten, or empty if it never was. A journal may
- * still build on it. Versions that were replaced shortly before it follow, newest first.
+ * still build on it. Versions that were replaced shortly before it follow, newest first. For the stamp see `record-stamp.ts`.
  */
 import {
   ByteReader,
@@ -20,12 +20,13 @@ import type { Logger } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import type { InitialContent } from '../initial-content.ts'
 import type { DocumentLog } from '../log.ts'
-import { spansRestore } from '../restore-gap.ts'
+import { areOtherClusters, spansRestore } from '../restore-gap.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { Journal, encodeItem, readJournal } from './journal.ts'
 import type { JournalContent } from './journal.ts'
 import { KeptCopies, isWithin, lossByRestore } from './kept-copies.ts'
 import type { Loss, StoredCopy } from './kept-copies.ts'
+import { readStamp, stampOf } from './record-stamp.ts'
 import type { DocumentStorage } from './storage.ts'
 import { warn } from './warnings.ts'
 
@@ -39,6 +40,8 @@ const olderMax = 8
 
 /** The decoded record of a document. */
 export interface DocumentRecord {
+  /** The cluster to which the revisions belong; 0 if it is unknown. */
+  readonly cluster: number
   /** The create revision; 0 if the document did not exist in the log. */
   readonly created: number
   readonly revision: number
@@ -71,7 +74,7 @@ export class Device {
     this.ports = ports
     this.storage = storage
     this.logger = logger
-    this.copies = new KeptCopies({ storage, log, ports, removeRecord: (name, created) => this.remove(name, created) })
+    this.copies = new KeptCopies({ storage, log, ports, removeRecord: (...which) => this.remove(...which) })
   }
 
   /** The names of the stored documents under a prefix. Other data has names that begin with a zero byte. */
@@ -92,9 +95,9 @@ export class Device {
     }
     const kept = { created: reader.uint(), revision: reader.uint(), document: reader.blob() }
     const older = [reader.blob()]
-    const rewrittenAt = reader.remaining > 0 ? reader.uint() : 0
+    const stamp = readStamp(reader.remaining > 0 ? reader.uint() : 0, this.ports.clock.wallMs())
     while (reader.remaining > 0) older.push(reader.blob())
-    return { ...kept, older, rewrittenAt }
+    return { ...kept, older, ...stamp }
   }
 
   /**
@@ -103,13 +106,15 @@ export class Device {
    */
   async write(
     name: string,
-    { created, revision, document, seen }: CurrentState,
+    { cluster, created, revision, document, seen }: CurrentState,
     rewrittenAt: number | undefined,
   ): Promise<void> {
     const there = await this.read(name)
-    if (there !== undefined && there.revision > revision) return
+    const isOther = areOtherClusters(there?.cluster ?? 0, cluster)
+    if (there !== undefined && there.revision > revision && !isOther) return
+    const isRestored = there !== undefined && (isOther || spansRestore(there.revision, revision))
     // Another process may have stored changes before a restore that this one has never received.
-    if (there !== undefined && spansRestore(there.revision, revision) && there.created !== 0 && !isWithin(there, seen))
+    if (isRestored && there.created !== 0 && !isWithin(there, seen))
       await this.copies.add({ ...there, name, isMissing: there.created !== created }, lossByRestore())
     const writer = new ByteWriter(document.length + 32)
     writer.u8(recordFormat)
@@ -120,14 +125,15 @@ export class Device {
     if (there !== undefined && rewrittenAt !== undefined)
       older = [there.document, ...(rewrittenAt - there.rewrittenAt < olderMs ? older : [])]
     writer.blob(older[0] ?? emptyBytes)
-    writer.uint(rewrittenAt ?? there?.rewrittenAt ?? 0)
+    writer.uint(stampOf(cluster || (there?.cluster ?? 0), rewrittenAt ?? there?.rewrittenAt ?? 0))
     for (const one of older.slice(1, olderMax)) writer.blob(one)
     await this.storage.write(name, writer.take())
   }
 
-  /** Removes a record if it has this create revision. */
-  async remove(name: string, created: number): Promise<void> {
-    if ((await this.read(name))?.created === created) await this.storage.remove(name)
+  /** Removes a record if it has this create revision, and is not of another cluster. */
+  async remove(name: string, created: number, cluster = 0): Promise<void> {
+    const there = await this.read(name)
+    if (there?.created === created && !areOtherClusters(there.cluster, cluster)) await this.storage.remove(name)
   }
 
   /** Turns the record of a lost document into a kept copy, since another process may have stored more than this one had. */
