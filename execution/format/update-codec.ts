@@ -39,3 +39,6 @@ export function decodeWriters(bytes: Uint8Array): number[] {
   while (reader.remaining > 0) ids.push(reader.uint())
   return ids
 }
+
+/** Yjs draws its ids at random. A smaller one was chosen by the application, which will use it in the next document too. */
+export const leastRandomWriter = 1_024

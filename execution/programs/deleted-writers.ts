@@ -18,7 +18,7 @@ import { revisionOf } from '../documents/documents.ts'
 import type { DocumentHead } from '../documents/documents.ts'
 import { WriterSearch } from '../documents/yjs-writers.ts'
 import { decodeDocumentKey } from '../format/document-codec.ts'
-import { decodeWriters, encodeWriters } from '../format/update-codec.ts'
+import { decodeWriters, encodeWriters, leastRandomWriter } from '../format/update-codec.ts'
 import { prices } from '../fuel/prices.ts'
 import type { KeyId } from '../keys/key-table.ts'
 import { answer } from './document-context.ts'
@@ -32,8 +32,6 @@ const writersMax = 1_000
 const stepsMax = 500_000
 /** Under a quota fewer names are kept, so that deleting documents still makes room. */
 const quotaPerName = { keys: 100, bytes: 64 << 10 } as const
-/** Yjs draws its ids at random. A smaller one was chosen by the application, which will use it in the next document too. */
-const leastRandomId = 1_024
 
 /** Call this in the revision that deletes the document, while that is still there. Throws `StateDamaged`. */
 export function rememberWriters(context: DocumentContext, head: DocumentHead, revision: number): void {
@@ -68,7 +66,7 @@ function writersOf({ documents }: DocumentContext, { base, tail }: DocumentHead)
   const search = new WriterSearch(stepsMax)
   search.read(documents.bytesOf(documents.baseContent(base)))
   for (const update of tail?.updates ?? []) search.read(documents.bytesOf(documents.updateContent(update)))
-  return [...search.writers].filter((id) => id >= leastRandomId)
+  return [...search.writers].filter((id) => id >= leastRandomWriter)
 }
 
 function hasTooMany({ state, settings }: DocumentContext): boolean {

@@ -153,7 +153,10 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private readonly calls: Calls
   private readonly documents: LazyDocuments
   private readonly sessions: Sessions
-  private readonly network = new ClientNetwork(() => this.connector.current !== undefined, () => this.connector.clusterId)
+  private readonly network = new ClientNetwork(
+    () => this.connector.current !== undefined,
+    () => this.connector.clusterId,
+  )
   private readonly streaming = new AbortController()
   private onUp: () => void = () => undefined
   private onRoundFailed: () => void = () => undefined

@@ -300,7 +300,11 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     } catch (error) {
       if (!isNitroError(error, 'HistoryCompacted')) throw error
       // The log has compacted the events between our version and its own, or has pending changes in rebased form.
-      await pipeline.sender.whilePaused(() => readAndRebuild(pipeline))
+      const { writer } = pipeline
+      await pipeline.sender.whilePaused(async () => {
+        // The refusal of the request in flight may have rebuilt the copy.
+        if (pipeline.writer === writer || this.reached < state.revision) await readAndRebuild(pipeline)
+      })
     }
     this.persistence?.adoptOrphans()
   }

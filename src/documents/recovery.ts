@@ -19,7 +19,7 @@ import { keepLeftOut, reportRefused } from './reapply.ts'
 import { rebase, sameEvents } from './rebase.ts'
 import { clusterOf } from './restore-gap.ts'
 import { toleranceMs, warnOfClock } from './rooms/peer-clocks.ts'
-import { countOf, isShared, isVoid, keepForeign, keepShared } from './shared-changes.ts'
+import { countOf, isShared, isVoid, keepForeign, keepShared, markShared } from './shared-changes.ts'
 
 /** Changes that need special treatment when the working copy is rebuilt. */
 interface Exceptions {
@@ -145,10 +145,14 @@ export async function changeCluster(pipeline: CommitPipeline, options: ReadOptio
     const log = openState(state, { replica: 0 })
     // Two clusters may have created unrelated documents at the same revision.
     if (![...copy.doc.version().keys()].some((writer) => countOf(log, writer) > 0)) return owner.gone(state.revision)
-    if (requeueLost(pipeline, log) === 'compacted') owner.keep(copy.doc, lossByRestore())
+    const outcome = requeueLost(pipeline, log)
     // The new record will lack what has become pending.
     await journal?.flush()
     if (pipeline.ended !== undefined || !pipeline.isOfOtherCluster) return
+    const isUnstored = outcome === 'requeued' && journal?.isBehind === true
+    // Pending changes must keep their ids, or sending the copy would repeat them.
+    if (isUnstored) for (const { writer, upTo } of changes.all) markShared(writer, Math.max(writer.shared, upTo))
+    if (outcome === 'compacted' || isUnstored) owner.keep(copy.doc, lossByRestore())
   }
   pipeline.cluster = clusterOf(ports)
   if (state.created === 0 && !changes.isDoubtful) owner.rebuilt(state.revision)
@@ -272,11 +276,22 @@ export function rebuildCopy(
 }
 
 /** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
-function restartJournal({ parts: { journal }, changes, writer }: CommitPipeline, replaced: readonly Writer[]): void {
+function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[]): void {
+  const { changes, writer } = pipeline
+  const { journal } = pipeline.parts
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
   const own = changes.writers().filter((one) => !one.isForeign && one !== writer)
   const instead = [...replaced, ...own].map(({ replica }) => replica)
-  void journal?.restart(writer.replica, updates, instead, changes.isShared).then(() => {
+  void journal?.restart(writer.replica, updates, instead, changes.isShared).then(async () => {
+    if (journal.isBehind) {
+      // Only the old journals have the changes. Once those are committed, the next start would rebase them a second time.
+      const isCommitted = await pipeline.drained().then(
+        () => true,
+        () => false,
+      )
+      if (!isCommitted) return
+      if (journal.isBehind && changes.size === 0) void journal.clear()
+    }
     for (const other of replaced) if (other.journal !== journal) void other.journal?.clear()
   })
 }

@@ -221,7 +221,10 @@ export class DocumentPersistence {
     const lost = this.copyWith(one.content)
     const { created } = one.content
     if (lost !== undefined && mayHaveLost(created, Math.max(this.pipeline.certainRevision, this.pipeline.created)))
-      this.stored.keep({ cluster: 0, created, revision: created, isMissing: true, document: lost.copy.encode() }, lossByRestore())
+      this.stored.keep(
+        { cluster: 0, created, revision: created, isMissing: true, document: lost.copy.encode() },
+        lossByRestore(),
+      )
     this.stored.drop(one)
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }

@@ -15,7 +15,11 @@ function typed(text: string): Y.Doc {
   return doc
 }
 
-const old = Y.encodeStateAsUpdate(typed('old'))
+const template = Y.encodeStateAsUpdate(typed('ol'))
+const edited = docOf([template])
+edited.clientID = 2e9
+edited.getText('body').insert(2, 'd')
+const old = Y.encodeStateAsUpdate(edited)
 const untilLogged = (text: string) => world.until(async () => (await world.logged('a')) === text)
 
 /** No gateway runs while the document is deleted. */
@@ -48,6 +52,27 @@ test('a new document takes the name, and does not mix with the old one', async (
   expect(ben.text).toBe('old')
   ann.type('!')
   await untilLogged('new!')
+})
+
+test.each([
+  ['typing', (doc) => doc.getText('body').insert(2, 'ive'), 'olive'],
+  ['deleting', (doc) => doc.getText('body').delete(0, 1), 'l'],
+  ['an edit elsewhere', (doc) => doc.getMap('m').set('k', 1), 'ol'],
+])('a page with only the template stores nothing, until it makes a new document by %s', async (_, edit, text) => {
+  const { log, gateway } = await afterDeletion()
+  const ben = new HocuspocusPage(world, socketTo(world, gateway), 'a', { document: docOf([template]) })
+  await world.until(() => ben.provider.synced && !ben.provider.hasUnsyncedChanges)
+  const ann = await world.page(gateway, 'a', undefined, docOf([template]))
+  expect([ann.provider.synced, (await log.read()).createRevision]).toEqual([true, 0])
+  edit(ann.doc)
+  await untilLogged(text)
+  expect(await (await world.page(gateway, 'a', undefined, docOf([old]))).closed).toBe(4410)
+})
+
+test('what an editor has written itself is no template', async () => {
+  const { log, gateway } = await afterDeletion()
+  const ann = await world.page(gateway, 'a', undefined, typed('ol'))
+  expect([await ann.closed, (await log.read()).createRevision]).toEqual([4410, 0])
 })
 
 test('they go on once a program has put the document back', async () => {

@@ -80,11 +80,6 @@ export class Content {
     return splitUpdate(this.missing(stateVector), partBytes)
   }
 
-  /** Whether the document has nothing of one of these writers. */
-  lacksAny(writers: readonly number[]): boolean {
-    return writers.some((writer) => Y.getState(this.doc.store, writer) === 0)
-  }
-
   /** Returns the writers whose insertions the updates have. Throws `MalformedFrame`. */
   writersIn(updates: readonly Uint8Array[]): number[] {
     return [...Y.parseUpdateMeta(checkedAndMerged(updates)).to.keys()]

@@ -92,10 +92,6 @@ export class Copy {
     return this.content.call('missingInParts', stateVector, this.context.limits.partBytes)
   }
 
-  lacksAny(writers: readonly number[]): Promise<boolean> {
-    return this.content.call('lacksAny', writers)
-  }
-
   writersIn({ updates }: Offer): Promise<number[]> {
     this.content.expect(this.sizeBytes + totalBytes(updates))
     return this.content.call('writersIn', updates)

@@ -52,6 +52,11 @@ export class Cursors {
     this.broadcast(encodeCursors([cursor]))
   }
 
+  /** An editor's id in Yjs, once it has sent its cursor. */
+  clientOf(editor: object): number | undefined {
+    return this.seats.get(editor)?.client
+  }
+
   private remove(id: string): void {
     const cursor = this.shown.get(id)
     if (cursor === undefined) return

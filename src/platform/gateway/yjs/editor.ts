@@ -9,6 +9,7 @@ import { isRefusal } from './closing.ts'
 import type { Connection } from './connection.ts'
 import type { GatewayContext } from './context.ts'
 import type { Copy } from './copy.ts'
+import { DeletedContent } from './deleted-content.ts'
 import { encodeMessage } from './messages.ts'
 import type { Cursor, Message } from './messages.ts'
 import type { Room } from './room.ts'
@@ -45,6 +46,7 @@ export class Editor {
   private readonly connection: Connection
   private readonly link: Link
   private readonly room: Room
+  private readonly deleted: DeletedContent
   private queue: Received[] = []
   private state: 'waiting' | 'begun' | 'left' = 'waiting'
   private isDraining = false
@@ -68,6 +70,7 @@ export class Editor {
     this.connection = connection
     this.link = link
     this.room = room
+    this.deleted = new DeletedContent(room, this)
     connection.editors.add(this)
     room.enter(this)
   }
@@ -165,7 +168,7 @@ export class Editor {
   }
 
   private async answer(stateVector: Uint8Array, writers: Iterable<number>): Promise<void> {
-    await this.room.checkWriters(writers)
+    await this.deleted.check([...writers])
     if (this.isFinishing || !this.hasBegun) return
     await this.connection.answers.add(this, async () => {
       const parts = await this.room.copy.missing(stateVector)
@@ -183,7 +186,7 @@ export class Editor {
     this.awaitsAnswer = false
     this.hasAnswered = true
     this.writes = 'accepted'
-    await this.room.store({ updates: [answer], isAnswer: true })
+    await this.deleted.store({ updates: [answer], isAnswer: true })
     this.isSaved = true
     this.refusal = undefined
   }
@@ -191,7 +194,7 @@ export class Editor {
   private async storeUpdates(updates: readonly Uint8Array[]): Promise<void> {
     if (this.writes !== 'accepted') return this.drop(updates)
     try {
-      if ((await this.room.store({ updates, isAnswer: false })) !== 'gap') return
+      if ((await this.deleted.store({ updates, isAnswer: false })) !== 'gap') return
       this.isSaved = false
       this.ask()
     } catch (error) {

@@ -34,7 +34,7 @@ export class Room implements Reader {
   /** The copy's revision when the room joined it; undefined until then. Editors get updates up to it from the copy, later ones from the watch. */
   private joinedAt: number | undefined
   /** The writers of the deleted documents that had this name. */
-  private deletedWriters: ReadonlySet<number> = new Set()
+  deletedWriters: ReadonlySet<number> = new Set()
   private isOpen = false
   private hasWritten = false
 
@@ -135,18 +135,7 @@ export class Room implements Reader {
     return !isNitroError(refusal, 'PermissionDenied')
   }
 
-  /**
-   * Throws `DocumentGone` if an editor with content of these writers has a deleted document. A writer does not count if a
-   * program has put its content into the present document.
-   */
-  async checkWriters(writers: Iterable<number>): Promise<void> {
-    const deleted = [...writers].filter((writer) => this.deletedWriters.has(writer))
-    if (deleted.length === 0 || !(await this.copy.lacksAny(deleted))) return
-    throw new NitroError('DocumentGone', 'this editor has content of a deleted document: begin with an empty Y.Doc')
-  }
-
   async store(offer: Offer): Promise<Outcome> {
-    if (this.deletedWriters.size > 0) await this.checkWriters(await this.copy.writersIn(offer))
     return this.foldAfter(await this.copy.store(this.access.log, offer))
   }
 

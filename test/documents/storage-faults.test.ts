@@ -1,0 +1,92 @@
+/** A device dies, or its disk fills up, at each write of a recovery in turn. The next start must bring all of its text to the cluster, once. */
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { NitroError } from '../../base/index.ts'
+import { MemoryStorage } from '../../src/documents/offline/memory.ts'
+import { Fixture } from './fixture.ts'
+
+afterEach(() => vi.restoreAllMocks())
+
+/** Asks `fault` before each write. It returns what happens instead, if anything. */
+function intercept(fault: (needsRoom: boolean, isList: boolean) => Promise<never> | undefined): void {
+  const guard = (target, method: string, needsRoom: (first) => boolean): void => {
+    const real = target[method]
+    vi.spyOn(target, method).mockImplementation(function (this: unknown, ...args) {
+      return fault(needsRoom(args[0]), 'append' in target) ?? real.apply(this, args)
+    })
+  }
+  const storage = MemoryStorage.prototype
+  guard(storage, 'write', () => true)
+  guard(storage, 'remove', () => false)
+  for (const method of ['begin', 'takeOver'] as const) {
+    const real = storage[method]
+    vi.spyOn(storage, method).mockImplementation(async function (this: MemoryStorage, name) {
+      const lists = await real.call(this, name)
+      for (const list of [lists].flat()) {
+        guard(list, 'append', () => true)
+        guard(list, 'replace', (items) => items.length > 0)
+      }
+      return lists
+    })
+  }
+}
+
+/** Returns whether the recovery had as many writes as `at`. */
+async function trial(event: string, fault: string, at: number): Promise<boolean> {
+  const fixture = new Fixture()
+  const { log, time, warnings } = fixture
+  fixture.clusterId = Uint8Array.of(1)
+  const write = async (text: string, disk?): Promise<void> => {
+    const { documents } = fixture.process(disk)
+    const note = await fixture.open(documents)
+    note.change((doc) => doc.text('t').insert(disk === null ? 0 : doc.text('t').length, text))
+    await time.until(documents.close())
+  }
+  await write('a')
+  log.fold('n')
+  const backup = log.backup()
+  await write('b')
+  log.network = 'down'
+  await write('c')
+  await write('d')
+  log.network = 'up'
+  if (event !== 'a compaction') {
+    log.restore(event === 'a loss' ? new Map() : backup)
+    fixture.clusterId = Uint8Array.of(2)
+  } else {
+    await write('>', null)
+    log.fold('n', (doc) => doc.settle(doc.version()))
+  }
+  let writes = 0
+  let running
+  const run = async (): Promise<void> => {
+    running = fixture.process()
+    await time.pass(2_000)
+    for (const { kept } of warnings.splice(0)) kept?.resend().catch(() => undefined)
+    await time.pass(2_000)
+    await running.crash()
+  }
+  intercept((needsRoom, isList) => {
+    if (writes++ < at) return undefined
+    if (fault !== 'a full disk') running.cut()
+    if (fault === 'a crash') return new Promise(() => undefined)
+    const isRefused =
+      needsRoom && (fault === 'a full disk' || (fault === 'failing journals' ? isList : writes === at + 1))
+    return isRefused ? Promise.reject(new NitroError('DiskFull', 'no room')) : undefined
+  })
+  await run()
+  vi.restoreAllMocks()
+  await run()
+  expect(log.value('n'), `write ${at}`).toEqual({ t: event === 'a compaction' ? '>abcd' : 'abcd' })
+  return writes > at
+}
+
+describe.each(['a compaction', 'a restore', 'a loss'])('after %s', (event) => {
+  test.each(['a crash', 'a full disk', 'failing journals', 'a failed write and an outage'])(
+    'nothing is lost or doubled by %s',
+    async (fault) => {
+      let at = 0
+      while (await trial(event, fault, at)) at++
+      expect(at).toBeGreaterThan(3)
+    },
+  )
+})
