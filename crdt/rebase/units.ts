@@ -19,8 +19,6 @@ export class UnitRebase {
   private readonly history: SequenceHistory
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
-  /** The visible unit at which the last search to the right has ended. Edits within one long deleted passage share it. */
-  private lastBound = -1
 
   constructor(transfer: Transfer, { content }: Place, place: Place) {
     this.transfer = transfer
@@ -114,7 +112,6 @@ export class UnitRebase {
     if (shown !== undefined) return shown + 1
     // Only text that the source lacks is between these bounds. Deleted neighbours tell on which side of it to go.
     const least = (this.firstShown(first, -1) ?? -1) + 1
-    if (least === target.length || least === this.shownAt(this.lastBound)) return least
     const most = this.firstShown(last, 1) ?? target.length
     const near = placeBeside(this.neighbours(first, -1), this.neighbours(last, 1), (unit, isAfter) =>
       target.positionOf({ at: isAfter ? 'after' : 'before', ...this.idOf(unit) }),
@@ -133,9 +130,7 @@ export class UnitRebase {
   private firstShown(unit: number, step: 1 | -1): number | undefined {
     for (const other of this.history.beside(unit, step)) {
       const at = this.shownAt(other)
-      if (at === undefined) continue
-      if (step === 1) this.lastBound = other
-      return at
+      if (at !== undefined) return at
     }
     return undefined
   }
