@@ -12,6 +12,7 @@ import { hasSeen } from '../graph/ancestry.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
 import { predecessorInMerge } from './concurrent-units.ts'
+import { HiddenStretch } from './hidden-stretch.ts'
 import { MarkRebase } from './marks.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'
@@ -22,12 +23,14 @@ export class UnitRebase {
   private readonly history: SequenceHistory
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
+  private readonly hidden: Readonly<Record<1 | -1, HiddenStretch>>
 
   constructor(transfer: Transfer, { content }: Place, place: Place) {
     this.transfer = transfer
     this.source = content as TextContent | ListContent
     this.history = new SequenceHistory(transfer.from.graph, this.source)
     this.place = place
+    this.hidden = { 1: new HiddenStretch(this.history, 1), [-1]: new HiddenStretch(this.history, -1) }
     if (content instanceof TextContent) this.marks = new MarkRebase(transfer, content, this.history, place, this)
   }
 
@@ -70,6 +73,12 @@ export class UnitRebase {
     const content = source.contentOf(first, first + length)
     const at = this.positionFor(unit, length)
     transfer.write(lv, length, length, () => insertLocal(transfer.into, place, target, at, content, length))
+    for (let i = 0; i < length; i++) this.appeared(unit + i)
+  }
+
+  private appeared(unit: number): void {
+    this.hidden[1].appeared(unit)
+    this.hidden[-1].appeared(unit)
   }
 
   /** Repeats as many deletions from `lv` on as make one edit, and returns their number. */
@@ -94,6 +103,7 @@ export class UnitRebase {
     let length = 1
     while (lv + length < end && transfer.repeatedAt(history.undoneBy(lv + length)) === first + length) length++
     if (!transfer.undo(lv, undone, length, this.place)) this.insert(lv, unit, 1)
+    for (let i = 0; i < length; i++) this.appeared(history.unitOf(lv + i))
     return length
   }
 
@@ -178,10 +188,10 @@ export class UnitRebase {
   }
 
   private firstShown(unit: number, step: 1 | -1, counts?: (other: number) => boolean): number | undefined {
-    for (const other of this.history.beside(unit, step)) {
-      const at = this.shownAt(other)
-      if (at !== undefined && counts?.(other) !== false) return at
-    }
+    const next = (from: number): number | undefined =>
+      this.hidden[step].next(from, (one) => this.shownAt(one) !== undefined)
+    for (let other = next(unit); other !== undefined; other = next(other))
+      if (counts?.(other) !== false) return this.shownAt(other)
     return undefined
   }
 

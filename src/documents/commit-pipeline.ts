@@ -93,6 +93,8 @@ export class CommitPipeline {
   committedBytes = 0
   /** Whether the log takes the next request only after the working copy has caught up with it. */
   isBehind = false
+  /** Whether committed changes have become pending again, because the log has lost them. */
+  hasRequeued = false
   /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
   private doubtedAt: number | undefined
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */

@@ -19,7 +19,7 @@ import { keepLeftOut, reportRefused } from './reapply.ts'
 import { rebase, sameEvents } from './rebase.ts'
 import { clusterOf } from './restore-gap.ts'
 import { toleranceMs, warnOfClock } from './rooms/peer-clocks.ts'
-import { countOf, isShared, isVoid, keepForeign, keepShared, markShared } from './shared-changes.ts'
+import { countOf, isShared, isVoid, keepForeign, keepShared } from './shared-changes.ts'
 
 /** Changes that need special treatment when the working copy is rebuilt. */
 interface Exceptions {
@@ -149,10 +149,7 @@ export async function changeCluster(pipeline: CommitPipeline, options: ReadOptio
     // The new record will lack what has become pending.
     await journal?.flush()
     if (pipeline.ended !== undefined || !pipeline.isOfOtherCluster) return
-    const isUnstored = outcome === 'requeued' && journal?.isBehind === true
-    // Pending changes must keep their ids, or sending the copy would repeat them.
-    if (isUnstored) for (const { writer, upTo } of changes.all) markShared(writer, Math.max(writer.shared, upTo))
-    if (outcome === 'compacted' || isUnstored) owner.keep(copy.doc, lossByRestore())
+    if (outcome === 'compacted') owner.keep(copy.doc, lossByRestore())
   }
   pipeline.cluster = clusterOf(ports)
   if (state.created === 0 && !changes.isDoubtful) owner.rebuilt(state.revision)

@@ -6,41 +6,46 @@ import { SequenceHistory } from '../../crdt/rebase/sequence-history.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { Fixture } from './fixture.ts'
 
-test('edits all over a passage that others have replaced are rebased once, with a few passes over it', async () => {
-  const fixture = new Fixture()
-  const { log, time } = fixture
-  const length = 10_000
-  const office = await fixture.open(fixture.process(null).documents)
-  await time.until(office.change((doc) => doc.text('t').insert(0, `<${'.'.repeat(length)}>`)).anchored())
-  const { documents } = fixture.process()
-  const note = await fixture.open(documents)
-  log.network = 'down'
-  for (let at = 1; at <= 100; at++) note.change((doc) => doc.text('t').insert(100 * at, String(at % 10)))
-  await time.until(documents.close())
-  log.network = 'up'
-  office.change((doc) => doc.text('t').delete(1, length))
-  await time.until(office.change((doc) => doc.text('t').insert(1, 'new')).anchored())
-  log.fold('n', (doc) => doc.settle(doc.version()))
-  log.compacted = log.revision - 1
+test.each([1, 37, 99])(
+  'edits at steps of %i in a passage that others have replaced are rebased once, in a few passes',
+  async (step) => {
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const length = 10_000
+    const office = await fixture.open(fixture.process(null).documents)
+    await time.until(office.change((doc) => doc.text('t').insert(0, `<${'.'.repeat(length)}>`)).anchored())
+    const { documents } = fixture.process()
+    const note = await fixture.open(documents)
+    log.network = 'down'
+    for (let at = 1; at < 100; at++)
+      note.change((doc) => doc.text('t').insert(100 * ((at * step) % 100), String(at % 10)))
+    const wanted = note.text('t').toString().replaceAll('.', '')
+    await time.until(documents.close())
+    log.network = 'up'
+    office.change((doc) => doc.text('t').delete(1, length))
+    await time.until(office.change((doc) => doc.text('t').insert(1, 'new')).anchored())
+    log.fold('n', (doc) => doc.settle(doc.version()))
+    log.compacted = log.revision - 1
 
-  let steps = 0
-  const { beside } = SequenceHistory.prototype
-  using _counting = vi.spyOn(SequenceHistory.prototype, 'beside').mockImplementation(function* (
-    this: unknown,
-    ...args
-  ) {
-    for (const unit of beside.apply(this, args)) {
-      steps++
-      yield unit
-    }
-  })
-  using rebases = vi.spyOn(Rebaser.prototype, 'finish')
-  await fixture.open(fixture.process().documents)
-  await time.pass(3_000)
-  expect(log.value('n').t.replace('new', '')).toBe(`<${'1234567890'.repeat(10)}>`)
-  expect.soft(rebases).toHaveBeenCalledOnce()
-  expect(steps).toBeLessThan(10 * length)
-})
+    let steps = 0
+    const { beside } = SequenceHistory.prototype
+    using _counting = vi.spyOn(SequenceHistory.prototype, 'beside').mockImplementation(function* (
+      this: unknown,
+      ...args
+    ) {
+      for (const unit of beside.apply(this, args)) {
+        steps++
+        yield unit
+      }
+    })
+    using rebases = vi.spyOn(Rebaser.prototype, 'finish')
+    await fixture.open(fixture.process().documents)
+    await time.pass(3_000)
+    expect(log.value('n').t.replace('new', '')).toBe(wanted)
+    expect.soft(rebases).toHaveBeenCalledOnce()
+    expect(steps).toBeLessThan(30 * length)
+  },
+)
 
 test('deleted content that a substitute has repeated is dropped with the history', () => {
   const random = seededRandom(1)

@@ -317,6 +317,8 @@ export class DocumentPersistence {
     this.timer = undefined
     if (this.isOver) return
     const { changes, copy, created } = this.pipeline
+    // The old record may be the only place that has them.
+    if (this.pipeline.hasRequeued && changes.size > 0 && this.stored.journal.isBehind) return
     const beganMs = this.ports.clock.monotonicMs()
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const record = {

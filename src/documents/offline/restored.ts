@@ -42,6 +42,7 @@ export function requeueLost(pipeline: CommitPipeline, log: Doc): 'requeued' | 'n
     changes.add({ writer, from, upTo: from + length, bytes, update: undefined, receipts: [], isInitial: false })
   }
   for (const change of later) changes.add(change)
+  pipeline.hasRequeued = true
   parts.journal?.addShared(update)
   pipeline.sender.wake()
   return 'requeued'
