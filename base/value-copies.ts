@@ -32,13 +32,12 @@ export function stableCopy<V extends Value | undefined>(stored: V): V {
 function isCopy(copy: unknown, stored: Value): boolean {
   if (typeof stored !== 'object' || stored === null) return Object.is(copy, stored)
   if (typeof copy !== 'object' || copy === null) return false
+  if (isBytes(stored)) return isBytes(copy) && equalBytes(copy, stored)
   if (Array.isArray(stored)) {
     const items = stored as readonly Value[]
     return Array.isArray(copy) && copy.length === items.length && items.every((item, at) => isCopy(copy[at], item))
   }
-  if (isBytes(stored)) return isBytes(copy) && equalBytes(copy, stored)
   const keys = Object.keys(stored)
   if (!isPlainObject(copy) || Object.keys(copy).length !== keys.length) return false
-  for (const key of keys) if (!isCopy((copy as ValueMap)[key], (stored as ValueMap)[key] as Value)) return false
-  return true
+  return keys.every((key) => isCopy(Reflect.get(copy, key), (stored as ValueMap)[key] as Value))
 }
