@@ -5,7 +5,7 @@ import { Rebaser } from '../../crdt/internal.ts'
 import { TextOrder } from '../documents/content/order.ts'
 import { diceOf } from './laws/history.ts'
 
-const seeds = [...Array(Number(process.env['N'] ?? 150)).keys()]
+const seeds = [...Array(150).keys()]
 const textOf = (doc: Doc): string => doc.text('t').toString()
 
 /** With `isMixed`, the offline writers get some committed edits too. */
@@ -44,25 +44,57 @@ function play(seed: number, isMixed: boolean) {
     const rebaser = new Rebaser(source, log, { random: () => dice(2 ** 28), nowMs: 0 })
     for (const at of idsIn(source)) rebaser.repeat(changes[at], true)
   }
-  return { order, log, rebase, offline: docs.slice(2), both: mergeOf(docs[2], docs[3]), merged: textOf(mergeOf(...docs)) }
+  return {
+    order,
+    log,
+    rebase,
+    offline: docs.slice(2),
+    both: mergeOf(docs[2], docs[3]),
+    merged: textOf(mergeOf(...docs)),
+  }
 }
 
 test('the order is that of a merge if the target has the concurrent events', () => {
   for (const seed of seeds) {
     const { log, rebase, both, merged } = play(seed, seed % 2 === 0)
     rebase(both)
-    expect.soft(textOf(log), `seed ${seed}`).toBe(merged)
+    expect(textOf(log), `seed ${seed}`).toBe(merged)
   }
 })
 
-test('without those events, no insertion is split or parted from the one that it continues', () => {
+test('without those events, no insertion is split or leaves the place that its author gave it', () => {
   for (const seed of seeds) {
     const { order, log, rebase, offline, merged } = play(seed, seed % 2 === 0)
     for (const source of offline) {
       log.settle(log.version())
       rebase(source)
     }
-    expect.soft(order.faultOf(merged, () => true), `merge of seed ${seed}`).toBeUndefined()
-    expect.soft(order.faultOf(textOf(log), () => true), `seed ${seed} ${merged}`).toBeUndefined()
+    expect(
+      order.faultOf(merged, () => true),
+      `merge of seed ${seed}`,
+    ).toBeUndefined()
+    expect(
+      order.faultOf(textOf(log), () => true),
+      `seed ${seed}`,
+    ).toBeUndefined()
   }
+})
+
+test('what two groups have typed apart, each on at one cursor, is not interleaved', () => {
+  for (const seed of seeds) {
+    const { order, log, rebase, both } = play(seed, false)
+    log.settle(log.version())
+    rebase(both)
+    expect(order.partingIn(textOf(log)), `seed ${seed}`).toBeUndefined()
+  }
+})
+
+test('a word is not cut where the device stopped hearing of it', () => {
+  const [log, device] = [new Doc({ replica: 1 }), new Doc({ replica: 2 })]
+  device.text('t').insert(0, '!')
+  device.apply(log.transact((doc) => doc.text('t').insert(0, 'Hel')))
+  log.transact((doc) => doc.text('t').insert(3, 'lo'))
+  log.settle(log.version())
+  new Rebaser(device, log, { random: () => 1, nowMs: 0 }).repeat({ replica: 2, from: 0, upTo: 1 }, true)
+  expect(textOf(log)).toBe('Hello!')
 })
