@@ -100,8 +100,10 @@ test.each([1, 2, 3, 4, 5, 6])('each edit counts once through outages and compact
   fixture.reconnect()
   await fixture.time.until(Promise.all(receipts.map((receipt) => receipt.anchored())))
   await wait(1_000)
-  const results = notes.map((note) => [note.value().n, note.text('body').length, eventsOf(note) < 300])
-  expect(results).toEqual(notes.map(() => [200, 201, true]))
+  const inCluster = eventsOf(await open('all'))
+  expect(inCluster).toBeLessThan(3 * 200)
+  const results = notes.map((note) => [note.value().n, note.text('body').length, eventsOf(note)])
+  expect(results).toEqual(notes.map(() => [200, 201, inCluster]))
 })
 
 test('a wrong value is refused', async () => {
