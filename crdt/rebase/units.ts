@@ -1,15 +1,19 @@
 /**
  * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion keeps the order that it has in the
- * source towards every unit that both documents have.
+ * source towards every unit that both documents have. Among the others it goes where a merge would put it, or, if their events
+ * are compacted, beside the text that it continues.
  */
 import { placeBeside } from '../doc/rebase-ids.ts'
 import { TextContent } from '../doc/sequence-types.ts'
 import type { ListContent } from '../doc/sequence-types.ts'
 import { deleteLocal, insertLocal } from '../doc/sequence.ts'
 import type { Place } from '../doc/state.ts'
+import { hasSeen } from '../graph/ancestry.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
+import { HiddenStretch } from './hidden-stretch.ts'
 import { MarkRebase } from './marks.ts'
+import { MergeOrder } from './merge-order.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'
 
@@ -17,14 +21,18 @@ export class UnitRebase {
   private readonly transfer: Transfer
   private readonly source: TextContent | ListContent
   private readonly history: SequenceHistory
+  private readonly order: MergeOrder
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
+  private readonly hidden: Readonly<Record<1 | -1, HiddenStretch>>
 
   constructor(transfer: Transfer, { content }: Place, place: Place) {
     this.transfer = transfer
     this.source = content as TextContent | ListContent
     this.history = new SequenceHistory(transfer.from.graph, this.source)
+    this.order = new MergeOrder(transfer, this.history)
     this.place = place
+    this.hidden = { 1: new HiddenStretch(this.history, 1), [-1]: new HiddenStretch(this.history, -1) }
     if (content instanceof TextContent) this.marks = new MarkRebase(transfer, content, this.history, place, this)
   }
 
@@ -65,8 +73,14 @@ export class UnitRebase {
     const { transfer, source, place, target } = this
     const first = source.log.contentOf(source.log.ordinalOf(lv))
     const content = source.contentOf(first, first + length)
-    const at = this.positionFor(unit, length)
+    const at = this.positionFor(unit, length, lv === unit ? this.order.place(unit, length, target) : undefined)
     transfer.write(lv, length, length, () => insertLocal(transfer.into, place, target, at, content, length))
+    for (let i = 0; i < length; i++) this.appeared(unit + i)
+  }
+
+  private appeared(unit: number): void {
+    this.hidden[1].appeared(unit)
+    this.hidden[-1].appeared(unit)
   }
 
   /** Repeats as many deletions from `lv` on as make one edit, and returns their number. */
@@ -91,11 +105,12 @@ export class UnitRebase {
     let length = 1
     while (lv + length < end && transfer.repeatedAt(history.undoneBy(lv + length)) === first + length) length++
     if (!transfer.undo(lv, undone, length, this.place)) this.insert(lv, unit, 1)
+    for (let i = 0; i < length; i++) this.appeared(history.unitOf(lv + i))
     return length
   }
 
   /** Where the source's units from `first` on belong in the target, which does not show them. */
-  positionFor(first: number, length: number): number {
+  positionFor(first: number, length: number, inMerge?: number): number {
     const { history, target } = this
     const [left, right] = history.originsOf(first)
     const afterLeft = left < 0 ? 0 : (this.shownAt(left) ?? NaN) + 1
@@ -104,19 +119,57 @@ export class UnitRebase {
     // Repeated insertions in front of each other must not each search past all later ones.
     const isPrepended =
       right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
-    const beforeRight = Number.isNaN(afterLeft) && isPrepended ? this.shownAt(right) : undefined
-    if (beforeRight !== undefined) return beforeRight
-    const nearest = this.neighbours(first, -1).next().value
-    if (nearest === undefined && left < 0) return 0
-    const shown = this.shownAt(nearest ?? -1)
-    if (shown !== undefined) return shown + 1
-    // Only text that the source lacks is between these bounds. Deleted neighbours tell on which side of it to go.
+    const beforeRight = isPrepended && history.originsOf(right)[0] === left ? this.shownAt(right) : undefined
+    if (beforeRight !== undefined && !(beforeRight < afterLeft)) return beforeRight
+    const at = inMerge === undefined ? this.positionBeside(first, last) : this.amongKnown(first, last, inMerge)
+    if (at === afterLeft) return at
+    // An earlier rebase may have given concurrent units another order than the source has. What the author saw comes first.
+    const least = (this.firstSeen(first, left, -1) ?? -1) + 1
+    return at <= least ? least : Math.max(least, Math.min(at, this.firstSeen(first, right, 1) ?? at))
+  }
+
+  /** The position nearest to `at` that keeps the order of the source. */
+  private amongKnown(first: number, last: number, at: number): number {
     const least = (this.firstShown(first, -1) ?? -1) + 1
-    const most = this.firstShown(last, 1) ?? target.length
-    const near = placeBeside(this.neighbours(first, -1), this.neighbours(last, 1), (unit, isAfter) =>
-      target.positionOf({ at: isAfter ? 'after' : 'before', ...this.idOf(unit) }),
-    )
-    return Math.max(least, Math.min(most, near ?? most))
+    return at <= least ? least : Math.max(least, Math.min(at, this.firstShown(last, 1) ?? at))
+  }
+
+  /** A position at one end of the text that only the target has, which so stays in one piece. */
+  private positionBeside(first: number, last: number): number {
+    const { transfer, history, target } = this
+    const nearest = this.neighbours(first, -1).next().value ?? -1
+    // That text may continue a concurrent neighbour that the target had before.
+    const mayGoOn = (unit: number): boolean =>
+      transfer.outcomes[unit] === 0 && !hasSeen(transfer.from.graph, first, unit)
+    if (mayGoOn(nearest) || this.continuesBackwards(first)) return this.firstShown(last, 1) ?? target.length
+    if (nearest < 0 && history.originsOf(first)[0] < 0) return 0
+    const shown = this.shownAt(nearest)
+    if (shown !== undefined) return shown + 1
+    // Deleted neighbours tell on which side of that text to go.
+    const near = placeBeside(this.neighbours(first, -1), this.neighbours(last, 1), (unit, isAfter) => {
+      const at = target.positionOf({ at: isAfter ? 'after' : 'before', ...this.idOf(unit) })
+      if (at === undefined || !mayGoOn(unit)) return at
+      return isAfter ? target.length : 0
+    })
+    return this.amongKnown(first, last, near ?? target.length)
+  }
+
+  /** Whether a unit was typed in front of a recent insertion, from which a merge would not separate it. */
+  private continuesBackwards(unit: number): boolean {
+    const { transfer, history } = this
+    const { graph } = transfer.from
+    const [left, right] = history.originsOf(unit)
+    if (right < graph.base || this.shownAt(right) === undefined) return false
+    const [itsLeft, itsRight] = history.originsOf(right)
+    const isRebased = this.idOf(right).rid !== graph.dotOf(right).rid
+    return itsLeft === left && (isRebased || itsRight >= 0)
+  }
+
+  /** The position of the nearest unit, from one of its origins on, that the author of `unit` had and the target shows. */
+  private firstSeen(unit: number, origin: number, step: 1 | -1): number | undefined {
+    if (origin < 0) return undefined
+    const isSeen = (other: number): boolean => hasSeen(this.transfer.from.graph, unit, other)
+    return this.shownAt(origin) ?? this.firstShown(origin, step, isSeen)
   }
 
   /** The neighbours in the source that the target has or once had. */
@@ -127,11 +180,11 @@ export class UnitRebase {
     return undefined
   }
 
-  private firstShown(unit: number, step: 1 | -1): number | undefined {
-    for (const other of this.history.beside(unit, step)) {
-      const at = this.shownAt(other)
-      if (at !== undefined) return at
-    }
+  private firstShown(unit: number, step: 1 | -1, counts?: (other: number) => boolean): number | undefined {
+    const next = (from: number): number | undefined =>
+      this.hidden[step].next(from, (one) => this.shownAt(one) !== undefined)
+    for (let other = next(unit); other !== undefined; other = next(other))
+      if (counts?.(other) !== false) return this.shownAt(other)
     return undefined
   }
 

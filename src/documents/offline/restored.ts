@@ -10,9 +10,9 @@ import { spansRestore } from '../restore-gap.ts'
 import { markShared } from '../shared-changes.ts'
 
 /** Whether a cluster that is at `revision` may have been restored since the working copy last followed it. */
-export function mayBeRestored({ created, parts }: CommitPipeline, revision: number): boolean {
+export function mayBeRestored({ created, parts, isOfOtherCluster }: CommitPipeline, revision: number): boolean {
   const reached = parts.owner.revision()
-  return created !== 0 && reached > 0 && spansRestore(reached, revision)
+  return created !== 0 && (isOfOtherCluster || (reached > 0 && spansRestore(reached, revision)))
 }
 
 /**
@@ -42,6 +42,7 @@ export function requeueLost(pipeline: CommitPipeline, log: Doc): 'requeued' | 'n
     changes.add({ writer, from, upTo: from + length, bytes, update: undefined, receipts: [], isInitial: false })
   }
   for (const change of later) changes.add(change)
+  pipeline.hasRequeued = true
   parts.journal?.addShared(update)
   pipeline.sender.wake()
   return 'requeued'
