@@ -11,6 +11,7 @@ import type { Place } from '../doc/state.ts'
 import { hasSeen } from '../graph/ancestry.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
+import { HiddenStretch } from './hidden-stretch.ts'
 import { MarkRebase } from './marks.ts'
 import { MergeOrder } from './merge-order.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
@@ -23,6 +24,7 @@ export class UnitRebase {
   private readonly order: MergeOrder
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
+  private readonly hidden: Readonly<Record<1 | -1, HiddenStretch>>
 
   constructor(transfer: Transfer, { content }: Place, place: Place) {
     this.transfer = transfer
@@ -30,6 +32,7 @@ export class UnitRebase {
     this.history = new SequenceHistory(transfer.from.graph, this.source)
     this.order = new MergeOrder(transfer, this.history)
     this.place = place
+    this.hidden = { 1: new HiddenStretch(this.history, 1), [-1]: new HiddenStretch(this.history, -1) }
     if (content instanceof TextContent) this.marks = new MarkRebase(transfer, content, this.history, place, this)
   }
 
@@ -72,6 +75,12 @@ export class UnitRebase {
     const content = source.contentOf(first, first + length)
     const at = this.positionFor(unit, length, lv === unit ? this.order.place(unit, length, target) : undefined)
     transfer.write(lv, length, length, () => insertLocal(transfer.into, place, target, at, content, length))
+    for (let i = 0; i < length; i++) this.appeared(unit + i)
+  }
+
+  private appeared(unit: number): void {
+    this.hidden[1].appeared(unit)
+    this.hidden[-1].appeared(unit)
   }
 
   /** Repeats as many deletions from `lv` on as make one edit, and returns their number. */
@@ -96,6 +105,7 @@ export class UnitRebase {
     let length = 1
     while (lv + length < end && transfer.repeatedAt(history.undoneBy(lv + length)) === first + length) length++
     if (!transfer.undo(lv, undone, length, this.place)) this.insert(lv, unit, 1)
+    for (let i = 0; i < length; i++) this.appeared(history.unitOf(lv + i))
     return length
   }
 
@@ -171,10 +181,10 @@ export class UnitRebase {
   }
 
   private firstShown(unit: number, step: 1 | -1, counts?: (other: number) => boolean): number | undefined {
-    for (const other of this.history.beside(unit, step)) {
-      const at = this.shownAt(other)
-      if (at !== undefined && counts?.(other) !== false) return at
-    }
+    const next = (from: number): number | undefined =>
+      this.hidden[step].next(from, (one) => this.shownAt(one) !== undefined)
+    for (let other = next(unit); other !== undefined; other = next(other))
+      if (counts?.(other) !== false) return this.shownAt(other)
     return undefined
   }
 

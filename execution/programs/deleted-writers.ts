@@ -18,7 +18,7 @@ import { revisionOf } from '../documents/documents.ts'
 import type { DocumentHead } from '../documents/documents.ts'
 import { WriterSearch } from '../documents/yjs-writers.ts'
 import { decodeDocumentKey } from '../format/document-codec.ts'
-import { decodeWriters, encodeWriters } from '../format/update-codec.ts'
+import { decodeWriters, encodeWriters, leastRandomWriter } from '../format/update-codec.ts'
 import { prices } from '../fuel/prices.ts'
 import type { KeyId } from '../keys/key-table.ts'
 import { answer } from './document-context.ts'
@@ -32,14 +32,12 @@ const writersMax = 1_000
 const stepsMax = 500_000
 /** Under a quota fewer names are kept, so that deleting documents still makes room. */
 const quotaPerName = { keys: 100, bytes: 64 << 10 } as const
-/** Yjs draws its ids at random. A smaller one was chosen by the application, which will use it in the next document too. */
-const leastRandomId = 1_024
 
 /** Call this in the revision that deletes the document, while that is still there. Throws `StateDamaged`. */
 export function rememberWriters(context: DocumentContext, head: DocumentHead, revision: number): void {
   const found = writersOf(context, head)
   if (found.length === 0) return
-  const key = keyOf(fromLatin1(head.name))
+  const key = writersKey(fromLatin1(head.name))
   const writers = [...new Set([...found, ...decodeWriters(storedAt(context, key))])].slice(0, writersMax)
   context.state.put(fromLatin1(key), encodeWriters(writers), revision, 0)
   // Forgetting two names for each new one approaches a quota that was lowered.
@@ -51,10 +49,10 @@ export function rememberWriters(context: DocumentContext, head: DocumentHead, re
 /** Answers the query documents.deletedWriters. Throws `StateDamaged`. */
 export function readDeletedWriters(context: DocumentContext, args: Uint8Array): Uint8Array {
   const name = decodeDocumentKey(new ByteReader(args))
-  return name.length > context.limits.keyBytes ? answer() : concatBytes([answer(), storedAt(context, keyOf(name))])
+  return name.length > context.limits.keyBytes ? answer() : concatBytes([answer(), storedAt(context, writersKey(name))])
 }
 
-function keyOf(name: Uint8Array): string {
+function writersKey(name: Uint8Array): string {
   return tag + latin1(portableSha256(name).subarray(0, 16))
 }
 
@@ -68,7 +66,7 @@ function writersOf({ documents }: DocumentContext, { base, tail }: DocumentHead)
   const search = new WriterSearch(stepsMax)
   search.read(documents.bytesOf(documents.baseContent(base)))
   for (const update of tail?.updates ?? []) search.read(documents.bytesOf(documents.updateContent(update)))
-  return [...search.writers].filter((id) => id >= leastRandomId)
+  return [...search.writers].filter((id) => id >= leastRandomWriter)
 }
 
 function hasTooMany({ state, settings }: DocumentContext): boolean {

@@ -37,7 +37,8 @@ const spreadMs = 5_000
 
 /** How long the client waits for silent endpoints while others lead to another cluster. A restored cluster may be smaller. */
 const replacedAfterMs = 10_000
-const replacedAdvice = 'if that cluster was restored or recovered, restart this program, or connect a new client'
+const replacedAdvice =
+  'if that cluster was restored or recovered, restart this program, reload the page, or connect a new client'
 /** The id is stored with the key, so a restart would not help. */
 const keyAdvice =
   'if that cluster was restored or recovered, an identity needs "nitrostate login --renew --cluster ID", a device verify: { clusterId }, and a service a new invite'
@@ -72,7 +73,8 @@ export class Connector {
   private readonly connections = new Set<Connection>()
   /** The names through which connections were found, if these stand for several machines. */
   private readonly names = new WeakMap<Connection, string>()
-  private clusterId: Uint8Array
+  /** Empty until it is known. It never changes after that. */
+  clusterId: Uint8Array
   /** Whether a node may lie. */
   private readonly isWary: boolean
   /** Whether the cluster consists of discovered replicas, which may found a new one without an operator. */

@@ -221,7 +221,10 @@ export class DocumentPersistence {
     const lost = this.copyWith(one.content)
     const { created } = one.content
     if (lost !== undefined && mayHaveLost(created, Math.max(this.pipeline.certainRevision, this.pipeline.created)))
-      this.stored.keep({ created, revision: created, isMissing: true, document: lost.copy.encode() }, lossByRestore())
+      this.stored.keep(
+        { cluster: 0, created, revision: created, isMissing: true, document: lost.copy.encode() },
+        lossByRestore(),
+      )
     this.stored.drop(one)
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }
@@ -314,9 +317,12 @@ export class DocumentPersistence {
     this.timer = undefined
     if (this.isOver) return
     const { changes, copy, created } = this.pipeline
+    // The old record may be the only place that has them.
+    if (this.pipeline.hasRequeued && changes.size > 0 && this.stored.journal.isBehind) return
     const beganMs = this.ports.clock.monotonicMs()
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const record = {
+      cluster: this.pipeline.cluster,
       created,
       revision: this.pipeline.certainRevision,
       document: doc.encode(),
