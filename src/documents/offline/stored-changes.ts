@@ -6,7 +6,7 @@ import { spansIn } from '../../../crdt/internal.ts'
 import type { PendingChange } from '../pending-changes.ts'
 
 export class StoredChanges {
-  /** By writer: where its updates end, in descending order, and their lengths. */
+  /** By writer: where its updates end, in descending order, and its share of their lengths. */
   private readonly ends = new Map<number, (readonly [upTo: number, bytes: number])[]>()
 
   constructor(updates: readonly Uint8Array[]) {
@@ -16,7 +16,7 @@ export class StoredChanges {
       for (const [rid, upTo] of lastEnds) {
         const ofWriter = lengths.get(rid) ?? new Map<number, number>()
         // A committed update that repeats a change is stored after it.
-        if (!ofWriter.has(upTo)) ofWriter.set(upTo, update.length)
+        if (!ofWriter.has(upTo)) ofWriter.set(upTo, Math.ceil(update.length / lastEnds.size))
         lengths.set(rid, ofWriter)
       }
     }
