@@ -72,7 +72,11 @@ const fewestKept = 800
  */
 export function completed(graph: CausalGraph, version: VersionVector): VersionVector {
   if (version.size < fewestKept || [...graph.replicas()].every((rid) => version.has(rid))) return version
-  const all = versionAt(graph, graph.frontierOf(version))
+  const frontier = graph.frontierOf(version)
+  // A version from before the snapshot does not imply the snapshot's events.
+  const lacksHead = graph.ground?.heads.some(({ rid, seq }) => seq >= (version.get(rid) ?? 0)) === true
+  if (lacksHead && frontier.every((lv) => lv < graph.base)) return version
+  const all = versionAt(graph, frontier)
   for (const [rid, count] of version) if (count > (all.get(rid) ?? 0)) all.set(rid, count)
   return all
 }

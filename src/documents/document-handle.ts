@@ -296,12 +296,6 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     try {
       const log = state.base && openState(state, { replica: 0 })
       if (log !== undefined) this.sharing?.read(log.version(), state.revision)
-      // `since` does not notice this if the log has forgotten every writer that the copy knows.
-      if (
-        log?.core.state.graph.ground?.heads.some(({ rid, seq }) => seq >= copy.doc.core.state.graph.nextSeq(rid)) ===
-        true
-      )
-        throw new NitroError('HistoryCompacted', 'the copy lacks compacted events')
       const updates = log === undefined ? state.updates.map(({ update }) => update) : [log.since(copy.doc.version())]
       if (updates.length > 0) pipeline.applyCommitted(updates, state.revision)
     } catch (error) {

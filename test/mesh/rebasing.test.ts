@@ -108,13 +108,14 @@ test('a reader catches up although the snapshot has none of the writers that it 
   const reader = await shed.device('c', {}, false)
   reader.online()
   await shed.time.until(reader.type('Plan.').anchored())
+  shed.addWriters(900)
   await shed.time.pass(2_000)
   reader.online(false)
   shed.addWriters(1_010)
   shed.log.compacted = shed.log.revision - 1
   reader.online()
   await shed.time.pass(3_000)
-  expect(reader.note.value()).toEqual({ body: 'Plan.', views: 1_010 })
+  expect(reader.note.value()).toEqual({ body: 'Plan.', views: 1_910 })
 })
 
 test('a correction of text that a restore has removed is left out whole, and kept until it is discarded', async () => {
