@@ -85,9 +85,9 @@ test('a device notices a real restore when it opens a document', async () => {
   }
   await restoreSnapshot({ file, dataDir, name: 'n1', listen })
   await using node = await openNode({ name: 'n1', listen, dataDir })
-  await using client = await connect({ endpoints: [listen], storage })
   const committed = await node.store.doc('n')
   const changed = new Promise((resolve) => committed.on('change', resolve))
+  await using client = await connect({ endpoints: [listen], storage })
   await client.store.doc('n')
   await changed
   expect(committed.value()).toEqual({ t: 'old newer' })

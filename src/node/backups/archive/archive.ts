@@ -177,8 +177,5 @@ function isDamaged(reading: Promise<unknown>): Promise<boolean> {
 }
 
 function noteIn(problems: string[], name: string): (error: unknown) => undefined {
-  return (error) => {
-    const message = messageOf(error)
-    problems.push(message.includes(name) ? message : `${name}: ${message}`)
-  }
+  return (error) => void problems.push(`${name}: ${messageOf(error)}`)
 }

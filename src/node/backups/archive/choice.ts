@@ -22,6 +22,8 @@ export interface Target {
   readonly environment?: string | undefined
   /** A cut last file counts as not shipped, and gives only a warning. */
   readonly skipsCutEnd?: boolean | undefined
+  /** The first files of chains that were fetched only in part, on purpose. They give no warning. */
+  readonly leftOut?: readonly string[] | undefined
 }
 
 export type UsableChain = StoredChain & { readonly head: ChangesHead; readonly end: Point }
@@ -41,7 +43,7 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
   const wanted = all.filter(({ cluster }) => cluster.startsWith(target.cluster?.slice(0, cluster.length) ?? ''))
   checkEnvironment(wanted, target)
   const chains = wanted.filter(({ isAbandoned }) => !isAbandoned)
-  const warnings = wanted.flatMap(({ problems }) => problems.slice(0, 1))
+  const warnings = wanted.flatMap(({ name, problems }) => (target.leftOut?.includes(name) ? [] : problems.slice(0, 1)))
   const usable = chains.filter((one): one is UsableChain => one.end !== undefined)
   if (usable.length === 0 && warnings.length > 0) throw invalid(`nothing can be restored: ${warnings[0]}`)
   if (usable.length === 0) {

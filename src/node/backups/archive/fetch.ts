@@ -41,9 +41,8 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveReq
   }
   const out = `${scratch}/merged`
   const source = { folder, keyFile, environment, files, crypto, clock, random, signal, skipsCutEnd: true }
-  const point = await merge({ ...source, out, onProgress: (share) => onProgress(share / 2) })
-  for (const reason of point.warnings)
-    if (!leftOut.some((name) => reason.includes(name))) logger.warn({ reason }, 'the archive has a flaw')
+  const point = await merge({ ...source, out, leftOut, onProgress: (share) => onProgress(share / 2) })
+  for (const reason of point.warnings) logger.warn({ reason }, 'the archive has a flaw')
   await files.remove(folder)
   const { inviteAnew } = await saveSeed(
     { file: out, keyFile, dataDir, random, onProgress: (share) => onProgress((1 + share) / 2) },
