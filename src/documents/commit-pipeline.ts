@@ -255,6 +255,7 @@ export class CommitPipeline {
     for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
     this.doubtedAt ??= owner.revision()
     for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
+    if (ends.some(({ writer }) => writer.isWithdrawn === true)) return
     const isInitial = request.changes[0]?.isInitial === true
     const condition = isInitial ? undefined : rivalCondition(request, this.copy.doc, this.created, owner.revision())
     const { only, lease } = condition ?? { only: Number(isInitial), lease: this.parts.lease }

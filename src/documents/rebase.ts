@@ -11,7 +11,7 @@
  *
  * Whichever device comes first rebases the changes of both. The document records whose events a substitute repeats
  * (`crdt/rebase/substitutes.ts`), so the other device finds that its change is there, and under which ids. Changes that
- * have never left this handle need no record, and are repeated by its new writer.
+ * have never left this handle need no record, and are repeated by its new writer, unless the journal cannot be written.
  */
 import { NitroError, equalBytes } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -30,6 +30,8 @@ export interface RebaseOptions extends Omit<RebaserOptions, 'takenFrom'> {
   readonly takesOver: boolean
   /** The target's own writer. Without it, substitutes repeat all changes. */
   readonly writer?: Writer
+  /** Whether substitutes also repeat the changes that have never left this handle. */
+  readonly needsRecord?: boolean
   /** Whether the application has found that the changes are missing, so there is no doubt about that. */
   readonly isRetry?: boolean
   /** Changes to leave out without a report. */
@@ -62,7 +64,8 @@ export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc,
   const queue = new NewQueue(kept, options.writer)
   const result: RebaseResult = { pending: queue.changes, anchored: [], unplaced: [], dropped: new Set() }
   const hasLeft = ({ writer, from }: PendingChange): boolean => writer.sent > from && !taken.has(writer)
-  const lastThatLeft = options.writer === undefined ? Infinity : changes.findLastIndex(hasLeft)
+  const lastThatLeft =
+    options.writer === undefined || options.needsRecord === true ? Infinity : changes.findLastIndex(hasLeft)
   for (const [at, change] of changes.entries()) {
     const { writer, from, upTo, receipts } = change
     const range: EventRange = { replica: writer.replica, from, upTo }

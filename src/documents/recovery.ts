@@ -35,6 +35,8 @@ interface Exceptions {
   readonly rival?: { readonly update: Uint8Array; readonly losers: ReadonlySet<number> }
   /** Whether a peer of a release before 0.4.0 may have to commit the result. It would commit rivals too, so each device rebases only its own changes. */
   readonly isForAll?: boolean
+  /** What an earlier attempt began with, whose result could not be stored. It has reported what is lost. */
+  readonly again?: { readonly old: Doc; readonly all: readonly PendingChange[]; readonly replaced: readonly Writer[] }
 }
 
 type CommittedState = Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>
@@ -215,25 +217,20 @@ export function committedStateOf({
 }
 
 /** Replaces the working copy with the committed state. Shared changes that still apply keep their event ids, and the rest are rebased. */
-export function rebuildCopy(
-  pipeline: CommitPipeline,
-  state: CommittedState,
-  { without, error, outdated, rival, taken = new Set(), isForAll = false }: Exceptions = {},
-): void {
+export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exceptions: Exceptions = {}): void {
+  const { without, error, outdated, rival, taken = new Set(), isForAll = false, again } = exceptions
   const { copy, changes, parts, writer: former } = pipeline
-  const old = copy.doc
+  const { old, all } = again ?? { old: copy.doc, all: changes.all }
   const doc = openState(state, pipeline.optionsOf())
   // Initial content is dropped if the document exists.
-  const skipped = new Set(
-    changes.all.filter((change) => change === without || (change.isInitial && state.created !== 0)),
-  )
+  const skipped = new Set(all.filter((change) => change === without || (change.isInitial && state.created !== 0)))
   const mayStay = ({ writer }: PendingChange): boolean =>
     !taken.has(writer) && rival?.losers.has(writer.replica) !== true
-  const fitting = changes.all.filter((one) => isShared(one) && one !== outdated && !skipped.has(one) && mayStay(one))
+  const fitting = all.filter((one) => isShared(one) && one !== outdated && !skipped.has(one) && mayStay(one))
   const fitted = keepShared(old, fitting, doc)
   const kept = [...fitted.values()]
   if (rival !== undefined) keepForeign(doc, rival.update, kept)
-  const rest = changes.all.filter((change) => !fitted.has(change))
+  const rest = all.filter((change) => !fitted.has(change))
   const mayReturn = error !== undefined && without !== undefined && mayBeCommitted(old, without, doc)
   // These shared changes depend on the refused one. While a peer may still commit them all, they must not be rebased.
   const isBound = (change: PendingChange): boolean =>
@@ -246,17 +243,22 @@ export function rebuildCopy(
   const writer = newWriter(doc.replica, parts.journal)
   const takesOver = !mayReturn && !wouldFit && !isForAll
   const how = { ...pipeline.rebaserOptions(), kept, takesOver, isForAll, writer, taken, without: skipped }
-  const result = rebase(old, rest, doc, how)
+  // If the old journals cannot be replaced, only the document can tell the next start that their changes were rebased.
+  const needsRecord =
+    state.created !== 0 && [former, ...changes.writers()].some(({ journal }) => journal?.isBehind === true)
+  const result = rebase(old, rest, doc, { ...how, needsRecord })
   const whyOf = (change: PendingChange, why: Error): Error =>
     isShared(change) && (mayReturn || !isForContent(why)) ? withOthers(why) : why
   const refused = error === undefined ? [] : bound.map((change) => ({ change, why: whyOf(change, error) }))
-  const lost = [...refused, ...result.unplaced]
+  const lost = again === undefined ? [...refused, ...result.unplaced] : []
   if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
-  keepLeftOut(pipeline, old, result, error)
+  if (again === undefined) keepLeftOut(pipeline, old, result, error)
   const barred = (wouldFit ? outdated : without)?.writer.replica
   if (barred !== undefined) pipeline.barred.set(barred, countOf(doc, barred))
-  if (without?.writer.isForeign === true && error !== undefined) pipeline.sharing?.refusals.refused(without, error)
-  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
+  if (again === undefined && without?.writer.isForeign === true && error !== undefined)
+    pipeline.sharing?.refusals.refused(without, error)
+  const replaced =
+    again?.replaced ?? changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
   pipeline.restart(state.created, writer)
   for (const change of result.pending) changes.add(change)
   for (const change of result.pending.slice(kept.length)) change.writer.rebasedAt = state.revision
@@ -264,7 +266,12 @@ export function rebuildCopy(
   copy.replace(doc, countOf(doc, doc.replica), patchesBetween)
   pipeline.sharing?.compactionGuard.newWriter(state.revision)
   parts.owner.rebuilt(state.revision)
-  restartJournal(pipeline, replaced)
+  const rebased = new Map(doc.version())
+  restartJournal(pipeline, replaced, () => {
+    if (needsRecord || state.created === 0 || !withdraw(pipeline, writer, rebased)) return false
+    rebuildCopy(pipeline, state, { ...exceptions, again: { old, all, replaced } })
+    return true
+  })
   copy.notify()
   for (const one of lost) reportRefused(pipeline, old, one)
   pipeline.sender.wake()
@@ -272,8 +279,25 @@ export function rebuildCopy(
   pipeline.settled()
 }
 
-/** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
-function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[]): void {
+/**
+ * Keeps what `writer` has rebased from being sent or stored. Returns false if that is nothing, or if something may build
+ * on it. `rebased` is the version right after the rebase.
+ */
+function withdraw(pipeline: CommitPipeline, writer: Writer, rebased: ReadonlyMap<number, number>): boolean {
+  const { changes, ended } = pipeline
+  if (ended !== undefined || pipeline.writer !== writer || writer.shared > 0) return false
+  const hasNewer = changes.all.some((change) => change.upTo > (rebased.get(change.writer.replica) ?? 0))
+  if (hasNewer || !changes.writers().includes(writer)) return false
+  writer.isWithdrawn = true
+  writer.journal?.cancelRestart()
+  return true
+}
+
+/**
+ * Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. If the write
+ * fails, `rebaseAgain` runs before anything that waits for the journal, and returns whether it has taken over.
+ */
+function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[], rebaseAgain: () => boolean): void {
   const { changes, writer } = pipeline
   const { journal } = pipeline.parts
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
@@ -281,7 +305,8 @@ function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[]): 
   const instead = [...replaced, ...own].map(({ replica }) => replica)
   void journal?.restart(writer.replica, updates, instead, changes.isShared).then(async () => {
     if (journal.isBehind) {
-      // Only the old journals have the changes. Once those are committed, the next start would rebase them a second time.
+      if (rebaseAgain()) return
+      // Only the old journals have the changes. Once those are committed, the next start might rebase them a second time.
       const isCommitted = await pipeline.drained().then(
         () => true,
         () => false,

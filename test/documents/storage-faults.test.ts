@@ -90,3 +90,52 @@ describe.each(['a compaction', 'a restore', 'a loss'])('after %s', (event) => {
     },
   )
 })
+
+describe.each(['its own', 'an orphaned'])('a rebase of %s journal that cannot be stored', (whose) => {
+  /**
+   * Write `at` fails, `spared` more succeed, and then the disk is full. The device dies when the log has its text. Returns
+   * whether a write has failed.
+   */
+  async function crashAfterSending(at: number, spared: number): Promise<boolean> {
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    let writes = -Infinity
+    intercept((needsRoom) => {
+      if (writes >= 0 && JSON.stringify(log.value('n')).includes('b')) return new Promise(() => undefined)
+      const isRefused = needsRoom && writes++ >= at && (writes === at + 1 || writes > at + 1 + spared)
+      if (!isRefused) return undefined
+      // The next request is waiting for the journal by then.
+      return new Promise((_, reject) => void time.after(200, () => reject(new NitroError('DiskFull', 'no room'))))
+    })
+    let running = fixture.process()
+    const note = await fixture.open(running.documents)
+    note.change((doc) => doc.text('t').insert(0, 'a'))
+    await time.pass(2_000)
+    log.network = 'down'
+    note.change((doc) => doc.text('t').insert(1, 'b'))
+    note.change((doc) => doc.text('t').insert(2, 'c'))
+    await time.pass(2_000)
+    if (whose === 'an orphaned') await running.crash()
+    log.fold('n', (doc) => {
+      doc.transact(() => doc.text('t').insert(0, '>'))
+      doc.settle(doc.version())
+    })
+    writes = 0
+    fixture.reconnect()
+    if (whose === 'an orphaned') running = fixture.process()
+    await time.pass(5_000)
+    expect(log.value('n'), `before the crash, write ${at}`).toEqual({ t: '>abc' })
+    await running.crash()
+    vi.restoreAllMocks()
+    const reopened = await fixture.open(fixture.process().documents)
+    await time.pass(5_000)
+    expect([log.value('n'), reopened.open], `write ${at}`).toEqual([{ t: '>abc' }, 0])
+    return writes > at
+  }
+
+  test.each([0, 1, 2])('is sent, and not repeated after a crash: %i writes are spared', async (spared) => {
+    let at = 0
+    while (await crashAfterSending(at, spared)) at++
+    expect(at).toBeGreaterThan(2)
+  })
+})

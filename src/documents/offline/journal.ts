@@ -173,6 +173,11 @@ export class Journal {
     return this.replace(items)
   }
 
+  /** Gives up the write of a {@link restart} that has just failed. Another restart must follow at once. */
+  cancelRestart(): void {
+    this.backlog.pop()
+  }
+
   /** Drops everything but the pending `updates`. A record with all that they build on must have been passed to {@link after}. */
   shorten(updates: readonly Uint8Array[]): void {
     this.updates = []
