@@ -14,7 +14,10 @@ export function copyValue(value: Value | undefined): Value | undefined {
   if (Array.isArray(value)) return (value as readonly Value[]).map(copyValue)
   // Spreading makes `__proto__` a field of the copy, so that the assignment does not set its prototype.
   const copy = { ...(value as ValueMap) }
-  for (const key of Object.keys(copy)) copy[key] = copyValue(copy[key] as Value)
+  for (const key in copy) {
+    const field = copy[key]
+    if (typeof field === 'object' && Object.hasOwn(copy, key)) copy[key] = copyValue(field)
+  }
   return copy
 }
 
@@ -37,7 +40,13 @@ function isCopy(copy: unknown, stored: Value): boolean {
     const items = stored as readonly Value[]
     return Array.isArray(copy) && copy.length === items.length && items.every((item, at) => isCopy(copy[at], item))
   }
-  const keys = Object.keys(stored)
-  if (!isPlainObject(copy) || Object.keys(copy).length !== keys.length) return false
-  return keys.every((key) => isCopy(Reflect.get(copy, key), (stored as ValueMap)[key] as Value))
+  if (!isPlainObject(copy)) return false
+  let count = 0
+  for (const key in stored as ValueMap) {
+    // V8 makes this form of the check free within such a loop, unlike `Object.hasOwn`.
+    if (!Object.prototype.hasOwnProperty.call(stored, key)) continue
+    if (!isCopy((copy as ValueMap)[key], (stored as ValueMap)[key] as Value)) return false
+    count++
+  }
+  return Object.keys(copy).length === count
 }
