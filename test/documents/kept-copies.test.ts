@@ -8,6 +8,7 @@ import { connect } from '../../src/client/index.ts'
 import { MemoryDisk } from '../../src/documents/offline/memory.ts'
 import { openNode, restoreSnapshot } from '../../src/node/index.ts'
 import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
+import { freePorts } from '../e2e/harness/index.ts'
 import { Fixture } from './fixture.ts'
 
 const type = (note, text) => note.change((doc) => doc.text('t').insert(doc.text('t').length, text))
@@ -271,12 +272,11 @@ test.each(['open', 'closed'])('a real backup without any document is noticed: %s
   const path = await mkdtemp(join(tmpdir(), 'nitrostate-kept-'))
   onTestFinished(() => rm(path, { recursive: true }))
   const [file, dataDir, storage] = ['backup', 'restored', 'device'].map((name) => join(path, name))
-  let listen = '127.0.0.1:0'
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`
   {
     await using node = await openNode({ name: 'n1', listen, dataDir: join(path, 'data') })
     await node.store.put('k', 'v')
     await saveSnapshotFile(nodeFiles, file, node.admin.snapshot())
-    listen = node.address
     await using client = await connect({ endpoints: [listen], storage })
     await type(await client.store.doc('n'), 'work').anchored()
   }

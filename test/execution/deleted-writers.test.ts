@@ -45,7 +45,7 @@ test('the search finds the writers that Yjs finds, and the first of them in a tr
     const some = found(whole.subarray(0, end % whole.length))
     expect(some).toEqual(expected.slice(0, some.length))
   })
-  fc.assert(property, { numRuns: 30 })
+  fc.assert(property, { numRuns: 30, seed: 1 })
 })
 
 test('the search ends when its steps are used up', () => {

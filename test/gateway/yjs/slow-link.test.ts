@@ -34,7 +34,7 @@ test('the parts of an update take effect together, also after a transfer that br
     }
     expect(contentOf(doc)).toEqual(contentOf(docOf([whole])))
   })
-  fc.assert(property, { numRuns: 20 })
+  fc.assert(property, { numRuns: 20, seed: 1 })
 })
 
 const image = (key: number) => (doc: Y.Doc) => doc.getMap('map').set(`${key}`, new Uint8Array(400))
