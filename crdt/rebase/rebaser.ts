@@ -14,7 +14,7 @@ import type { Span } from '../graph/graph.ts'
 import { CellRebase } from './cells.ts'
 import { MovableRebase } from './movable.ts'
 import { isReserved } from './reserved.ts'
-import { paddingWriters } from './substitutes.ts'
+import { pad, paddingWriters } from './substitutes.ts'
 import { Transfer, outcomes } from './transfer.ts'
 import type { EventRange, Operation, WrittenRange } from './transfer.ts'
 import { UnitRebase } from './units.ts'
@@ -79,11 +79,15 @@ export class Rebaser {
 
   /** Whether another device may rebase a change: its own device would notice that, and has not left the change out itself. */
   mayTakeOver({ replica, upTo }: EventRange): boolean {
-    const { sourceRecords, targetRecords, from } = this.transfer
+    const { sourceRecords, targetRecords } = this.transfer
     const last = sourceRecords.originOf({ rid: replica, seq: upTo - 1 })
     // An older release may commit the rest of a substitute for all, and the log checks only the beginning of one.
     if (targetRecords.ofOrigin(last.rid).some((other) => other.from > last.seq || other.isForAll)) return false
-    return last.rid !== replica || (this.padding ??= paddingWriters(from)).has(replica)
+    return last.rid !== replica || this.hasPadded(replica)
+  }
+
+  private hasPadded(replica: number): boolean {
+    return (this.padding ??= paddingWriters(this.transfer.from)).has(replica)
   }
 
   /** Declares that a change is not repeated. With `mayArrive`, another device may still do that. */
@@ -104,6 +108,7 @@ export class Rebaser {
     for (const { lv, length } of spans) transfer.outcomes.fill(outcomes.placed, lv, lv + length)
     const steps = spans.map((span) => ({ span, operations: this.operationsIn(span.lv, span.lv + span.length) }))
     if (!steps.every(({ operations }) => operations.every((one) => one.canPlace()))) return undefined
+    const eventsBefore = transfer.into.state.graph.length
     for (const { span, operations } of steps) {
       const work = (): void => operations.forEach((one) => one.repeat())
       if (bySubstitute) {
@@ -112,6 +117,9 @@ export class Rebaser {
       } else work()
     }
     transfer.writeAs(this.target.replica)
+    // Peers that could rebase the change must be able to do so under its new writer too.
+    const hasEffect = transfer.into.state.graph.length > eventsBefore
+    if (!bySubstitute && hasEffect && this.hasPadded(change.replica)) pad(transfer.into, 1)
     return transfer.takeWritten()
   }
 
