@@ -3,6 +3,7 @@ import type { Value } from '../../base/index.ts'
 import { eachEffect, movedBy, setBy } from '../list/effects.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
+import { sameValue } from '../codec/values.ts'
 import type { DocMovableList } from './movable-handle.ts'
 import { handleAt } from './places.ts'
 import type { IdMap } from './rebase-ids.ts'
@@ -68,7 +69,10 @@ export function rebaseMovable(ids: IdMap, place: Place, target: Place, ranges: R
       if (from >= 0) into.move(from, gap > from ? gap - 1 : gap)
     }
     const there = into.indexOf(ids.of(element))
-    if (!change.set || there < 0) continue
+    if (there < 0) continue
+    // An earlier step has skipped the last value of an element that it deleted.
+    const isStale = change.back && !sameValue(into.get(there), value)
+    if (!change.set && !isStale) continue
     const set = setBy(target.content as MovableContent, there)
     // A value that another replica has set concurrently is kept.
     if (set === undefined || ids.isKnown(set)) into.set(there, value)
