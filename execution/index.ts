@@ -7,7 +7,6 @@ export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts
 export type { EventKind, EventView, PreviousRecord } from './format/event.ts'
 export type { EventVisitor } from './keys/events.ts'
 export { defineProgram } from './user-programs/define-program.ts'
-export type { ResultValue } from './user-programs/program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
 export { deployed } from './user-programs/deployed.ts'
 export type { DeployedCalls } from './user-programs/deployed.ts'

@@ -13,7 +13,6 @@ export type {
   Query,
   ReadView,
   Transaction,
-  ResultValue,
   TypedProgram,
 } from '../execution/index.ts'
 export type * from './api/index.ts'

@@ -3,20 +3,20 @@
  * type-checked.
  */
 import type { Value } from '../../base/index.ts'
-import type { Program, ReadView, ResultValue, Transaction } from './program.ts'
+import type { Program, ReadView, Transaction } from './program.ts'
 import { checkProgram } from './user-programs.ts'
 
 /** Methods whose second parameter has the type of their arguments, which must be a canonical value. */
-export type TypedMethods<Result = Value> = Readonly<Record<string, (tx: Transaction, args: never) => Result | void>>
+export type TypedMethods = Readonly<Record<string, (tx: Transaction, args: never) => Value | void>>
 
 /** Queries whose second parameter has the type of their arguments. */
-export type TypedQueries<Result = Value> = Readonly<Record<string, (view: ReadView, args: never) => Result | void>>
+export type TypedQueries = Readonly<Record<string, (view: ReadView, args: never) => Value | void>>
 
 /** A program that remembers the types of its methods and queries, so that calls of them are checked. */
 export interface TypedProgram<
   Name extends string = string,
-  Methods extends TypedMethods<ResultValue> = TypedMethods,
-  Queries extends TypedQueries<ResultValue> = TypedQueries,
+  Methods extends TypedMethods = TypedMethods,
+  Queries extends TypedQueries = TypedQueries,
 > extends Program {
   readonly name: Name
   /** Only for the compiler; there is never a value. */
@@ -24,11 +24,7 @@ export interface TypedProgram<
 }
 
 /** The argument of {@link defineProgram}: a {@link Program} whose functions may declare the types of their arguments. */
-export interface ProgramDefinition<
-  Name extends string,
-  Methods extends TypedMethods<ResultValue>,
-  Queries extends TypedQueries<ResultValue>,
-> {
+export interface ProgramDefinition<Name extends string, Methods extends TypedMethods, Queries extends TypedQueries> {
   /** Latin1, 1 to 64 chars; not `kv`, `session`, `lease`, `sync`, `system`, `auth`, `call`, `query` or `then`. */
   readonly name: Name
   /** A positive integer, raised with every change of behaviour. */
@@ -48,11 +44,9 @@ export interface ProgramDefinition<
  * come from any client, so a method must still check its arguments.
  * Throws `InvalidArgument` for bad names or a bad version.
  */
-export function defineProgram<
-  const Name extends string,
-  Methods extends TypedMethods<ResultValue>,
-  Queries extends TypedQueries<ResultValue> = TypedQueries,
->(definition: ProgramDefinition<Name, Methods, Queries>): TypedProgram<Name, Methods, Queries> {
+export function defineProgram<const Name extends string, Methods extends TypedMethods, Queries extends TypedQueries>(
+  definition: ProgramDefinition<Name, Methods, Queries>,
+): TypedProgram<Name, Methods, Queries> {
   const program = Object.freeze({ ...definition }) as unknown as TypedProgram<Name, Methods, Queries>
   checkProgram(program)
   return program

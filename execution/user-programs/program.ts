@@ -104,9 +104,6 @@ export interface Transaction extends ReadView {
 /** Changes the state. An error that the method throws undoes everything and is the result. Returning nothing is returning null. */
 export type Method = (tx: Transaction, args: Value) => Value | void
 
-/** A canonical value whose objects may have fields that are `undefined`. Results and errors leave such fields out. */
-export type ResultValue = Value | readonly ResultValue[] | { readonly [key: string]: ResultValue | undefined }
-
 /** The call that a guard is entered for. */
 export interface GuardedCall {
   readonly program: string
@@ -173,11 +170,11 @@ export class ProgramError extends Error {
   /** A canonical value. */
   readonly details: Value
 
-  constructor(code: string, details: ResultValue = null) {
+  constructor(code: string, details: Value = null) {
     super(code)
     this.name = 'ProgramError'
     this.code = code
-    this.details = details as Value
+    this.details = details
   }
 }
 

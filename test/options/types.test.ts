@@ -2,17 +2,8 @@
 import { expectTypeOf, test } from 'vitest'
 import { checkout } from '../../examples/shop/stock.ts'
 import { connect as connectClient } from '../../src/client/index.ts'
-import { ProgramError, connect, defineProgram, openNode } from '../../src/index.ts'
-import type {
-  Client,
-  ConnectOptions,
-  Logger,
-  Node,
-  NodeOptions,
-  ResultValue,
-  ThreadNodeOptions,
-  TypedProgram,
-} from '../../src/index.ts'
+import { connect, openNode } from '../../src/index.ts'
+import type { Client, ConnectOptions, Logger, Node, NodeOptions, ThreadNodeOptions } from '../../src/index.ts'
 import { openMesh } from '../../src/platform/mesh/index.ts'
 import type { MeshOptions } from '../../src/platform/mesh/index.ts'
 import { createApp } from '../../src/platform/service/index.ts'
@@ -47,18 +38,4 @@ test('a virtual cluster has the types of its programs, and fits where they are n
   expectTypeOf(three.node('n1')).toEqualTypeOf<Node<List> | undefined>()
   type Untyped = [Cluster, ReturnType<typeof cluster>, ClusterClient, Promise<Client>, Node | undefined]
   expectTypeOf((): Untyped => [three, three, client, client.connect(), three.node('n1')]).toBeFunction()
-})
-
-test('results and errors of a program may have fields that are undefined', async () => {
-  const echo = (_: unknown, args: { x?: number } | null) => ({ x: args?.x, list: [{ x: args?.x }] })
-  const fail = (_: unknown, args: { x?: number }) => {
-    throw new ProgramError('Bad', { x: args.x })
-  }
-  const program = defineProgram({ name: 'p', version: 1, methods: { echo, fail }, queries: { ask: echo } })
-  await using node = await openNode({ programs: [program] })
-  expectTypeOf(await node.programs.p.echo({})).toEqualTypeOf<ReturnType<typeof echo>>()
-  expectTypeOf(await node.programs.p.ask({})).toEqualTypeOf<ReturnType<typeof echo>>()
-  expectTypeOf(defineProgram({ name: 'p', version: 1, methods: { one: () => 1 } })).toExtend<TypedProgram>()
-  expectTypeOf([undefined]).not.toExtend<ResultValue>()
-  expectTypeOf({ x: new Date(0) }).not.toExtend<ResultValue>()
 })
