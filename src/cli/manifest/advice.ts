@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Invitation } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
-import { folderWarnings, scriptOf, workspaceWarnings } from '../../platform/runner/sources/index.ts'
+import { folderWarnings, lockfileWarnings, scriptOf, workspaceWarnings } from '../../platform/runner/sources/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { inviteSecretOf, settingsSecretOf } from './container.ts'
 import type { Deployable } from './container.ts'
@@ -15,7 +15,11 @@ export async function warningsOf(
   invitation: Invitation | undefined,
 ): Promise<readonly string[]> {
   const { image, spec, wanted, listing, manifest, rules } = service
-  const warnings = [...(await folderWarnings({ ...listing, envFiles: [] })), ...workspaceWarnings(manifest, rules)]
+  const warnings = [
+    ...(await folderWarnings({ ...listing, envFiles: [] })),
+    ...lockfileWarnings(listing, rules),
+    ...workspaceWarnings(manifest, rules),
+  ]
   if (!hasImage)
     warnings.push(
       `pods will pull docker.io/library/${image}, which is not yours; name your image with --image and --force`,

@@ -1,4 +1,7 @@
 /** What `run` finds out about a project: how it is built, and what its user must be warned of. */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { openCode } from '../../../src/platform/runner/sources/index.ts'
 import { folderWith } from '../folders.ts'
@@ -59,4 +62,33 @@ test('a package without its workspace is told to run the root', async () => {
   const files = { 'package.json': '{ "dependencies": { "shared": "workspace:*" } }' }
   expect((await open(files)).warnings).toEqual([expect.stringMatching(/shared .* run the root/)])
   expect((await open({ ...files, 'pnpm-lock.yaml': '' })).warnings).toEqual([])
+})
+
+test('submodules and files in Git LFS that are missing are named, in a folder and in a commit', async () => {
+  const folder = folderWith({
+    'web/index.js': '',
+    'web/logo.png': `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.repeat(64)}\nsize 5000\n`,
+    'present/index.js': '',
+    '.gitmodules': '[submodule "a"]\r\n\tpath = web/theme\r\n[submodule "b"]\r\n\tpath = present\r\n',
+  })
+  for (const empty of ['web/theme', 'web/uploads']) mkdirSync(join(folder, empty))
+  expect((await openCode(folder)).warnings).toEqual([
+    expect.stringContaining('submodules web/theme; run "git submodule update'),
+    expect.stringContaining('in place of web/logo.png; run "git lfs pull"'),
+  ])
+  const addSubmodule = `update-index --add --cacheinfo 160000,${'b'.repeat(40)},web/theme`
+  for (const line of ['init -q', 'add .', addSubmodule, '-c user.name=a -c user.email=a@example.com commit -m one'])
+    execFileSync('git', line.split(' '), { cwd: folder })
+  const commit = await openCode(`file://${folder}#:web`)
+  await commit.close()
+  expect(commit.warnings).toEqual([
+    expect.stringContaining('submodules theme; clone'),
+    expect.stringContaining('in place of logo.png; clone'),
+  ])
+})
+
+test("Bun's lockfile is warned of unless another one pins the versions", async () => {
+  expect((await open({ 'bun.lock': '' })).warnings).toEqual([expect.stringContaining('ignores bun.lock,')])
+  expect((await open({ 'bun.lockb': '', 'yarn.lock': '' })).warnings).toEqual([])
+  expect((await open({ 'bun.lock': '', 'package-lock.json': '' })).warnings).toEqual([])
 })

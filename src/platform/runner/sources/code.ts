@@ -16,6 +16,7 @@ import { fetchGit } from './git.ts'
 import { readObject } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
 import { fetchPackage, packageOf } from './npm.ts'
+import { lockfileWarnings, missingFileWarnings } from './omissions.ts'
 import type { ToolOptions } from './tools.ts'
 import { folderWarnings, workspaceWarnings } from './warnings.ts'
 
@@ -92,7 +93,11 @@ async function folderCode(directory: string): Promise<Code> {
   const packed = await pack(listing)
   return {
     source: { folder: packed.hash, ...rules },
-    warnings: [...(await folderWarnings(listing)), ...workspaceWarnings(manifest, rules)],
+    warnings: [
+      ...(await folderWarnings(listing)),
+      ...lockfileWarnings(listing, rules),
+      ...workspaceWarnings(manifest, rules),
+    ],
     packed,
     directory,
     close: () => Promise.resolve(),
@@ -118,9 +123,15 @@ async function pinCommit(typed: string, into: string, options: ToolOptions): Pro
   const last = (path || git.replace(/\/?(?:\.git)?\/*$/, '')).split(/[/:]/).at(-1) ?? ''
   const manifest = (await readObject(into, 'package.json')) ?? {}
   const rules = buildRulesOf(manifest, await readdir(into))
+  // Hosts do not pack a commit, so a tree that cannot be listed for packing can still run.
+  const listing = await listFolder(into).catch(() => ({ root: into, entries: [], envFiles: [] }))
   return {
     source: { git, commit, path, ...rules },
-    warnings: workspaceWarnings(manifest, rules),
+    warnings: [
+      ...(await missingFileWarnings(listing, 'commit')),
+      ...lockfileWarnings(listing, rules),
+      ...workspaceWarnings(manifest, rules),
+    ],
     summary: `commit ${commit.slice(0, 12)}`,
     name: nameIn(manifest, last),
   }

@@ -5,8 +5,8 @@ import type { BuildRules } from '../state/model.ts'
 import type { Listing } from './folder.ts'
 import { dependencySections, objectOf, textOf } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
+import { missingFileWarnings, namesOf } from './omissions.ts'
 
-const namedMax = 10
 const exampleFile = /\.(?:example|sample|template|dist)$/i
 const registrySettings = /(?:^|\/)\.(?:npmrc|yarnrc|yarnrc\.yml)$/
 /** A credential whose value is not a variable, or an address with a password. Comments count, since they are packed too. */
@@ -14,13 +14,13 @@ const credential =
   /\b(?:_authToken|_auth|_password|npmAuthToken|npmAuthIdent)(?:["']?[ \t]*[=:]|["'][ \t])[ \t]*["']?[^\s"'$=:]|:\/\/[^\s/:@]+:[^\s/@$]+@/i
 
 /** The warnings about a folder that is packed. */
-export async function folderWarnings({ root, entries, envFiles }: Listing): Promise<readonly string[]> {
-  const warnings: string[] = []
+export async function folderWarnings(listing: Listing): Promise<readonly string[]> {
+  const { root, entries, envFiles } = listing
+  const warnings = [...(await missingFileWarnings(listing, 'folder'))]
   const leftOut = envFiles.filter((path) => !exampleFile.test(path))
   if (leftOut.length > 0) {
-    const more = leftOut.length > namedMax ? ` and ${leftOut.length - namedMax} more` : ''
     const remedy = 'set variables with --env NAME=value, and secrets with --env NAME=config:PATH'
-    warnings.push(`the release leaves out ${leftOut.slice(0, namedMax).join(', ')}${more}; ${remedy}`)
+    warnings.push(`the release leaves out ${namesOf(leftOut)}; ${remedy}`)
   }
   for (const { type, path } of entries) {
     if (type !== 'file' || !registrySettings.test(path)) continue
