@@ -2,7 +2,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger, text } from '../../base/index.ts'
 import type { NodeOptions } from '../../src/node/index.ts'
-import { createApp, postgresRecords } from '../../src/platform/service/index.ts'
+import { createApp } from '../../src/platform/service/index.ts'
+import { tablePrefix } from '../../src/platform/service/records/engine.ts'
 import { assignmentName } from '../../src/platform/service/streams/derived-names.ts'
 import { ids } from '../compliance/records/fixture.ts'
 import { codeOf } from '../node/auth/users.ts'
@@ -76,10 +77,11 @@ test('an app that only reads finds the records of a table that was made anew wit
   expect(await ids(users.find({ where: { age: 36 } }))).toEqual(['ada'])
 })
 
-test('tables in a database are neither listed nor removed', async () => {
-  const app = (await start()).appOf({ records: postgresRecords({ query: () => Promise.resolve({ rows: [] }) }) })
-  await expect(app.tables()).rejects.toThrow('needs records in the cluster')
-  await expect(app.removeTable('users')).rejects.toThrow('needs records in the cluster')
+test('a table with damaged rows and a damaged layout is removed', async () => {
+  const { node, appOf } = await start({ limits: { transactionKeys: 8 } })
+  for (const id of ['', ...'abcdefghij'.split('')])
+    await node.store.put(`${tablePrefix('default', 'users')}r${id}`, 'damaged')
+  expect([await appOf().removeTable('users'), await appOf().tables()]).toEqual([true, []])
 })
 
 test('a node that closes withdraws the waiter of a login that nothing else refers to', async () => {

@@ -271,13 +271,19 @@ export interface App extends AsyncDisposable {
    * option.
    */
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In>
-  /** Lists the names of the namespace's tables. Throws `InvalidArgument` unless records are kept in the cluster. */
+  /** Lists the names of the namespace's tables. Throws `InvalidArgument` if the adapter for records can't list them. */
   tables(): Promise<readonly string[]>
   /**
    * Deletes a table with its records and indexes, and returns whether it existed. If it is interrupted, some records are
-   * left. Throws `InvalidArgument` unless records are kept in the cluster.
+   * left until it is called again. Throws `InvalidArgument`.
    */
   removeTable(table: string): Promise<boolean>
+  /**
+   * Removes the index of a field, and returns whether the table had it. Records keep their values and versions. An app
+   * that still declares the index adds it again. If this is interrupted, call it again to free the rest of the index's
+   * room. Throws `InvalidArgument`.
+   */
+  removeIndex(table: string, field: string): Promise<boolean>
   /**
    * Returns the settings stored in the cluster under `name`, by default the app's name. Throws `InvalidArgument` for an
    * invalid name.

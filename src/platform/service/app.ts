@@ -48,6 +48,7 @@ import { localSource } from './local-discovery.ts'
 import type { Queue, QueueOptions } from './queues/api.ts'
 import { Queues } from './queues/queues.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
+import { clusterTimeMs } from './records/cluster-time.ts'
 import { engineRecords } from './records/engine.ts'
 import { Tables } from './records/records.ts'
 import { EndpointTable } from './serve/endpoints.ts'
@@ -143,6 +144,11 @@ class ServiceApp implements App {
         namespace: (await this.getContext()).namespace,
         store: (await this.adapters.get(settings.records)) ?? engineRecords((await this.state()).store),
       }),
+      clusterTimeMs: async () => {
+        const { state, namespace } = await this.getContext()
+        return state && untraced(() => clusterTimeMs(state.value.sync, namespace, this.ports))
+      },
+      isClockGiven: this.ports.clock !== systemClock,
     })
     this.configs = new Configs({
       ...this.ports,
@@ -257,7 +263,11 @@ class ServiceApp implements App {
   }
 
   removeTable(table: string): Promise<boolean> {
-    return this.recordTables.remove(table)
+    return this.recordTables.removeTable(table)
+  }
+
+  removeIndex(table: string, field: string): Promise<boolean> {
+    return this.recordTables.removeIndex(table, field)
   }
 
   async config<T = unknown>(options: ConfigOptions<T> = {}): Promise<Config<T>> {

@@ -1,4 +1,4 @@
-/** Apps of a release and of this build change the same records in PostgreSQL, while each side adds an index. */
+/** Apps of a release and of this build change the same records in PostgreSQL, while each side adds an index and this build removes one. */
 import { deepStrictEqual } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -35,6 +35,20 @@ async function increment(table: Service.Records<Counter>, id: string): Promise<v
   }
 }
 
+/** The release goes on with its other index, and later declares the removed one again. */
+async function removeAndRollBack(released: Service.App, current: Service.App): Promise<void> {
+  const tableOf = (app: Service.App, ...indexes: string[]) => app.records<Record<string, number>>('rolled', { indexes })
+  for (const n of [1, 2, 3]) await tableOf(released, 'gone', 'kept').put(`r${n}`, { gone: -n, kept: n })
+  await current.removeIndex('rolled', 'gone')
+  await tableOf(current).put('r4', { gone: -4, kept: 4 })
+  deepStrictEqual(await ids(tableOf(released, 'kept').find({ order: 'kept' })), ['r1', 'r2', 'r3', 'r4'])
+  await tableOf(released).put('r1', { gone: -5, kept: 5 })
+  await tableOf(released).put('r6', { gone: -6, kept: 6 })
+  await tableOf(released).delete('r2')
+  for (const app of [released, current])
+    deepStrictEqual(await ids(tableOf(app, 'gone').find({ order: 'gone' })), ['r6', 'r1', 'r4', 'r3'])
+}
+
 export async function writeSideBySide(builds: Builds, postgres: Postgres): Promise<void> {
   const sides = ['released', 'current'] as const
   const apps = { released: await appOf(builds.released, postgres), current: await appOf(builds.current, postgres) }
@@ -56,6 +70,7 @@ export async function writeSideBySide(builds: Builds, postgres: Postgres): Promi
     }
     const { rows } = await postgres.pool().query('SELECT FROM nitrostate_entries')
     deepStrictEqual(rows.length, 3 * counters)
+    await removeAndRollBack(apps.released, apps.current)
   } finally {
     await Promise.all(Object.values(apps).map((app) => app.close()))
   }

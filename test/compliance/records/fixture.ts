@@ -6,7 +6,7 @@ import type { Clock, Logger } from '../../../base/index.ts'
 import type { App, RecordStore } from '../../../src/platform/service/index.ts'
 import { Tables } from '../../../src/platform/service/records/records.ts'
 
-export type RecordsApp = Pick<App, 'records' | 'close'>
+export type RecordsApp = Pick<App, 'records' | 'removeIndex' | 'removeTable' | 'close'>
 
 export interface AppParts {
   readonly clock: Clock
@@ -28,7 +28,8 @@ export interface RecordCase {
 }
 
 export class RecordFixture {
-  nowMs: number = Date.UTC(2030, 0, 1)
+  /** In the past, because a store deletes nothing that has not expired by its own clock. */
+  nowMs: number = Date.UTC(2020, 0, 1)
   readonly namespace: string
   readonly place: RecordBackend
   private readonly apps: RecordsApp[] = []
@@ -89,6 +90,8 @@ function tablesOn(store: RecordStore, { namespace, ...ports }: AppParts): Record
     random: systemRandom,
     scheduler: systemScheduler,
     backend: () => Promise.resolve({ store, namespace }),
+    clusterTimeMs: () => Promise.resolve(undefined),
+    isClockGiven: true,
     capacities: { pageRows: 3, sortedRows: 4, sortedBytes: 1 << 20 },
   })
 }

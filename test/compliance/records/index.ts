@@ -5,10 +5,17 @@
 import { indexCases } from './indexes.ts'
 import { modelCase } from './model.ts'
 import { rangeCases } from './ranges.ts'
+import { removalCases } from './removal.ts'
 import { rowCases } from './rows.ts'
 import type { RecordCase } from './fixture.ts'
 
 export { RecordFixture } from './fixture.ts'
 export type { RecordBackend } from './fixture.ts'
 
-export const recordCases: readonly RecordCase[] = [...rowCases, ...indexCases, ...rangeCases, modelCase]
+export const recordCases: readonly RecordCase[] = [
+  ...rowCases,
+  ...indexCases,
+  ...rangeCases,
+  ...removalCases,
+  modelCase,
+]

@@ -31,12 +31,12 @@ export const rising: readonly unknown[] = [
   ...[new Uint8Array(), Uint8Array.of(0), Uint8Array.of(0, 255), Uint8Array.of(255)],
 ]
 
-function upTo(count: number): number[] {
+export function upTo(count: number): number[] {
   return Array.from({ length: count }, (_, at) => at)
 }
 
 /** Wraps the fixture's record store so that `before` runs before each change. */
-function interceptChanges({ place }: RecordFixture, before: (change: TableChange) => unknown): RecordStore {
+export function interceptChanges({ place }: RecordFixture, before: (change: TableChange) => unknown): RecordStore {
   return {
     table(namespace, name) {
       const table = place.store.table(namespace, name)
@@ -50,7 +50,7 @@ function interceptChanges({ place }: RecordFixture, before: (change: TableChange
   }
 }
 
-async function fill(things: Records<UntypedRecord>, count: number): Promise<string[]> {
+export async function fill(things: Records<UntypedRecord>, count: number): Promise<string[]> {
   await Promise.all(upTo(count).map((n) => things.put(`t${n}`, { n: -n })))
   return upTo(count).map((n) => `t${count - 1 - n}`)
 }

@@ -11,14 +11,16 @@ import type { Report } from '../harness/index.ts'
 import { findPostgres, startPostgres } from '../streams/postgres.ts'
 import type { Postgres } from '../streams/postgres.ts'
 import type { Part, PartContext } from './part.ts'
+import { behindPgBouncer } from './pgbouncer.ts'
+import { providerAddresses, removals, renewedCertificates, serverRefusals, wrongClocks } from './postgres-hosted.ts'
 
 const password = 'ses@me/:'
 const login = `shop:${encodeURIComponent(password)}`
 
 export const postgres: Part = {
   // Debian keeps PostgreSQL's programs outside PATH.
-  programs: findPostgres() === undefined ? ['initdb', 'openssl'] : ['openssl'],
-  source: 'Debian has the packages postgresql and openssl.',
+  programs: [...(findPostgres() === undefined ? ['initdb'] : []), 'openssl', 'pgbouncer'],
+  source: 'Debian has the packages postgresql, openssl and pgbouncer, which is in /usr/sbin.',
   async run(context) {
     const { report, directory } = context
     const primary = await startPostgres({ files: serverFiles(directory) })
@@ -29,6 +31,14 @@ export const postgres: Part = {
       await admin.query('CREATE DATABASE shop OWNER shop')
       await conformance(report, primary)
       await addresses(context, primary)
+      await providerAddresses(context, primary, `postgres://${login}@127.0.0.1:${primary.port}/shop`)
+      await serverRefusals(context, primary)
+      await report.check('renewed certificates are used, and half written ones are not', () =>
+        renewedCertificates(directory, primary, () => serverFiles(directory)),
+      )
+      await removals(context, primary)
+      await wrongClocks(context, primary)
+      await behindPgBouncer(context)
       await underLoad(context, primary)
     } finally {
       await primary.close()
@@ -41,11 +51,16 @@ function serverFiles(cwd: string): Record<string, string> {
   const subject = '-subj /CN=db -addext subjectAltName=IP:127.0.0.1,DNS:db.test'
   const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout server.key'
   execFileSync('openssl', `req -x509 ${key} ${subject} -days 2 -out ca.crt`.split(' '), { cwd, stdio: 'pipe' })
-  const rules = ['host all nitro all trust', 'host replication nitro all trust', 'hostssl all all all scram-sha-256']
+  const rules = [
+    'host all nitro all trust',
+    'host replication nitro all trust',
+    'hostssl all db all cert',
+    'hostssl all all all scram-sha-256',
+  ]
   return {
     'server.crt': readFileSync(join(cwd, 'ca.crt'), 'utf8'),
     'server.key': readFileSync(join(cwd, 'server.key'), 'utf8'),
-    'postgresql.auto.conf': 'ssl = on\n',
+    'postgresql.auto.conf': "ssl = on\nssl_ca_file = 'server.crt'\n",
     'pg_hba.conf': `${rules.join('\n')}\n`,
   }
 }

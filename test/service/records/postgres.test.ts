@@ -56,7 +56,9 @@ test('an empty page that promises more is an error, and not the end of the recor
 
 test.each([
   ['postgres:///shop', 'it needs a host'],
-  ['postgres://127.0.0.1/shop?sslmode=prefer', 'sslmode must be one of disable, require, verify-full'],
+  ['postgres://127.0.0.1/shop?sslmode=always', 'sslmode must be one of disable, '],
+  ['postgres://127.0.0.1/shop?target_session_attrs=standby', 'must be one of any, read-write, primary'],
+  ['postgres://127.0.0.1/shop?sslrootcert=a&ca=b', 'both ca and sslrootcert'],
   ['postgres://127.0.0.1/shop?sslmode=require&tls=false', 'both tls and sslmode'],
   ['postgres://127.0.0.1/shop?pool-size=0', 'pool-size must be a whole number'],
 ])('%s is refused before anything is dialled', async (address, message) => {
@@ -121,6 +123,13 @@ describe('of several servers', () => {
     expect(servers).toMatchObject([{ statements: ['one'], released: [true] }, { statements: ['two'] }])
   })
 
+  test('one that has become a standby behind a pooler passes the read on to the next', async () => {
+    const fault = failure('22P02', 'invalid input syntax for type boolean: "it is a standby"')
+    const servers = [serverOf('a', { fault }), serverOf('b')]
+    await new FailoverPool(servers, origin).query('one')
+    expect(servers).toMatchObject([{ released: [true] }, { statements: ['one'] }])
+  })
+
   test('one that reports a serialization failure keeps its connection', async () => {
     const servers = [serverOf('a', { fault: failure('40001') }), serverOf('b')]
     const pool = new FailoverPool(servers, origin)
@@ -140,7 +149,7 @@ describe('of several servers', () => {
   test.each([
     [new Error('timeout exceeded when trying to connect'), 'All connections are busy'],
     [failure('53300', 'too many clients already'), 'Lower pool-size'],
-    [failure('08P01', 'unsupported startup parameter: statement_timeout'), 'add statement-timeout=false'],
+    [failure('08P01', 'unsupported startup parameter: options'), 'set it with ALTER ROLE'],
     [failure('08P01', 'no such database: shpo'), 'Add the database to PgBouncer'],
     [failure('08P01', 'SASL authentication failed'), 'refused the login'],
   ])('one that refuses with %s has advice of its own', async (refusal, advice) => {

@@ -8,7 +8,7 @@ export type FieldOf<T> = keyof T & string
 export interface RecordsOptions<T, In = T> {
   /** Validates values on `put`. The schema's output is stored, and is not validated again on reads. */
   readonly schema?: Schema<In, T> | undefined
-  /** The fields that queries can filter and sort by. A table has at most 16 indexes, and they go only with the table. */
+  /** The fields that queries can filter and sort by. A table has at most 16 indexes; each stays until `app.removeIndex`. */
   readonly indexes?: readonly FieldOf<NoInfer<T>>[] | undefined
 }
 

@@ -17,7 +17,10 @@ export function engineRecords(store: Store): RecordStore {
   return new EngineRecords(store)
 }
 
-export class EngineRecords implements RecordStore {
+/** How many entries a removal deletes concurrently. */
+const removedAtOnce = 200
+
+class EngineRecords implements RecordStore {
   private readonly store: Store
 
   constructor(store: Store) {
@@ -29,22 +32,53 @@ export class EngineRecords implements RecordStore {
   }
 
   /** Reads one key of each table. */
-  async names(namespace: string): Promise<readonly string[]> {
+  async recordTableNames(namespace: string): Promise<readonly string[]> {
     const prefix = tablesPrefix(namespace)
     const end = fromLatin1(prefix + upperBoundByte)
     const names: string[] = []
     for (let start = prefix; ;) {
       const [entry] = (await this.store.range({ start: fromLatin1(start), end, limit: 1, keysOnly: true })).entries
-      if (entry === undefined) return names.sort()
+      if (entry === undefined) return names
       const [name = ''] = latin1(entry.key, prefix.length).split('/')
       names.push(name)
       start = `${prefix}${name}0`
     }
   }
 
-  /** Deletes all keys of a table in one step, and returns whether it had any. */
-  async remove(namespace: string, name: string): Promise<boolean> {
-    return (await this.store.deleteRange({ prefix: tablePrefix(namespace, name) }, { atomic: true })).deleted > 0
+  /** Decodes and puts nothing, so it also works for damaged rows and in a full cluster. */
+  async removeRecordTable(namespace: string, name: string): Promise<boolean> {
+    const prefix = tablePrefix(namespace, name)
+    const removeAll = async (): Promise<boolean> =>
+      (await this.store.deleteRange({ prefix }, { atomic: true })).deleted > 0
+    try {
+      return await removeAll()
+    } catch (error) {
+      if (!isNitroError(error, 'LimitExceeded')) throw error
+    }
+    await this.deleteIndexedRows(prefix)
+    const rows = { start: fromLatin1(`${prefix}r\0`), end: fromLatin1(`${prefix}r${upperBoundByte}`) }
+    await this.store.deleteRange(rows, { atomic: false })
+    await removeAll()
+    return true
+  }
+
+  /** Deletes each entry together with its row, so that no query misses a record that is left. */
+  private async deleteIndexedRows(prefix: string): Promise<void> {
+    const end = fromLatin1(`${prefix}i${upperBoundByte}`)
+    for (let start = fromLatin1(`${prefix}i`); ;) {
+      const { entries, more } = await this.store.range({ start, end, limit: removedAtOnce })
+      const deletes = entries.map(({ key, value }) => [del(key), del(fromLatin1(`${prefix}r${latin1(value)}`))])
+      await Promise.all(
+        deletes.map((both) =>
+          this.store
+            .txn()
+            .then(...both)
+            .commit(),
+        ),
+      )
+      if (!more) return
+      start = entries.at(-1)?.key ?? start
+    }
   }
 }
 

@@ -11,19 +11,26 @@ import { newDate } from '../codecs/dates.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import type { Stored } from './api.ts'
 import type { Condition } from './conditions.ts'
+import { indexOf } from './layout.ts'
+import type { Layout } from './layout.ts'
 import { upperBoundByte } from './pages.ts'
 import { typedId } from './query.ts'
 import type { Query } from './query.ts'
-import { decodeContent, fieldOf, indexOf, isExpired } from './row.ts'
-import type { Content, Layout } from './row.ts'
+import { decodeContent, fieldOf } from './row.ts'
+import type { Content } from './row.ts'
 import { sortable } from './sortable.ts'
 import type { TableRow } from './store.ts'
 import type { Table, TablePorts } from './table.ts'
 
 /** The parts of a table that a query uses. */
-export interface QueriedTable extends Pick<Table, 'pages' | 'wholeIndexes'> {
-  readonly ports: Pick<TablePorts, 'clock' | 'capacities'>
+export interface QueriedTable extends Pick<Table, 'pages' | 'wholeIndexes' | 'readLayout' | 'hasExpired'> {
+  readonly ports: Pick<TablePorts, 'capacities'>
 }
+
+type ScannedTable = Pick<QueriedTable, 'pages' | 'hasExpired' | 'ports'>
+
+/** Ends a scan, because its index may have been removed. */
+class LayoutChanged extends Error {}
 
 /** A record that matches the query. */
 export interface Match {
@@ -51,7 +58,36 @@ export async function* matchesOf(
   const { conditions, order, prefix } = query
   const needed = [...conditions.map(({ field }) => field), ...(order === undefined ? [] : [order])]
   if (needed.length === 0) return yield* walk(table, { base: '', ...startingWith(prefix), order }, query)
-  const layout = await table.wholeIndexes(declared, needed)
+  for (let { after } = query; ;) {
+    const layout = await table.wholeIndexes(declared, needed)
+    try {
+      for await (const match of indexedMatches(underLayout(table, layout.stamp), layout, { ...query, after })) {
+        after = match.position
+        yield match
+      }
+      return
+    } catch (error) {
+      if (!(error instanceof LayoutChanged)) throw error
+    }
+  }
+}
+
+/** A removal changes the layout before it deletes entries. So a page is complete if the layout is still the same after it. */
+function underLayout(table: QueriedTable, stamp: string): ScannedTable {
+  return {
+    ports: table.ports,
+    hasExpired: (content) => table.hasExpired(content),
+    async *pages(of, span) {
+      for await (const items of table.pages(of, span)) {
+        if ((await table.readLayout())?.stamp !== stamp) throw new LayoutChanged()
+        yield items
+      }
+    },
+  }
+}
+
+async function* indexedMatches(table: ScannedTable, layout: Layout, query: Query): AsyncGenerator<Match, void> {
+  const { conditions, order, prefix } = query
   const narrower = conditions.find(({ field }) => field !== order)
   const lookUp = narrower && scanFor(narrower, layout, prefix)
   if (order !== undefined) {
@@ -83,7 +119,7 @@ function scanInOrder(order: string, layout: Layout, { conditions, prefix }: Quer
  * Sorts the matches of a scan in memory. Returns undefined if there are too many, in which case scanning the `order`
  * index finds them quickly enough.
  */
-async function sorted(table: QueriedTable, scan: Scan, query: Query): Promise<readonly Match[] | undefined> {
+async function sorted(table: ScannedTable, scan: Scan, query: Query): Promise<readonly Match[] | undefined> {
   const { sortedRows, sortedBytes } = table.ports.capacities
   const { order = '', after, reverse } = query
   // Records outside a range of the `order` field count, too. Else a narrow range would read all records of the scan.
@@ -101,7 +137,7 @@ async function sorted(table: QueriedTable, scan: Scan, query: Query): Promise<re
   return matches.sort((a, b) => (a.position < b.position === reverse ? 1 : -1))
 }
 
-async function* walk(table: QueriedTable, scan: Scan, query: Query): AsyncGenerator<Match, void> {
+async function* walk(table: ScannedTable, scan: Scan, query: Query): AsyncGenerator<Match, void> {
   const { conditions, prefix, after, reverse, limit } = query
   const { base, order } = scan
   let { start, end } = scan
@@ -110,18 +146,17 @@ async function* walk(table: QueriedTable, scan: Scan, query: Query): AsyncGenera
   const span = { start: base + start, end: base + end, reverse, limit }
   for await (const items of table.pages(base === '' ? 'rows' : 'entries', span)) {
     for (const { key, row } of items) {
-      const match = row && liveRecord(row, order, table.ports.clock.wallMs())
+      const match = row && decodeRecord(row, order)
       // Skip a record whose indexed value has changed since its entry was read.
       if (match === undefined || base + match.position !== key || !match.id.startsWith(prefix)) continue
+      if (await table.hasExpired(match.content)) continue
       if (conditions.every((one) => one.isMetBy(fieldOf(match.value, one.field)))) yield match
     }
   }
 }
 
-/** Decodes a row. Returns undefined if the record has expired. */
-export function liveRecord({ id, bytes }: TableRow, order: string | undefined, nowMs: number): Match | undefined {
+export function decodeRecord({ id, bytes }: TableRow, order?: string): Match {
   const content = decodeContent(bytes)
-  if (isExpired(content, nowMs)) return undefined
   const value = decodeMsgpack(content.encoded)
   return { id, content, value, position: positionOf(id, value, order) }
 }

@@ -7,15 +7,16 @@ import type { Clock } from '../../../../base/index.ts'
 import type { ReadOptions, Store } from '../../../api/index.ts'
 import type { Found, RecordQuery, Stored } from './api.ts'
 import { EngineTable } from './engine.ts'
-import { liveRecord, matchesOf, storedOf } from './find.ts'
+import { decodeRecord, matchesOf, storedOf } from './find.ts'
 import type { QueriedTable } from './find.ts'
+import { indexedFields } from './layout.ts'
 import { pagesOf } from './pages.ts'
 import { cursorOf, idOf, queryOf, typedId } from './query.ts'
-import { decodeContent, decodeLayout, entriesOf } from './row.ts'
-import type { Layout } from './row.ts'
+import { decodeContent, decodeLayout, entriesOf, isExpired } from './row.ts'
 import { layoutId } from './store.ts'
 import type { TablePage, TableRow } from './store.ts'
 import { defaultCapacities } from './table.ts'
+import type { KnownLayout } from './table.ts'
 
 export interface TableSummary {
   /** Includes records that have expired, but are not deleted yet. */
@@ -51,19 +52,23 @@ export class TableInspector {
 
   async summary(): Promise<TableSummary> {
     const [count, { fields, whole }] = await Promise.all([this.table.count(), this.layout()])
-    return { count, indexes: fields.slice(0, whole), incompleteIndexes: fields.slice(whole) }
+    return {
+      count,
+      indexes: indexedFields(fields.slice(0, whole)),
+      incompleteIndexes: indexedFields(fields.slice(whole)),
+    }
   }
 
   async get(id: string): Promise<Stored<unknown> | undefined> {
     const row = await this.table.read(idOf(id))
-    const match = row && liveRecord(row, undefined, this.clock.wallMs())
-    return match && storedOf(match)
+    const match = row && decodeRecord(row)
+    return match === undefined || isExpired(match.content, this.clock.wallMs()) ? undefined : storedOf(match)
   }
 
   /** The page ends at the query's limit, or with the record that reaches `bytesMax`. Throws as `find` does. */
   async page(given: RecordQuery<Record<string, unknown>>, bytesMax: number): Promise<RecordPage> {
     const layout = await this.layout()
-    const query = queryOf(given, layout.fields.slice(0, layout.whole))
+    const query = queryOf(given, indexedFields(layout.fields.slice(0, layout.whole)))
     const unreadable: string[] = []
     const records: Found<unknown>[] = []
     let bytes = 0
@@ -87,12 +92,12 @@ export class TableInspector {
     throw new NitroError('Conflict', 'the record has changed meanwhile, and was not deleted', { retryable: false })
   }
 
-  private async layout(): Promise<Layout & { readonly stamp?: string }> {
+  private async layout(): Promise<KnownLayout> {
     const row = await this.table.read(layoutId)
-    return row === undefined ? { fields: [], whole: 0 } : { ...decodeLayout(row.bytes), stamp: row.stamp }
+    return row === undefined ? { fields: [], whole: 0, stamp: '0' } : { ...decodeLayout(row.bytes), stamp: row.stamp }
   }
 
-  private queried(layout: Layout, unreadable: string[]): QueriedTable {
+  private queried(layout: KnownLayout, unreadable: string[]): QueriedTable {
     const checked = ({ items, more }: TablePage): TablePage => ({
       more,
       items: items.map(({ key, row }) => {
@@ -102,8 +107,13 @@ export class TableInspector {
       }),
     })
     return {
-      ports: { clock: this.clock, capacities: defaultCapacities },
+      ports: { capacities: defaultCapacities },
+      hasExpired: async (content) => isExpired(content, this.clock.wallMs()),
       wholeIndexes: async () => layout,
+      readLayout: async () => {
+        if ((await this.layout()).stamp === layout.stamp) return layout
+        throw new NitroError('Conflict', "the table's indexes have changed meanwhile; try again")
+      },
       pages: (of, span) => pagesOf((part) => this.table[of](part).then(checked), span, defaultCapacities.pageRows),
     }
   }
@@ -111,7 +121,7 @@ export class TableInspector {
 
 function isReadable(row: TableRow): boolean {
   try {
-    liveRecord(row, undefined, 0)
+    decodeRecord(row)
     return true
   } catch (error) {
     if (!isNitroError(error)) throw error

@@ -11,17 +11,16 @@ import { serviceName } from '../definition/names.ts'
 import { NameCache } from '../name-cache.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
-import { EngineRecords } from './engine.ts'
-import { liveRecord, matchesOf, storedOf } from './find.ts'
-import type { Match } from './find.ts'
+import { ExpiryClock } from './expiry-clock.ts'
+import { decodeRecord, matchesOf, storedOf } from './find.ts'
+import { indexesMax } from './layout.ts'
 import { cursorOf, idOf, queryOf } from './query.ts'
-import type { Query } from './query.ts'
-import { withRetries } from './retries.ts'
+import { emptyTable, removeIndexes } from './removal.ts'
+import { retry, withRetries } from './retries.ts'
 import type { RetryPorts } from './retries.ts'
-import { isExpired } from './row.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
-import { Table, defaultCapacities, indexesMax } from './table.ts'
+import { Table, defaultCapacities } from './table.ts'
 import type { Capacities, Decide, TablePorts } from './table.ts'
 
 const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
@@ -42,9 +41,13 @@ const fieldMax = 256
 const ttlMsMax = 9_000_000_000_000
 const versionBytes = 8
 
-export interface TablesPorts extends Omit<TablePorts, 'capacities'>, RetryPorts {
+export interface TablesPorts extends Omit<TablePorts, 'capacities' | 'expiryClock'>, RetryPorts {
   /** Returns the app's record backend and namespace. Throws `Closed` after the app has closed. */
   readonly backend: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
+  /** The time for stores that tell none. Undefined without a cluster. */
+  readonly clusterTimeMs: () => Promise<number | undefined>
+  /** Whether the user has supplied the clock. */
+  readonly isClockGiven: boolean
   readonly capacities?: Capacities | undefined
 }
 
@@ -56,7 +59,10 @@ export class Tables {
   )
 
   constructor(ports: TablesPorts) {
-    this.ports = { ...ports, capacities: ports.capacities ?? defaultCapacities }
+    const storeTimeMs = async (): Promise<number | undefined> =>
+      (await ports.backend()).store.storeTimeMs?.() ?? ports.clusterTimeMs()
+    const expiryClock = new ExpiryClock({ ...ports, storeTimeMs })
+    this.ports = { ...ports, expiryClock, capacities: ports.capacities ?? defaultCapacities }
   }
 
   /** Opens nothing. Throws `InvalidArgument`. */
@@ -74,22 +80,24 @@ export class Tables {
   }
 
   async names(): Promise<readonly string[]> {
-    const { store, namespace } = await this.inCluster('tables()')
-    return store.names(namespace)
-  }
-
-  /** Deletes the records one by one, so that the table is consistent if this is interrupted. */
-  async remove(typed: string): Promise<boolean> {
-    const name = tableName(typed)
-    const { store, namespace } = await this.inCluster('removeTable()')
-    await this.tables.get(name).clear()
-    return store.remove(namespace, name)
-  }
-
-  private async inCluster(call: string): Promise<{ readonly store: EngineRecords; readonly namespace: string }> {
     const { store, namespace } = await this.ports.backend()
-    if (store instanceof EngineRecords) return { store, namespace }
-    throw new NitroError('InvalidArgument', `${call} needs records in the cluster; use the tools of your database`)
+    if (store.recordTableNames !== undefined) return (await store.recordTableNames(namespace)).toSorted()
+    throw new NitroError('InvalidArgument', 'tables() needs an adapter for records with the method recordTableNames')
+  }
+
+  async removeTable(typed: string): Promise<boolean> {
+    const table = this.tables.get(tableName(typed))
+    await table.settled()
+    const { store, namespace } = await this.ports.backend()
+    const remove = store.removeRecordTable?.bind(store, namespace, table.name)
+    return remove === undefined ? emptyTable(table) : retry(remove, this.ports)
+  }
+
+  async removeIndex(typed: string, field: string): Promise<boolean> {
+    const table = this.tables.get(tableName(typed))
+    if (!isFieldList([field])) throw wrongOption('the field', field, "the name of an indexed field, such as 'email'")
+    await table.settled()
+    return removeIndexes(table, [field])
   }
 
   private newTable(name: string): Table {
@@ -140,8 +148,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
   async get(typed: string): Promise<Stored<T> | undefined> {
     const id = idOf(typed)
     const row = await (await this.table.store()).read(id)
-    const match = row && liveRecord(row, undefined, this.nowMs)
-    return match && storedOf(match)
+    const match = row && decodeRecord(row)
+    return match === undefined || (await this.table.hasExpired(match.content)) ? undefined : storedOf(match)
   }
 
   async put(typed: string, value: In, options: PutRecordOptions = {}): Promise<{ readonly version: string }> {
@@ -160,9 +168,10 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const version = hex(this.random.bytes(versionBytes))
     await this.table.write(id, this.indexes, async (): Promise<Decide> => {
       const encoded = await encoding
-      return (stored) => {
-        this.require(typed, stored, ifVersion)
-        return { version, encoded, expiresAtMs: ttlMs === undefined ? 0 : Math.floor(this.nowMs + ttlMs) }
+      return async (stored) => {
+        if (ifVersion !== undefined) await this.require(typed, stored, ifVersion)
+        const expiresAtMs = ttlMs === undefined ? 0 : Math.floor((await this.table.ports.expiryClock.nowMs()) + ttlMs)
+        return { version, encoded, expiresAtMs }
       }
     })
     return { version }
@@ -190,8 +199,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const { ifVersion } = options
     checkVersion(ifVersion)
     let wasThere = false
-    const decide: Decide = (stored) => {
-      wasThere = this.require(typed, stored, ifVersion)
+    const decide: Decide = async (stored) => {
+      wasThere = await this.require(typed, stored, ifVersion)
       return undefined
     }
     await this.table.write(id, this.indexes, () => decide)
@@ -199,8 +208,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
   }
 
   /** Returns whether the record exists. Throws `Conflict` if its version is not `wanted`. */
-  private require(id: string, stored: Content | undefined, wanted: string | null | undefined): boolean {
-    const version = stored === undefined || isExpired(stored, this.nowMs) ? null : stored.version
+  private async require(id: string, stored: Content | undefined, wanted: string | null | undefined): Promise<boolean> {
+    const version = stored === undefined || (await this.table.hasExpired(stored)) ? null : stored.version
     if (wanted === undefined || wanted === version) return version !== null
     const state = version === null ? 'does not exist' : wanted === null ? 'exists' : 'has another version'
     const message = `the record ${JSON.stringify(id)} of ${this.table.name} ${state}`
@@ -211,26 +220,10 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const query = queryOf(given, this.indexes)
     let left = query.limit
     if (left === 0) return
-    for await (const match of this.matches(query)) {
+    for await (const match of matchesOf(this.table, this.indexes, query)) {
       yield { ...storedOf<T>(match), cursor: cursorOf(match.position, query.order) }
       if (--left === 0) return
     }
-  }
-
-  /** A table that was removed and made anew may number its indexes differently. So the layout is read again, beside the first page. */
-  private async *matches(query: Query): AsyncGenerator<Match, void> {
-    const { table, indexes } = this
-    const matches = matchesOf(table, indexes, query)
-    if (query.conditions.length === 0 && query.order === undefined) return yield* matches
-    const [wasCurrent, first] = await Promise.all([table.checkLayout(), matches.next()])
-    if (!wasCurrent) return yield* this.matches(query)
-    if (first.done === true) return
-    yield first.value
-    yield* matches
-  }
-
-  private get nowMs(): number {
-    return this.table.ports.clock.wallMs()
   }
 }
 

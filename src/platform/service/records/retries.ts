@@ -24,7 +24,7 @@ export function withRetries(table: TableStore, ports: RetryPorts): TableStore {
   }
 }
 
-async function retry<T>(run: () => Promise<T>, { scheduler, random }: RetryPorts): Promise<T> {
+export async function retry<T>(run: () => Promise<T>, { scheduler, random }: RetryPorts): Promise<T> {
   let backoff: Backoff | undefined
   for (let attempt = 1; ; attempt++) {
     try {

@@ -4,14 +4,19 @@
  *   a record      version, expiry time (0 for never), number of indexes that contain it, encoded value
  *   the layout    the indexed fields, number of those indexes that are complete
  *
+ * A layout that uses an index number again has the version 2, because releases up to 0.3.0 would misread it.
+ *
  * The key of an index entry is the index number, the sortable value and the id. Index 0 holds the expiry times.
  */
 import { NitroError, isBytes } from '../../../../base/index.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
+import { indexNumbers, indexOf, indexedFields } from './layout.ts'
+import type { Layout } from './layout.ts'
 import { sortable } from './sortable.ts'
 
 const format = 1
+const longLayoutFormat = 2
 
 /** The key prefix of the expiry index. */
 export const expiryIndex = '\0'
@@ -25,38 +30,31 @@ export interface Content {
   readonly encoded: Uint8Array
 }
 
-/** A table's indexes. Fields are only appended, so a field's position permanently determines its index number. */
-export interface Layout {
-  readonly fields: readonly string[]
-  /** The first `whole` indexes are complete. Later ones still need a backfill. */
-  readonly whole: number
-}
-
 export function encodeContent({ version, expiresAtMs, indexed, encoded }: Content): Uint8Array {
   return encodeMsgpack([format, version, expiresAtMs, indexed, encoded])
 }
 
 /** Throws `DataCorrupt`, or `UnsupportedFormat` for what a later release has written. */
 export function decodeContent(bytes: Uint8Array): Content {
-  const [version, expiresAtMs, indexed, encoded] = listIn(bytes)
+  const [version, expiresAtMs, indexed, encoded] = listIn(bytes, [format])
   const hasNumbers = typeof expiresAtMs === 'number' && typeof indexed === 'number'
   if (!hasNumbers || typeof version !== 'string' || !isBytes(encoded)) throw noRow()
   return { version, expiresAtMs, indexed, encoded }
 }
 
 export function encodeLayout({ fields, whole }: Layout): Uint8Array {
-  return encodeMsgpack([format, fields, whole])
+  return encodeMsgpack([fields.length > indexNumbers ? longLayoutFormat : format, fields, whole])
 }
 
 /** Throws as {@link decodeContent}. */
 export function decodeLayout(bytes: Uint8Array): Layout {
-  const [fields, whole] = listIn(bytes)
+  const [fields, whole] = listIn(bytes, [format, longLayoutFormat])
   if (!Array.isArray(fields) || !fields.every((one) => typeof one === 'string') || typeof whole !== 'number')
     throw noRow()
   return { fields, whole }
 }
 
-function listIn(bytes: Uint8Array): readonly unknown[] {
+function listIn(bytes: Uint8Array, formats: readonly number[]): readonly unknown[] {
   let list: unknown
   try {
     list = decodeMsgpack(bytes)
@@ -64,8 +62,11 @@ function listIn(bytes: Uint8Array): readonly unknown[] {
     throw noRow(error)
   }
   if (!Array.isArray(list) || typeof list[0] !== 'number') throw noRow()
-  if (list[0] === format) return list.slice(1)
-  throw new NitroError('UnsupportedFormat', `a record has format ${list[0]}; this release reads ${format}`)
+  if (formats.includes(list[0])) return list.slice(1)
+  throw new NitroError(
+    'UnsupportedFormat',
+    `a record has format ${list[0]}; this release reads ${formats.join(' and ')}`,
+  )
 }
 
 function noRow(cause?: unknown): NitroError {
@@ -74,11 +75,6 @@ function noRow(cause?: unknown): NitroError {
 
 export function isExpired({ expiresAtMs }: Content, nowMs: number): boolean {
   return expiresAtMs !== 0 && expiresAtMs <= nowMs
-}
-
-/** The key prefix of a field's index. */
-export function indexOf({ fields }: Layout, field: string): string {
-  return String.fromCharCode(fields.indexOf(field) + 1)
 }
 
 /** Undefined if the value has no such field of its own. */
@@ -95,8 +91,8 @@ export function entriesOf(id: string, content: Content | undefined, layout: Layo
   if (content === undefined) return []
   const { indexed, encoded, expiresAtMs } = content
   const value = indexed === 0 ? undefined : decodeMsgpack(encoded)
-  const keys = layout.fields
-    .slice(0, indexed)
-    .map((field) => indexOf(layout, field) + sortable(fieldOf(value, field)) + id)
+  const keys = indexedFields(layout.fields.slice(0, indexed)).map(
+    (field) => indexOf(layout, field) + sortable(fieldOf(value, field)) + id,
+  )
   return expiresAtMs === 0 ? keys : [...keys, expiryIndex + sortable(expiresAtMs) + id]
 }

@@ -1,10 +1,10 @@
 /** The addresses that the option `records` takes. */
 import type { AdapterKind, Scheme } from '../adapters/choice.ts'
-import { tlsParameters } from '../adapters/parameters.ts'
+import { postgresParameters } from './postgres/parameter-names.ts'
 import type { RecordStore } from './store.ts'
 
 const postgres: Scheme<RecordStore> = {
-  parameters: [...tlsParameters, 'sslmode', 'password-file', 'pool-size', 'timeout-ms', 'statement-timeout'],
+  parameters: postgresParameters,
   load: async () => (await import('./postgres/open.ts')).openPostgres,
 }
 

@@ -71,6 +71,15 @@ export interface TableStore {
 export interface RecordStore {
   /** Is called for each operation, so it must be cheap. A table that was never written is empty. */
   table(namespace: string, name: string): TableStore
+  /** Lists the tables that have a layout, in any order. Without this method, `app.tables` throws. */
+  recordTableNames?(namespace: string): Promise<readonly string[]>
+  /**
+   * Deletes a table's rows, entries and layout, and returns whether it had any. Even beside writers or after a crash, no
+   * row may outlive one of its entries or the layout. Without this method, the app deletes all but the layout by `change`.
+   */
+  removeRecordTable?(namespace: string, name: string): Promise<boolean>
+  /** The store's wall time in milliseconds, by which records expire. Default: that of the app's cluster, or else of the app. */
+  storeTimeMs?(): Promise<number>
   /** Is called when the app closes, if the app has made this adapter from an address. */
   close?(): Promise<void>
 }

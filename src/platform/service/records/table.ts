@@ -5,20 +5,22 @@
  * writer therefore maintains all indexes, including those it has not declared, and a new index lacks only records that
  * predate it.
  */
-import { NitroError, messageOf } from '../../../../base/index.ts'
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger } from '../../../../base/index.ts'
+import type { ExpiryClock } from './expiry-clock.ts'
+import { unusedPrefixes, withIndexes } from './layout.ts'
+import type { Layout } from './layout.ts'
 import { upperBoundByte, pagesOf } from './pages.ts'
 import { decodeContent, decodeLayout, encodeContent, encodeLayout, entriesOf, expiryIndex, isExpired } from './row.ts'
-import type { Content, Layout } from './row.ts'
+import type { Content } from './row.ts'
 import { sortable } from './sortable.ts'
 import { layoutId } from './store.ts'
 import type { TablePage, TableRow, TableSpan, TableStore } from './store.ts'
 
-export const indexesMax = 16
 const attemptsMax = 100
-/** The minimum interval between sweeps for expired records, which writes trigger. */
-const sweepMs = 1_000
-const allRecords: TableSpan = { start: '\0', end: upperBoundByte, reverse: false, limit: Infinity }
+/** The minimum interval between sweeps for expired records, by what triggers them. */
+const sweepMs = { write: 1_000, read: 60_000 }
+export const allRecords: TableSpan = { start: '\0', end: upperBoundByte, reverse: false, limit: Infinity }
 
 /** Memory limits for reads. */
 export interface Capacities {
@@ -33,6 +35,7 @@ export const defaultCapacities: Capacities = { pageRows: 100, sortedRows: 1_000,
 
 export interface TablePorts {
   readonly clock: Clock
+  readonly expiryClock: ExpiryClock
   readonly logger: Logger
   readonly capacities: Capacities
 }
@@ -41,10 +44,20 @@ export interface TablePorts {
  * Computes a record's new content. Returning `stored` changes nothing, and undefined deletes the record. May be called
  * several times.
  */
-export type Decide = (stored: Content | undefined) => Omit<Content, 'indexed'> | undefined
+export type Decide = (stored: Content | undefined) => Decision | Promise<Decision>
+type Decision = Omit<Content, 'indexed'> | undefined
 
-interface KnownLayout extends Layout {
+export interface KnownLayout extends Layout {
   readonly stamp: string
+}
+
+interface ChangeOptions {
+  /** Indexes that are added if the table lacks them. */
+  readonly fields?: readonly string[]
+  /** The row as a scan has read it, which saves the first read. */
+  readonly seen?: TableRow
+  /** An entry of a removed index, which is deleted too. */
+  readonly unusedKey?: string
 }
 
 export class Table {
@@ -59,6 +72,7 @@ export class Table {
   private backfilling: Promise<void> | undefined
   private sweeping: Promise<void> | undefined
   private sweptAtMs = -Infinity
+  private mayDelete = true
   private isEnding = false
 
   constructor(name: string, store: () => Promise<TableStore>, ports: TablePorts) {
@@ -77,8 +91,8 @@ export class Table {
    */
   write(id: string, fields: readonly string[], deciding: () => Promise<Decide> | Decide): Promise<void> {
     const run = async (): Promise<void> => {
-      await this.change(id, fields, await deciding())
-      this.sweepSoon()
+      await this.change(id, await deciding(), { fields })
+      this.sweepSoon('write')
     }
     const written = (this.writing.get(id) ?? Promise.resolve()).then(run)
     const over = (): void => void (this.writing.get(id) === settled && this.writing.delete(id))
@@ -87,26 +101,30 @@ export class Table {
     return written
   }
 
-  /** `seen` saves the first read. */
-  private async change(id: string, fields: readonly string[], decide: Decide, seen?: TableRow): Promise<void> {
+  /** Returns whether the row was changed. */
+  async change(id: string, decide: Decide, { fields = [], seen, unusedKey }: ChangeOptions): Promise<boolean> {
     const store = await this.store()
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const [layout, row] = await Promise.all([this.layoutWith(fields), (attempt === 0 && seen) || store.read(id)])
+      // A scan must not create the table again after its removal.
+      const reading = seen === undefined ? this.layoutWith(fields) : (this.known ?? this.readLayout())
+      const [layout, row] = await Promise.all([reading, (attempt === 0 && seen) || store.read(id)])
+      if (layout === undefined) return false
       const before = row && decodeContent(row.bytes)
-      const decided = decide(before)
-      if (decided === before) return
+      const decided = await decide(before)
+      if (decided === before) return false
       const after = decided && { ...decided, indexed: layout.fields.length }
       const old = entriesOf(id, before, layout)
       const keys = entriesOf(id, after, layout)
+      const unused = unusedKey !== undefined && unusedPrefixes(layout).includes(unusedKey.charAt(0)) ? [unusedKey] : []
       const isDone = await store.change({
         id,
         stamp: row?.stamp,
         layout: layout.stamp,
         bytes: after && encodeContent(after),
         added: keys.filter((key) => !old.includes(key)),
-        removed: old.filter((key) => !keys.includes(key)),
+        removed: [...old.filter((key) => !keys.includes(key)), ...unused],
       })
-      if (isDone) return
+      if (isDone) return true
       if (this.known === layout) this.known = undefined
     }
     throw new NitroError('Conflict', `others change this record of ${this.name} all the time`)
@@ -124,44 +142,44 @@ export class Table {
       })
       if (layout !== undefined && fields.every((field) => layout.fields.includes(field))) return layout
     }
-    this.declaring = this.changeLayout((layout) => {
-      const all = [...new Set([...(layout?.fields ?? []), ...fields])]
-      if (all.length === layout?.fields.length) return undefined
-      // A table without a layout has no records yet.
-      if (all.length <= indexesMax) return { fields: all, whole: layout?.whole ?? all.length }
-      const message = `${this.name} would have ${all.length} indexes (${all.join(', ')}); at most ${indexesMax} are allowed`
-      throw new NitroError('LimitExceeded', message)
-    }).finally(() => (this.declaring = undefined))
+    this.declaring = this.changeLayout((layout) => withIndexes(this.name, layout, fields)).finally(
+      () => (this.declaring = undefined),
+    )
     return this.declaring
+  }
+
+  /** Undefined if the table does not exist. */
+  async readLayout(): Promise<KnownLayout | undefined> {
+    const row = await (await this.store()).read(layoutId)
+    if (row?.stamp !== this.known?.stamp) this.known = row && { ...decodeLayout(row.bytes), stamp: row.stamp }
+    return this.known
   }
 
   /**
    * Applies `next` until it returns undefined, and returns the resulting layout. Throws `NotFound` if there is none
    * then.
    */
-  private async changeLayout(next: (layout: Layout | undefined) => Layout | undefined): Promise<KnownLayout> {
+  async changeLayout(next: (layout: KnownLayout | undefined) => Layout | undefined): Promise<KnownLayout> {
     const store = await this.store()
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const row = await store.read(layoutId)
-      const layout = row && { ...decodeLayout(row.bytes), stamp: row.stamp }
+      const layout = await this.readLayout()
       const wanted = next(layout)
       if (wanted === undefined) {
         if (layout === undefined) throw new NitroError('NotFound', `the table ${this.name} was deleted meanwhile`)
-        this.known = layout
         return layout
       }
       const bytes = encodeLayout(wanted)
-      await store.change({ id: layoutId, stamp: row?.stamp, layout: undefined, bytes, added: [], removed: [] })
+      await store.change({ id: layoutId, stamp: layout?.stamp, layout: undefined, bytes, added: [], removed: [] })
     }
     throw new NitroError('Conflict', `others change the indexes of ${this.name} all the time`)
   }
 
   /** A layout with all `declared` fields, in which the indexes of the `needed` ones have all records. */
-  async wholeIndexes(declared: readonly string[], needed: readonly string[]): Promise<Layout> {
+  async wholeIndexes(declared: readonly string[], needed: readonly string[]): Promise<KnownLayout> {
     for (;;) {
       const layout = await this.layoutWith(declared)
       if (needed.every((field) => layout.fields.indexOf(field) < layout.whole)) return layout
-      this.backfilling ??= this.backfill(layout.fields).finally(() => (this.backfilling = undefined))
+      this.backfilling ??= this.backfill(layout).finally(() => (this.backfilling = undefined))
       await this.backfilling
     }
   }
@@ -170,30 +188,26 @@ export class Table {
    * Backfills missing index entries. Several apps can do this concurrently, and any app can finish an interrupted
    * backfill.
    */
-  private async backfill(fields: readonly string[]): Promise<void> {
-    const count = fields.length
-    const decide: Decide = (stored) => (stored !== undefined && stored.indexed < count ? { ...stored } : stored)
-    for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, fields, decide)
-    // The table may have been removed and made anew meanwhile.
-    const isSame = (layout: Layout): boolean => fields.every((field, at) => layout.fields[at] === field)
-    await this.changeLayout((layout) =>
-      layout && isSame(layout) && layout.whole < count ? { ...layout, whole: count } : undefined,
-    )
+  private async backfill({ fields, stamp }: KnownLayout): Promise<void> {
+    if ((await this.readLayout())?.stamp !== stamp) return
+    const whole = fields.length
+    const decide: Decide = (stored) => (stored !== undefined && stored.indexed < whole ? { ...stored } : stored)
+    for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, decide)
+    // Under another stamp the table may have been removed and made anew, so the caller begins again.
+    await this.changeLayout((layout) => (layout?.stamp === stamp ? { fields, whole } : undefined))
   }
 
-  /** Forgets the known layout and returns false if it is outdated. */
-  async checkLayout(): Promise<boolean> {
-    const { known } = this
-    if (known === undefined || (await (await this.store()).read(layoutId))?.stamp === known.stamp) return true
-    if (this.known === known) this.known = undefined
-    return false
-  }
-
-  /** Deletes all records, after this app's pending writes. */
-  async clear(): Promise<void> {
+  /** Waits for this app's pending writes. */
+  async settled(): Promise<void> {
     await Promise.all(this.writing.values())
-    await this.sweeping
-    for await (const items of this.pages('rows', allRecords)) await this.changeAll(items, [], () => undefined)
+  }
+
+  /** Whether a record that has been read has expired. */
+  async hasExpired(content: Content): Promise<boolean> {
+    if (content.expiresAtMs === 0) return false
+    const hasExpired = isExpired(content, await this.ports.expiryClock.nowMs())
+    if (hasExpired && this.mayDelete && this.writing.size === 0) this.sweepSoon('read')
+    return hasExpired
   }
 
   /** The pages of a span of rows or entries. */
@@ -201,40 +215,47 @@ export class Table {
     return pagesOf(async (part) => (await this.store())[of](part), span, this.ports.capacities.pageRows)
   }
 
-  private async changeAll(items: TablePage['items'], fields: readonly string[], decide: Decide): Promise<void> {
-    await Promise.all(items.flatMap(({ row }) => (row === undefined ? [] : [this.change(row.id, fields, decide, row)])))
+  async changeAll(items: TablePage['items'], decide: Decide): Promise<void> {
+    await Promise.all(
+      items.flatMap(({ row }) => (row === undefined ? [] : [this.change(row.id, decide, { seen: row })])),
+    )
   }
 
-  /** Writers delete expired records. That way they can't pile up, and a read-only app needs no write permission. */
-  private sweepSoon(): void {
+  /** Writers delete expired records, so that they can't pile up. Readers help if they are allowed to. */
+  private sweepSoon(trigger: keyof typeof sweepMs): void {
     const { clock, logger } = this.ports
-    if (this.sweeping !== undefined || this.isEnding || clock.monotonicMs() - this.sweptAtMs < sweepMs) return
+    if (this.sweeping !== undefined || this.isEnding || clock.monotonicMs() - this.sweptAtMs < sweepMs[trigger]) return
     this.sweptAtMs = clock.monotonicMs()
-    this.sweeping = this.sweep(clock.wallMs())
+    this.sweeping = this.sweep()
       .catch((error: unknown) => {
-        logger.warn({ table: this.name, reason: messageOf(error) }, 'expired records could not be deleted')
+        if (isNitroError(error, 'PermissionDenied')) this.mayDelete = false
+        if (trigger === 'write')
+          logger.warn({ table: this.name, reason: messageOf(error) }, 'expired records could not be deleted')
       })
       .finally(() => (this.sweeping = undefined))
   }
 
-  private async sweep(nowMs: number): Promise<void> {
+  private async sweep(): Promise<void> {
+    const { clock, expiryClock } = this.ports
+    // Tables without expired records never ask for the store's time.
+    const due = await (await this.store()).entries({ ...expiredAt(clock.wallMs()), limit: 1 })
+    if (due.items.length === 0) return
+    const nowMs = await expiryClock.surelyPastMs()
     const decide: Decide = (stored) => (stored !== undefined && isExpired(stored, nowMs) ? undefined : stored)
-    const span = {
-      start: expiryIndex,
-      end: expiryIndex + sortable(nowMs) + upperBoundByte,
-      reverse: false,
-      limit: Infinity,
-    }
-    for await (const items of this.pages('entries', span)) {
-      await this.changeAll(items, [], decide)
+    for await (const items of this.pages('entries', expiredAt(nowMs))) {
+      await this.changeAll(items, decide)
       if (this.isEnding) return
     }
   }
 
   /** Waits for pending writes and for one page of a sweep, so that even programs that write once and exit clean up. */
   async close(): Promise<void> {
-    await Promise.all(this.writing.values())
+    await this.settled()
     this.isEnding = true
     await this.sweeping
   }
+}
+
+function expiredAt(nowMs: number): TableSpan {
+  return { ...allRecords, start: expiryIndex, end: expiryIndex + sortable(nowMs) + upperBoundByte }
 }

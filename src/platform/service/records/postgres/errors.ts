@@ -9,6 +9,19 @@ const notRun: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', '57P03
 const privileges =
   "Grant the app's user CREATE on the schema for the first call, and SELECT, INSERT, UPDATE and DELETE on nitrostate_records and nitrostate_entries"
 
+const remedies: ReadonlyMap<string, string> = new Map([
+  ['25006', 'The server is a standby or was made read-only, which providers do when its disk is nearly full'],
+  ['53100', "Free or add space on the server's disk"],
+  ['53300', "Use a smaller pool, or raise the server's limit of connections"],
+  ['3F000', 'Create the schema, or correct its name'],
+])
+
+/** PgBouncer does not pass on the server's refusal of a connection, and lets its client wait. */
+export const poolerWait: RegExp =
+  /Query read timeout|timeout expired|due to connection timeout|query_wait_timeout|client_login_timeout|server_login_retry|cannot connect to server/
+export const poolerAdvice =
+  "Check that the server runs and can be reached. Behind PgBouncer, its pool may be used up or the server may refuse it; PgBouncer's log has the reason"
+
 /** Allows a statement to change a table twice. That is safe for ours, which never changes one row twice. */
 export const cockroachSetting = 'enable_multiple_modifications_of_table'
 
@@ -34,5 +47,9 @@ export function toNitroError(error: unknown, executed: 'no' | 'maybe'): NitroErr
     const advice = `CockroachDB needs a setting for records: run "ALTER ROLE name SET ${cockroachSetting} = true" for the app's user, and restart the app`
     return new NitroError('Unavailable', advice, { retryable: false, cause: error })
   }
-  return new NitroError('Unavailable', message, { executed: notRun.has(state) ? 'no' : executed, cause: error })
+  const remedy = poolerWait.test(message) ? poolerAdvice : remedies.get(state)
+  return new NitroError('Unavailable', remedy === undefined ? message : `${message}. ${remedy}`, {
+    executed: notRun.has(state) ? 'no' : executed,
+    cause: error,
+  })
 }

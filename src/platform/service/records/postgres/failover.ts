@@ -1,10 +1,11 @@
 /**
  * A pool over several PostgreSQL servers, which `pg` does not offer. It stays with one server while that works, and
- * never uses a standby, whose reads would be stale. A statement that was sent is never sent to another server.
+ * never uses a standby, whose reads would be stale. Only a read that a standby has refused is sent to another server.
  */
 import { NitroError } from '../../../../../base/index.ts'
 import type { AdapterAddress } from '../../adapters/api.ts'
-import { cockroachSetting, reasonOf, stateOf } from './errors.ts'
+import { cockroachSetting, poolerAdvice, poolerWait, reasonOf, stateOf } from './errors.ts'
+import { standbyReason } from './statements.ts'
 import type { PostgresPool } from './store.ts'
 
 /** The part of a client of `pg` that is used here. */
@@ -48,7 +49,28 @@ export class FailoverPool implements PostgresPool {
 
   /** Throws a `NitroError` if no server takes the statement, and otherwise the errors of the driver. */
   async query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[] }> {
-    const { connection, at } = await this.connect()
+    const all = [...this.servers.entries()]
+    const failures: Failure[] = []
+    for (const [at, { name, pool }] of [...all.slice(this.preferred), ...all.slice(0, this.preferred)]) {
+      const connection = await this.connect(pool).catch((error: unknown) => void failures.push({ name, error }))
+      if (connection === undefined) continue
+      if (failures.length > 0) this.preferred = at
+      try {
+        return await this.send(connection, at, text, values)
+      } catch (error) {
+        if (!reasonOf(error).includes(standbyReason)) throw error
+        failures.push({ name, error: new Error(standbyReason) })
+      }
+    }
+    throw noServer(this.origin, failures)
+  }
+
+  private async send(
+    connection: Connection,
+    at: number,
+    text: string,
+    values?: unknown[],
+  ): ReturnType<Connection['query']> {
     let isBroken = false
     try {
       return await connection.query(text, values)
@@ -65,35 +87,21 @@ export class FailoverPool implements PostgresPool {
     await Promise.all(this.servers.map(({ pool }) => pool.end()))
   }
 
-  private async connect(): Promise<{ readonly connection: Connection; readonly at: number }> {
-    const all = [...this.servers.entries()]
-    const failures: Failure[] = []
-    for (const [at, { name, pool }] of [...all.slice(this.preferred), ...all.slice(0, this.preferred)]) {
-      try {
-        const connection = await pool.connect()
-        if (!this.prepared.has(connection)) await this.prepare(connection)
-        if (failures.length > 0) this.preferred = at
-        return { connection, at }
-      } catch (error) {
-        failures.push({ name, error })
-      }
-    }
-    throw noServer(this.origin, failures)
-  }
-
-  /** A primary becomes a standby only by a restart, so one check holds for the life of a connection. */
-  private async prepare(connection: Connection): Promise<void> {
+  private async connect(pool: DriverPool): Promise<Connection> {
+    const connection = await pool.connect()
+    if (this.prepared.has(connection)) return connection
     connection.on('error', ignore)
     try {
       const { rows } = await connection.query('SELECT pg_is_in_recovery() AS standby, version() AS version')
       const { standby, version } = rows[0] as { readonly standby: boolean; readonly version: string }
-      if (standby) throw new Error('it is a standby')
+      if (standby) throw new Error(standbyReason)
       if (version.startsWith('CockroachDB')) await connection.query(`SET ${cockroachSetting} = true`)
     } catch (error) {
       connection.release(true)
       throw error
     }
     this.prepared.add(connection)
+    return connection
   }
 }
 
@@ -111,7 +119,10 @@ function noServer({ shown, setting }: Origin, failures: readonly Failure[]): Nit
   const reasons = failures.map(({ name, error }) => `${name}: ${reasonOf(error)}`).join('; ')
   const refusal = failures.find(isRefusedLogin)
   if (refusal !== undefined) {
-    const advice = `Check the user and password in ${setting}, and whether the server requires tls=true`
+    const advice =
+      stateOf(refusal.error) === '42501'
+        ? 'Grant the user that permission'
+        : `Check the user and password in ${setting}, and whether the server requires tls=true`
     return new NitroError('PermissionDenied', `${shown} refused the login (${reasons}). ${advice}`, {
       cause: refusal.error,
     })
@@ -124,11 +135,18 @@ function adviceOn(failures: readonly Failure[], reasons: string, setting: string
   const states = new Set(failures.map(({ error }) => stateOf(error)))
   if (states.has('3D000')) return `Create the database, or correct its name in ${setting}`
   if (reasons.includes('no such database')) return `Add the database to PgBouncer, or correct its name in ${setting}`
-  if (states.has('53300')) return `Lower pool-size in ${setting}, or raise the server's max_connections`
+  if (reasons.includes('max_client_conn')) return `Lower pool-size in ${setting}, or raise max_client_conn of PgBouncer`
+  if (states.has('53300') || /too many (?:clients|connections)|max client/i.test(reasons))
+    return `Lower pool-size in ${setting}, or raise the server's max_connections or the user's connection limit`
   if (reasons.includes('timeout exceeded when trying to connect'))
     return `All connections are busy: send fewer requests at once, or raise pool-size or timeout-ms in ${setting}`
   if (reasons.includes('unsupported startup parameter'))
-    return `Behind PgBouncer, add statement-timeout=false to ${setting}`
+    return `PgBouncer does not pass that on: set it with ALTER ROLE, and take options out of ${setting} and PGOPTIONS`
+  if (poolerWait.test(reasons)) return poolerAdvice
+  if (reasons.includes('channel binding'))
+    return `That needs TLS, SCRAM and a recent pg, and PgBouncer may lack it. Otherwise use channel_binding=prefer in ${setting}`
+  if (/self.signed|unable to (?:get|verify)/.test(reasons))
+    return `Check tls, ca and server-name in ${setting}: ca names the file of your provider's authority. If it has none, sslmode=no-verify encrypts without checking the server`
   if (/certificate|SSL/.test(reasons)) return `Check tls, ca and server-name in ${setting}`
   return `Check that the primary server runs, and that ${setting} has its host and port`
 }

@@ -1,6 +1,6 @@
 /**
- * The SQL statements of the PostgreSQL record store. All user data is passed as parameters, and `$1` is always the
- * record table's name. Each statement is a transaction of its own, and is correct at every isolation level. None uses
+ * The SQL statements of the PostgreSQL record store. All user data is passed as parameters or in hexadecimal, and
+ * `$1` is the record table's name. Each statement is a transaction of its own, and is correct at every isolation level. None uses
  * advisory locks or collations, which CockroachDB lacks.
  */
 
@@ -11,22 +11,52 @@ export const createTables: readonly string[] = [
     tab text NOT NULL, key bytea NOT NULL, id bytea NOT NULL, PRIMARY KEY (tab, key))`,
 ]
 
+/** Names the schema in the statement itself, because PgBouncer does not pass on a `search_path`. */
+export function inSchema(statement: string, schema: string | undefined): string {
+  if (schema === undefined) return statement
+  return statement.replaceAll(
+    /nitrostate_(?:records|entries)/g,
+    (table) => `"${schema.replaceAll('"', '""')}".${table}`,
+  )
+}
+
+export const standbyReason = 'it is a standby'
+
+/**
+ * A `guard` for reads that fails on a standby, by a cast whose error quotes the reason. Behind a pooler, each statement
+ * may reach another server. As a subquery it runs once before the scan, even if no row matches.
+ */
+export const onPrimary: string = `(SELECT (CASE WHEN pg_is_in_recovery() THEN '${standbyReason}' ELSE 'true' END)::text::boolean)`
+
+export const readTime = 'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::text AS ms'
+
+/** `$1` is the prefix of the names. It skips from table to table in the primary key, and so reads one row of each. */
+export function readTableNames(guard: string): string {
+  return `
+    WITH RECURSIVE tabs (tab) AS (
+      SELECT min(tab) FROM nitrostate_records
+      UNION ALL SELECT (SELECT min(tab) FROM nitrostate_records WHERE tab > tabs.tab) FROM tabs WHERE tab IS NOT NULL)
+    SELECT tab FROM tabs WHERE left(tab, length($1::text)) = $1::text AND ${guard}`
+}
+
 /** `$2` is the id. */
-export const readRow = 'SELECT id, stamp::text, bytes FROM nitrostate_records WHERE tab = $1 AND id = $2'
+export function readRow(guard: string): string {
+  return `SELECT id, stamp::text, bytes FROM nitrostate_records WHERE tab = $1 AND id = $2 AND ${guard}`
+}
 
 /** `$2` to `$4` are start, end and limit. */
-export function readRows(reverse: boolean): string {
+export function readRows(guard: string, reverse: boolean): string {
   return `
     SELECT id AS key, id, stamp::text, bytes FROM nitrostate_records
-    WHERE tab = $1 AND id >= $2 AND id < $3 ORDER BY id ${reverse ? 'DESC' : 'ASC'} LIMIT $4`
+    WHERE tab = $1 AND id >= $2 AND id < $3 AND ${guard} ORDER BY id ${reverse ? 'DESC' : 'ASC'} LIMIT $4`
 }
 
 /** As {@link readRows}. The inner LIMIT makes each row a look-up, whatever the planner believes of the table. */
-export function readEntries(reverse: boolean): string {
+export function readEntries(guard: string, reverse: boolean): string {
   return `
     SELECT e.key, r.id, r.stamp::text, r.bytes FROM nitrostate_entries e
-    CROSS JOIN LATERAL (SELECT * FROM nitrostate_records WHERE tab = $1 AND id = e.id LIMIT 1) r
-    WHERE e.tab = $1 AND e.key >= $2 AND e.key < $3 ORDER BY e.key ${reverse ? 'DESC' : 'ASC'} LIMIT $4`
+    LEFT JOIN LATERAL (SELECT * FROM nitrostate_records WHERE tab = $1 AND id = e.id LIMIT 1) r ON true
+    WHERE e.tab = $1 AND e.key >= $2 AND e.key < $3 AND ${guard} ORDER BY e.key ${reverse ? 'DESC' : 'ASC'} LIMIT $4`
 }
 
 /*
@@ -63,6 +93,30 @@ export const updateLayout = `
     WHERE tab = $1::text AND id = '' AND stamp = $2::text::uuid RETURNING 1),
   withdrawn AS (DELETE FROM nitrostate_entries WHERE tab = ${notices} AND key = $2::text::bytea RETURNING 1)
   SELECT 1 FROM changed`
+
+/**
+ * Deletes up to `count` entries with their rows, then up to `count` more rows, and the layout if nothing else is left. The
+ * last statement gives a row in that case.
+ *
+ * It first locks out writers, and needs a newer snapshot afterwards to see all their rows. That takes several statements.
+ * Sent as one text they are one transaction, also behind a pooler, but can have no parameters.
+ */
+export function removeSome(name: string, count: number): string {
+  const tab = `E'${Buffer.from(name).toString('hex').replaceAll(/../g, '\\x$&')}'`
+  const entries = `FROM nitrostate_entries WHERE tab = ${tab}`
+  const rows = `FROM nitrostate_records WHERE tab = ${tab}`
+  return `
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    INSERT INTO nitrostate_records (tab, id, stamp, bytes) VALUES (${tab}, '', gen_random_uuid(), '')
+    ON CONFLICT (tab, id) DO UPDATE SET stamp = excluded.stamp;
+    WITH gone AS (DELETE ${entries} AND key = ANY (ARRAY(SELECT key ${entries} ORDER BY key LIMIT ${count})) RETURNING id)
+    DELETE ${rows} AND id = ANY (ARRAY(SELECT id FROM gone));
+    DELETE ${rows} AND id = ANY (ARRAY(SELECT id ${rows} AND id > '' ORDER BY id LIMIT ${count}))
+    AND (SELECT key ${entries} ORDER BY key LIMIT 1) IS NULL;
+    DELETE ${entries} || '/layout';
+    DELETE ${rows} AND id = '' AND (SELECT key ${entries} ORDER BY key LIMIT 1) IS NULL
+    AND (SELECT id ${rows} AND id > '' ORDER BY id LIMIT 1) IS NULL RETURNING 1`
+}
 
 const isSame = 'tab = $1 AND id = $2 AND stamp = (SELECT stamp FROM given) AND EXISTS (SELECT 1 FROM guard)'
 const changes = {
