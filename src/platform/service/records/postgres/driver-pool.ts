@@ -3,7 +3,7 @@ import { checkServerIdentity, createSecureContext } from 'node:tls'
 import type { ConnectionOptions } from 'node:tls'
 import { messageOf } from '../../../../../base/index.ts'
 import type { Logger } from '../../../../../base/index.ts'
-import { reasonOf } from './errors.ts'
+import { refusedOption } from './errors.ts'
 import type { Connection, DriverPool } from './failover.ts'
 import type { PostgresSettings, TlsSettings } from './settings.ts'
 
@@ -57,7 +57,7 @@ export function driverPool(
     try {
       return await pool.connect()
     } catch (error) {
-      const refused = refusedOption(reasonOf(error), tls)
+      const refused = refusedOption(error, tls?.isOptional === true)
       // The server may have got TLS since.
       if (refused === undefined) delete omitted.ssl
       if (refused === undefined || refused in before) throw error
@@ -66,11 +66,6 @@ export function driverPool(
     }
   }
   return { connect, on: (event, listener) => pool.on(event, listener), end: () => pool.end() }
-}
-
-function refusedOption(reason: string, tls: TlsSettings | undefined): 'statement_timeout' | 'ssl' | undefined {
-  if (reason.includes('unsupported startup parameter: statement_timeout')) return 'statement_timeout'
-  return tls?.isOptional === true && reason.includes('does not support SSL') ? 'ssl' : undefined
 }
 
 /** `pg` replaces `servername` with the host's name, and some of its versions check an IP address as "localhost". */

@@ -1,5 +1,6 @@
 /** Converts the errors of the `pg` driver. The codes are SQLSTATEs, from appendix A of PostgreSQL's manual. */
 import { NitroError, isNitroError, messageOf } from '../../../../../base/index.ts'
+import { standbyReason } from './statements.ts'
 
 /** A serialization failure and a deadlock. Both roll the statement back. */
 const aborted: ReadonlySet<string> = new Set(['40001', '40P01'])
@@ -16,7 +17,7 @@ const remedies: ReadonlyMap<string, string> = new Map([
   ['3F000', 'Create the schema, or correct its name'],
 ])
 
-/** PgBouncer does not pass on the server's refusal of a connection, and lets its client wait. */
+/** PgBouncer does not always pass on the server's refusal of a connection, and lets its client wait. */
 export const poolerWait: RegExp =
   /Query read timeout|timeout expired|due to connection timeout|query_wait_timeout|client_login_timeout|server_login_retry|cannot connect to server/
 export const poolerAdvice =
@@ -33,6 +34,18 @@ export function stateOf(error: unknown): string {
 /** A name with several addresses fails with an error that has a code and no text. */
 export function reasonOf(error: unknown): string {
   return messageOf(error) || stateOf(error)
+}
+
+/** Whether the guard of a read has failed. Its code is that of any failed cast. */
+export function isFromStandby(error: unknown): boolean {
+  return reasonOf(error).includes(standbyReason)
+}
+
+/** The option of `pg` without which a refused connection may succeed. Neither refusal has a code of its own. */
+export function refusedOption(error: unknown, isTlsOptional: boolean): 'statement_timeout' | 'ssl' | undefined {
+  const reason = reasonOf(error)
+  if (reason.includes('unsupported startup parameter: statement_timeout')) return 'statement_timeout'
+  return isTlsOptional && reason.includes('does not support SSL') ? 'ssl' : undefined
 }
 
 /** `executed` is used if the error does not show whether the statement ran. */

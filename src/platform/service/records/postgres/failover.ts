@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../../../../base/index.ts'
 import type { AdapterAddress } from '../../adapters/api.ts'
-import { cockroachSetting, poolerAdvice, poolerWait, reasonOf, stateOf } from './errors.ts'
+import { cockroachSetting, isFromStandby, poolerAdvice, poolerWait, reasonOf, stateOf } from './errors.ts'
 import { standbyReason } from './statements.ts'
 import type { PostgresPool } from './store.ts'
 
@@ -58,7 +58,7 @@ export class FailoverPool implements PostgresPool {
       try {
         return await this.send(connection, at, text, values)
       } catch (error) {
-        if (!reasonOf(error).includes(standbyReason)) throw error
+        if (!isFromStandby(error)) throw error
         failures.push({ name, error: new Error(standbyReason) })
       }
     }
