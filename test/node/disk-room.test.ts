@@ -74,6 +74,21 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     expect((await node.store.get('k0')).value).toEqual(value)
   })
 
+  test('a backup whose reader has stalled fails once the disk is short, and the room comes back', async () => {
+    await start(10e6)
+    const chunks = node.admin.snapshot()[Symbol.asyncIterator]()
+    await chunks.next()
+    await world.pass(61_000)
+    expect(node.replica.group.data.state.kv.hasViews).toBe(true)
+    await deleteAndCompact(0, await fillUntilShort())
+    await world.pass(5_000)
+    disk().capacityBytes -= node.replica.dataDirectory.space.spareBytes + 500_000
+    await world.pass(65_000)
+    expect(level()).toBe('ok')
+    expect(valueFileBytes()).toBeLessThan(1e6)
+    await expect(chunks.next()).rejects.toMatchObject({ code: 'Unavailable' })
+  })
+
   test.each(['running', 'stopped'])(
     'a member that was %s when another program filled the disk deletes and compacts',
     async (was) => {

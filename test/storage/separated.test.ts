@@ -197,6 +197,21 @@ describe.each([
     await kv.close()
   })
 
+  it('ends only a snapshot that is not read, whose reader then fails', async () => {
+    const kv = await open(await setUp(), true)
+    await kv.batch([put('a', long(1))], { sync: true })
+    const [busy, stalled] = [kv.snapshot(), kv.snapshot().pages()[Symbol.asyncIterator]()]
+    await stalled.next()
+    for (let round = 0; round < 3; round++) {
+      await kv.endUnreadViews()
+      expect((await readAll(busy)).size).toBe(1)
+    }
+    await busy.close()
+    expect(kv.hasViews).toBe(false)
+    await expect(stalled.next()).rejects.toThrow('stalled')
+    await kv.close()
+  })
+
   it('removes files that no record names, but only once it is told that all records were read', async () => {
     const place = await setUp()
     const kv = await open(place, true)

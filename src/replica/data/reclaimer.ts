@@ -10,12 +10,14 @@
  * only while the member is idle or its disk has little to spare.
  */
 import { isNitroError } from '../../../base/index.ts'
+import type { Clock } from '../../../base/index.ts'
 import type { Rewrite } from '../../../execution/index.ts'
 import type { DiskSpace, StateDirectory } from '../../storage/index.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
 import type { Flusher } from './flusher.ts'
 
 export interface ReclaimerOptions {
+  readonly clock: Clock
   readonly space: DiskSpace
   readonly state: StateDirectory
   readonly flusher: Flusher
@@ -29,12 +31,15 @@ const idleShare = 1 / 4
 const shortShare = 1 / 100
 /** Tolerated garbage as a share of the room that is left before the disk is short. */
 const spareShare = 1 / 8
+/** On a short disk, a snapshot ends if it is not read for one to two times this long. */
+const stalledMs = 30_000
 
 export class Reclaimer {
   private readonly options: ReclaimerOptions
   private readonly stepBytes: number
   private isMoving = false
   private isCompacting = false
+  private viewsCheckedMs = -Infinity
 
   constructor(options: ReclaimerOptions) {
     this.options = options
@@ -51,6 +56,7 @@ export class Reclaimer {
   /** Takes a step if one is due. `isQuiet` says that no entry was applied since the last tick. */
   tick(isQuiet: boolean): void {
     const { flusher, space, state } = this.options
+    if (space.level !== 'ok' && state.kv.hasViews) this.endStalledViews()
     // An open snapshot keeps all that it may read, so a rewrite would only take more room.
     if (this.isMoving || !flusher.isIntact || state.kv.hasViews) return
     const isIdle = isQuiet && flusher.isIdle
@@ -61,6 +67,13 @@ export class Reclaimer {
     if (!this.hasSparseFiles(isIdle)) return
     this.isMoving = true
     void this.reportFailure(state.kv.shrink(this.stepBytes, this.roomBytes)).then(() => (this.isMoving = false))
+  }
+
+  private endStalledViews(): void {
+    const { clock, state } = this.options
+    if (clock.monotonicMs() - this.viewsCheckedMs < stalledMs) return
+    this.viewsCheckedMs = clock.monotonicMs()
+    void this.reportFailure(state.kv.endUnreadViews())
   }
 
   private compactDatabase(): void {

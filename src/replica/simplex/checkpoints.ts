@@ -7,7 +7,7 @@
  * could be ordered.
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import type { KvRange, KvRecord, Logger } from '../../../base/index.ts'
 import type { MemberId } from '../../../consensus/simplex/index.ts'
 import type { StateView } from '../data/state-checks.ts'
 import { digestOf } from './state-digest.ts'
@@ -168,8 +168,17 @@ export class Checkpoints {
       if (isOpen) await unref(held)
       isOpen = false
     }
-    const { position, view } = held.state
-    return { position, view: { pages: (range) => view.pages(range), close } }
+    return { position: held.state.position, view: { pages: (range) => this.pagesOf(held, range), close } }
+  }
+
+  /** A view that has failed, as on a disk that needed its room, must not be offered again. */
+  private async *pagesOf(held: Checkpoint, range: KvRange | undefined): AsyncIterable<readonly KvRecord[]> {
+    try {
+      yield* held.state.view.pages(range)
+    } catch (error) {
+      if (this.held === held) this.release()
+      throw error
+    }
   }
 
   /** Releases a checkpoint that is no longer needed. Called once per tick. */

@@ -64,6 +64,7 @@ export class OutgoingSnapshot {
     this.run().then(
       () => (this.pumping = false),
       (error: unknown) => {
+        if (this.over) return
         this.options.logger.error({ reason: messageOf(error), to: this.options.to }, 'snapshot not sent')
         this.finish(false)
         this.options.failed(error)

@@ -81,7 +81,14 @@ export class StoredState {
       isPoolFull: () => ports.files.isPoolFull?.() === true,
       rewrite: () => (data.state.keepsGarbage ? undefined : this.reclaimer.rewrite()),
     })
-    this.reclaimer = new Reclaimer({ space: options.space, state: data.state, flusher: this.flusher, sizes, failed })
+    this.reclaimer = new Reclaimer({
+      clock: ports.clock,
+      space: options.space,
+      state: data.state,
+      flusher: this.flusher,
+      sizes,
+      failed,
+    })
     this.damage = new StateDamage(ports, () => this.backgroundRepair.reset())
     const connected = (): readonly number[] =>
       options.members().filter((id) => id !== data.raftId && peers.connected(id))

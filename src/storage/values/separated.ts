@@ -30,6 +30,7 @@ import { tailOf, valuesToMove } from './garbage-collection.ts'
 import type { ValueFile, ValueLocation } from './garbage-collection.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
 import type { Pointer } from './pointer.ts'
+import { View } from './view.ts'
 
 /** The garbage that is tolerated before values are moved, in multiples of the file size. */
 const slackFiles = 4
@@ -90,8 +91,8 @@ export class SeparatedKv implements Kv {
   private gathered: Uint8Array[] = []
   private gatheredBytes = 0
   private nextNumber: number
-  /** Number of open views. While there are any, no file is removed, because a view may still read from it. */
-  private views = 0
+  /** The open views. While there are any, no file is removed, because a view may still read from it. */
+  private readonly views = new Set<View>()
   /** Whether the last batch was synced. If not, a crash may bring back the pointers that it dropped. */
   private isDurable = true
   /** The batch at which the database failed. It may or may not be on disk, and no other can follow until {@link reopen}. */
@@ -145,7 +146,7 @@ export class SeparatedKv implements Kv {
 
   /** Whether a snapshot is open, so that no room can be given back. */
   get hasViews(): boolean {
-    return this.views > 0
+    return this.views.size > 0
   }
 
   /** The bytes in value files that records refer to, and the rest. */
@@ -207,20 +208,23 @@ export class SeparatedKv implements Kv {
   }
 
   snapshot(): KvSnapshot {
-    const view = this.kv.snapshot()
-    this.views++
+    const frozen = this.kv.snapshot()
     const { reopenings } = this
-    let isOpen = true
-    return {
-      pages: (range) => this.viewPages(view, range, reopenings),
-      close: async () => {
-        if (!isOpen) return
-        isOpen = false
-        this.views--
-        await view.close()
+    const view: View = new View(
+      (range) => this.viewPages(frozen, range, reopenings),
+      async () => {
+        this.views.delete(view)
+        await frozen.close()
         await this.enqueue(() => this.removeUnused())
       },
-    }
+    )
+    this.views.add(view)
+    return { pages: (range) => view.pages(range), close: () => view.close() }
+  }
+
+  /** Ends the views of which no page was read since the previous call. Their readers get `Unavailable`. */
+  async endUnreadViews(): Promise<void> {
+    await Promise.all([...this.views].map((view) => view.endIfUnread()))
   }
 
   /** A view that reopening has cut short must neither look complete nor be taken for damage. */
