@@ -16,7 +16,7 @@ export {
   writePrivateFile,
 } from './identity-file.ts'
 export type { IdentityFile } from './identity-file.ts'
-export { pendingKey, removePendingKey } from './pending-key.ts'
+export { pendingKey, pendingKeyPair, removePendingKeys } from './pending-key.ts'
 export { signingKeyOf } from './signing-key.ts'
 export { readTokenFile, removeTokenFile, tokenEndMs, writeTokenFile } from './token-file.ts'
 export { decodeInvite, encodeInvite } from '../../base/index.ts'

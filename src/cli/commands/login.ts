@@ -12,7 +12,8 @@ import {
   decodeInvite,
   nodeCertificates,
   pendingKey,
-  removePendingKey,
+  pendingKeyPair,
+  removePendingKeys,
   removeTokenFile,
   tokenEndMs,
   writeIdentityFile,
@@ -128,9 +129,10 @@ async function useInvite(context: CliContext, invite: string, flags: LoginFlags)
   const invitation = { ...decoded, endpoints, trust, key: decoded.key && inCluster(decoded.key, flags.cluster) }
   await checkIdentityPath(path)
   const signingSecret = invitation.key?.isStanding === false ? await pendingKey(path, context.random) : undefined
-  const content = await enter({ ...invitation, signingSecret }, nodeCertificates)
+  const keyPair = await pendingKeyPair(path, nodeCertificates)
+  const content = await enter({ ...invitation, signingSecret, keyPair }, nodeCertificates)
   await writeIdentityFile(path, content)
-  await removePendingKey(path)
+  await removePendingKeys(path)
   await removeTokenFile(path)
   const { user, device } = new Identity(content, {
     certificates: nodeCertificates,

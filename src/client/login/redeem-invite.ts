@@ -23,6 +23,8 @@ export interface InviteParts {
   readonly key?: InviteKey | undefined
   /** The signing key to register, instead of a new one. With the key of an interrupted attempt, the invite works again. */
   readonly signingSecret?: Uint8Array | undefined
+  /** Likewise for an invite without `key`: the key pair to certify, from `Certificates.newKey`. */
+  readonly keyPair?: { readonly key: Uint8Array; readonly publicKey: Uint8Array } | undefined
 }
 
 const attempts = 3
@@ -112,11 +114,11 @@ async function patiently(ask: () => Promise<IdentityContent>): Promise<IdentityC
 }
 
 async function enterBySecret(
-  { number, secret }: InviteParts,
+  { number, secret, keyPair }: InviteParts,
   certificates: Certificates,
   options: ConnectOptions,
 ): Promise<IdentityContent> {
-  const { key, publicKey } = certificates.newKey()
+  const { key, publicKey } = keyPair ?? certificates.newKey()
   for (let attempt = 1; ; attempt++) {
     try {
       return contentOf(await hedgedCall(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
