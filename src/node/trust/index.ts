@@ -48,6 +48,7 @@ export class NodeTrust {
   /** Caches the certificate's user for connections that are not links (HTTP and gRPC). */
   private readonly seen = new WeakMap<LinkSecurity, CertifiedUser | 'nobody'>()
   private readonly connections = new Map<ClosableConnection, CertifiedUser>()
+  private wasWithoutAuthority = false
 
   constructor(options: NodeTrustOptions) {
     this.options = options
@@ -101,6 +102,7 @@ export class NodeTrust {
     const machine = group?.machine
     if (group === undefined || machine === undefined) return 'waiting for the state'
     if (machine.trust.authority === undefined) {
+      this.wasWithoutAuthority = true
       if (!encryption.beginsEncrypted) return ''
       // No authority can be founded while a member is down or holds the flag back, but a majority can serve its own processes.
       const offers = offersOf(group.configuration, group, group.peers)
@@ -108,10 +110,12 @@ export class NodeTrust {
         machine.activation.flagOn(trustFlag) || offers?.every(({ flags }) => flags.includes(trustFlag)) === true
       return isExpected ? "waiting for the cluster's certificate authority" : ''
     }
-    const mustEncrypt = encryption.accepts() === 'never'
-    if (!mustEncrypt && !machine.auth.enabled) return ''
+    // A restored cluster has clients with identities from its start, even where TLS is optional.
+    const isRestored = group.data.isFounded === true && !this.wasWithoutAuthority
+    const needsCertificate = encryption.accepts() === 'never' || (isRestored && encryption.accepts() === 'also')
+    if (!needsCertificate && !machine.auth.enabled) return ''
     if (this.authority.secret() === undefined) return 'waiting for the cluster secret'
-    return mustEncrypt && !encryption.isCertified ? "waiting for this member's certificate" : ''
+    return needsCertificate && !encryption.isCertified ? "waiting for this member's certificate" : ''
   }
 
   /** Resolves at the next change of the replica, or of {@link waitingFor}. */

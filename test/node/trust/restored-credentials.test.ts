@@ -1,11 +1,11 @@
 /** Tokens, identities and invites in a cluster and in the copies that are restored from its backups. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { replaceFile, utf8 } from '../../../base/index.ts'
 import { Identity } from '../../../src/client/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { generateBackupKey, saveBackup } from '../../../src/storage/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
-import { BftWorld, encrypted } from './bft-world.ts'
+import { BftWorld, certificates, encrypted } from './bft-world.ts'
 
 const dayMs = 86_400_000
 const { publicKey, privateKey } = await generateBackupKey()
@@ -269,4 +269,22 @@ test('an identity that was renewed at a copy still works at the original, and at
   const loaded = (changes = {}) => new Identity({ ...identity.content, ...changes }, identity.ports)
   expect(await world.writes(original, loaded({ former: undefined }))).not.toBe('ok')
   expect([await world.writes(original, loaded()), await world.writes(copy, loaded())]).toEqual(['ok', 'ok'])
+})
+
+test.each([
+  ['on', true],
+  ['both', true],
+  ['both', false],
+])('with tls %s and authentication %s, a restored node is ready only with its certificate', async (tls, hasAuth) => {
+  await using world = new Restores()
+  const original = await world.original({ ...encrypted, tls })
+  const identity = await world.identity(original, { user: 'ada', role: 'root' })
+  if (!hasAuth) await original.auth.disable()
+  const backup = await world.backUp(original)
+  const issue = certificates.issue.bind(certificates)
+  const slow = vi
+    .spyOn(certificates, 'issue')
+    .mockImplementation((...args) => world.pass(3_000).then(() => issue(...args)))
+  onTestFinished(() => slow.mockRestore())
+  expect(await world.writes(await world.restore('copy', backup), identity)).toBe('ok')
 })
