@@ -9,7 +9,7 @@ export async function warnOfLaterChanges(context: CliContext, file: string): Pro
   if (chain === undefined) return
   const names = await readdir(dirname(file)).catch(() => [])
   // File 0 only describes the chain.
-  if (!names.some((name) => name.startsWith(`changes-${chain}-`) && !name.includes('-00000000.'))) return
+  if (!names.some((name) => name.startsWith(`changes-${chain}-`) && !name.includes('-00000000-'))) return
   await note(
     context,
     `Warning: this backup lacks the later changes in ${escapeText(dirname(file))}/. ` +

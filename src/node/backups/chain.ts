@@ -11,7 +11,7 @@ import type { DurablePosition, FlushSubscriber } from '../../replica/index.ts'
 import { saveChunks } from '../../storage/index.ts'
 import { Wakeup, inTime, pause, unlessAborted, whenAborted } from '../../waiting/index.ts'
 import { decodeChanges, encodeBatch, encodeChanges, endOf } from './changes-file.ts'
-import type { ChainInfo, Point } from './changes-file.ts'
+import type { ChainInfo, ChangesHead, Point } from './changes-file.ts'
 import { checkRoom, ship } from './maker.ts'
 import type { MakerParts } from './maker.ts'
 
@@ -21,7 +21,7 @@ export interface ChainParts {
   readonly scheduler: Scheduler
   readonly intervalMs: number
   readonly describe: () => Omit<ChainInfo, 'chain' | 'base'>
-  readonly pathOf: (number: number) => string
+  readonly pathOf: (head: ChangesHead) => string
   /** Reads a record of the member's database. */
   readonly read: (key: Uint8Array) => Uint8Array | undefined
   /** Whether further flushes belong to this chain. */
@@ -48,13 +48,12 @@ export class Chain implements FlushSubscriber {
   private readonly stopping = new AbortController()
   private readonly wakeup: Wakeup
   private isEnded = false
-  private base: Point | undefined
   private readonly queue: { readonly point: Point; readonly bytes: Uint8Array }[] = []
   private queuedBytes = 0
   private unshippedBytes = 0
   private number = 0
-  private link = { previous: '', previousIndex: 0 }
-  private firstFile: Promise<unknown> = Promise.resolve()
+  private previous = ''
+  private firstFile: Promise<ChangesHead> | undefined
   private writing: Promise<void> = Promise.resolve()
   private startShipping: () => void = () => undefined
   /** Settles when the files that were written so far are shipped. It never rejects. */
@@ -116,10 +115,11 @@ export class Chain implements FlushSubscriber {
   /** Ships the base, and waits for the files that were written meanwhile. Throws if the base is not shipped. */
   async shipBase(path: string, limit: AbortSignal): Promise<void> {
     const signal = AbortSignal.any([limit, this.stopping.signal])
-    await unlessAborted(this.firstFile, signal)
-    await this.inTime('shipped', ship(this.parts.maker, this.parts.pathOf(0), signal))
+    signal.throwIfAborted()
+    const first = await unlessAborted(present(this.firstFile, 'file 0'), signal)
+    await this.inTime('shipped', ship(this.parts.maker, this.parts.pathOf(first), signal))
     await ship(this.parts.maker, path, signal)
-    this.noteShipped(present(this.base, 'the base'))
+    this.noteShipped(first.base)
     this.startShipping()
     this.wakeup.notify()
     await this.caughtUp()
@@ -131,7 +131,6 @@ export class Chain implements FlushSubscriber {
 
   private async writeAll(position: DurablePosition): Promise<void> {
     const base = pointOf(position, this.parts.read(metadataKey))
-    this.base = base
     this.firstFile = this.write(base, [])
     await this.firstFile
     const isUrgent = (): boolean => this.isEnded || this.queuedBytes >= this.sizes.fileBytes
@@ -148,21 +147,20 @@ export class Chain implements FlushSubscriber {
     const batches = this.queue.splice(0, last < 0 ? Infinity : last + 1)
     this.queuedBytes -= bytes
     this.unshippedBytes += bytes
-    const path = this.parts.pathOf(this.number)
-    const end = await this.write(base, batches, bytes)
+    const head = await this.write(base, batches, bytes)
     const send = async (): Promise<void> => {
-      await this.inTime('shipped', this.shipRepeatedly(path))
+      await this.inTime('shipped', this.shipRepeatedly(this.parts.pathOf(head)))
       this.unshippedBytes -= bytes
-      this.noteShipped(end)
+      this.noteShipped(endOf(head))
     }
     this.shipping = this.shipping.then(send).catch(this.abort)
   }
 
-  private async write(base: Point, taken: Chain['queue'], sizeBytes = 0): Promise<Point> {
+  private async write(base: Point, taken: Chain['queue'], sizeBytes = 0): Promise<ChangesHead> {
     const { id, maker, describe, pathOf } = this.parts
     const { files, crypto, plan } = maker
     const batches = taken.map(({ point, bytes }) => ({ point, bytes: bytes.length }))
-    const head = { ...describe(), chain: id, base, number: this.number++, ...this.link, batches }
+    const head = { ...describe(), chain: id, base, number: this.number++, previous: this.previous, batches }
     const chunks = encodeChanges(
       crypto,
       head,
@@ -172,7 +170,7 @@ export class Chain implements FlushSubscriber {
     const saving = checkRoom(maker, sizeBytes).then(() =>
       saveChunks(
         files,
-        pathOf(head.number),
+        pathOf(head),
         chunks,
         plan.encryptTo,
         (saved) => decodeChanges(crypto, saved.chunks),
@@ -180,8 +178,8 @@ export class Chain implements FlushSubscriber {
       ),
     )
     this.diskWork = saving.catch(() => undefined)
-    this.link = { previous: (await this.inTime('written', saving)).hash, previousIndex: endOf(head).index }
-    return endOf(head)
+    this.previous = (await this.inTime('written', saving)).hash
+    return head
   }
 
   /** A new chain costs a full backup, so a brief outage must not end this one. */

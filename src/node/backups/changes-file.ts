@@ -35,8 +35,6 @@ export interface ChangesHead extends ChainInfo {
   readonly number: number
   /** The hash of the file before; empty in file 0. */
   readonly previous: string
-  /** The log index that the files before have reached; 0 in file 0. */
-  readonly previousIndex: number
   readonly batches: readonly { readonly point: Point; readonly bytes: number }[]
 }
 

@@ -8,6 +8,7 @@ import { readOrigin } from '../../replica/index.ts'
 import type { Origin } from '../../replica/index.ts'
 import { atMost, onAbort, pause, unlessAborted } from '../../waiting/index.ts'
 import { Chain } from './chain.ts'
+import { endOf } from './changes-file.ts'
 import { makeBackup } from './maker.ts'
 import { chainIdBytes, changesName } from './names.ts'
 import type { ContinuousPlan } from './options.ts'
@@ -201,7 +202,7 @@ export class ContinuousSchedule extends BackupSchedule {
         member: replica.options.name,
         origin: (this.origin ??= records.current?.origin),
       }),
-      pathOf: (number) => folder.pathOf(changesName(base, number)),
+      pathOf: (head) => folder.pathOf(changesName(base, head.number, endOf(head).index, head.origin)),
       read: (key) => group.flusher.kv.getSync(key),
       mayContinue: () =>
         replica.group === group && this.hasGoodState && group.machine?.trust.authority?.epoch === epoch,

@@ -102,6 +102,7 @@ function isBackup({ number }: BackupName): boolean {
   return number === undefined
 }
 
+/** The latest `keep` always stay. The times in the names can only keep more. */
 function retained(backups: readonly BackupName[], { keep, next }: Retention): readonly BackupName[] {
   const groups: BackupName[][] = []
   let previousMs: number | undefined
@@ -111,7 +112,9 @@ function retained(backups: readonly BackupName[], { keep, next }: Retention): re
     else groups.push([backup])
     previousMs = nextMs
   }
-  return groups
+  const scheduled = groups
     .slice(-keep)
     .flatMap((group) => group.filter((_, at) => at === 0 || at >= group.length - laterChainsMax))
+  const kept = new Set([...scheduled, ...backups.slice(-keep)])
+  return backups.filter((one) => kept.has(one))
 }

@@ -65,9 +65,9 @@ export async function interruptions(report: Report, directory: string): Promise<
     await comeBack()
     for (const stray of ['.DS_Store', 'notes of today.txt']) writeFileSync(at(`bucket/${stray}`), '?')
     for (const [what, pattern] of [
-      ['file 0', '*00000000.nsc.age'],
+      ['file 0', '*-00000000-*.nsc.age'],
       ['the base', '*.snap.age'],
-      ['changes', '*00000001.nsc.age'],
+      ['changes', '*-00000001-*.nsc.age'],
     ]) {
       await check(`a second loss halfway through the upload of ${what}`, async () => {
         const half = 'head -c $(($(wc -c < "$1") / 2)) "$1" > "$BUCKET/$(basename "$1")"'

@@ -46,7 +46,7 @@ test.each(['shipped', 'written'])('a chain ends at its bound of changes that are
   const metadata = { key: metadataKey, value: encodeMetadata(emptyMetadata) }
   const maker = { files, crypto: nodeCrypto, logger: silentLogger, plan: { dir: 'b' }, dataDisk: { totalBytes: 1 } }
   const member = { describe: () => ({}), read: () => metadata.value, mayContinue: () => true }
-  const parts = { ...member, maker, scheduler, intervalMs: 1_000, pathOf: (number) => `b/${number}` }
+  const parts = { ...member, maker, scheduler, intervalMs: 1_000, pathOf: ({ number }) => `b/${number}` }
   const chain = new Chain(parts, { fileBytes: 2_000, queuedBytes: 5_000, unshippedBytes: 5_000 })
   chain.begin({ index: 0 })
   let index = 1

@@ -65,10 +65,18 @@ test('restarts neither push the chains of earlier times out, nor gather without 
   const folder = new BackupFolder(files, 'b', clusterId)
   const times = [1, 100, ...Array.from({ length: 12 }, (_, at) => 200 + at)]
   const bases = times.map((seconds) => folder.nameFor(seconds * 1000, false, String(seconds).padStart(12, '0')))
-  const withChanges = (base) => [base, changesName(base, 0)]
+  const withChanges = (base) => [base, changesName(base, 0, 1)]
   await touch(...bases.flatMap(withChanges))
   await folder.prune(bases.at(-1), { keep: 2, next: (ms) => Math.floor(ms / 100_000) })
   expect(await files.list('b')).toEqual([bases[1], bases[2], ...bases.slice(-8)].flatMap(withChanges).toSorted())
+})
+
+test('the latest chains stay although the clock stands still', async () => {
+  const folder = new BackupFolder(files, 'b', clusterId)
+  const bases = Array.from({ length: 12 }, (_, at) => folder.nameFor(0, false, String(at).padStart(12, '0')))
+  await touch(...bases)
+  await folder.prune(bases.at(-1), { keep: 12, next: (ms) => ms + 1 })
+  expect(await files.list('b')).toEqual(bases)
 })
 
 test('while the command fails, the good backups and the newest unshipped one stay', async () => {

@@ -93,8 +93,8 @@ test.each([
   ['is down', 'Unavailable', (world) => (world.bucket.isDown = true)],
   ['hangs', 'Timeout', (world) => (world.backup = { timeoutMs: 1_000, fetch: () => new Promise(() => {}) })],
   ['is of another environment', 'WrongCluster', (world) => (world.backup = { environment: 'staging' })],
-  ['has a gap', 'SnapshotInvalid', without(/00000001\.nsc/)],
-  ['has only the beginning of a chain', 'SnapshotInvalid', without(/snap|[1-9]\.nsc/)],
+  ['has a gap', 'SnapshotInvalid', without(/-00000001-/)],
+  ['has only the beginning of a chain', 'SnapshotInvalid', without(/snap|-0{7}[1-9]-/)],
   ['has only a full backup', 'NotFound', without(/nsc/)],
   ['has only other names', 'SnapshotInvalid', (world) => (world.bucket.stored = new Map([['all.tar', utf8('x')]]))],
   ['cannot be listed', 'Unavailable', (world) => (world.backup = { list: () => Promise.reject(new Error('no')) })],
@@ -284,7 +284,7 @@ describe.each(['whole', 'by a list'])('an archive that is fetched %s', (mode) =>
   })
 })
 
-test('with a list, only two chains of the last cluster and of its parent are fetched', async () => {
+test('with a list, only the chain that reaches furthest is fetched', async () => {
   const world = await used(['a'])
   const bases = []
   for (const how of ['wipe', 'kill', 'kill', 'wipe', 'kill', 'kill'])
@@ -292,7 +292,7 @@ test('with a list, only two chains of the last cluster and of its parent are fet
   world.backup = { list: world.list }
   world.bucket.fetched.length = 0
   expect(await world.restored()).toBe('5')
-  expect(world.bucket.fetched.filter((name) => name.endsWith('.snap'))).toEqual([1, 2, 4, 5].map((at) => bases[at]))
+  expect(world.bucket.fetched.filter((name) => name.endsWith('.snap'))).toEqual([bases[5]])
   expect(world.lines.filter((line) => line.includes('has a flaw'))).toEqual([])
 })
 

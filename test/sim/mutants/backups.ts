@@ -51,8 +51,14 @@ export const backups: readonly TestedMutant[] = [
   {
     name: 'merge-stops-at-a-gap',
     why: 'a missing file gives a shorter restore',
-    patches: [{ file: choice, find: 'knownIndex > best.end.index || ', replace: '' }],
+    patches: [{ file: choice, find: 'reachOf(one, target) > chain.end.index', replace: 'false' }],
     tests: testOf('archive', 'never gives a shorter restore'),
+  },
+  {
+    name: 'merge-trusts-the-time-in-names',
+    why: 'a changed key and a wrong clock give an older restore',
+    patches: [{ file: choice, find: '[first] = newer', replace: 'first = newer.find((one) => one.name > chain.name)' }],
+    tests: testOf('choice', 'arbitrary clocks'),
   },
   {
     name: 'merge-stops-at-damage',

@@ -1,12 +1,14 @@
-/** Finds the chains in a folder. Names group the files; every restorable point comes from their contents. */
+/** Finds the chains in a folder. Names group and order the files; every restorable point comes from their contents. */
 import { NitroError, concatBytes, hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Crypto, Files } from '../../../../base/index.ts'
 import { SnapshotReceiver, keysIn, nodeCrypto, nodeFiles, openBackup, verifyBackup } from '../../../storage/index.ts'
 import type { DecryptionKeys, SnapshotHead } from '../../../storage/index.ts'
 import { decodeChanges, endOf } from '../changes-file.ts'
 import type { ChangesHead, Point } from '../changes-file.ts'
-import { parseNames } from '../names.ts'
+import { changesEnding, parseNames } from '../names.ts'
 import type { BackupName } from '../names.ts'
+import { chainKey, withFile } from './outline.ts'
+import type { Outline } from './outline.ts'
 
 export interface ArchiveSource {
   readonly folder: string
@@ -19,27 +21,15 @@ export interface ArchiveSource {
 }
 
 /** The files of one chain, or a backup without changes. */
-export interface StoredChain {
-  /** The name of its first file, which is the base unless that is missing. */
-  readonly name: string
-  /** The beginning of its cluster's id. */
-  readonly cluster: string
-  /** The time in its names. */
-  readonly namedMs: number
+export interface StoredChain extends Outline {
   /** The head of its last readable file of changes. */
   readonly head: ChangesHead | undefined
   /** The files of changes up to `end`. */
   readonly changes: readonly BackupName[]
   /** The last point that a merge can reach. */
   readonly end: Point | undefined
-  /** The highest log index that any of its files shows. */
-  readonly knownIndex: number | undefined
-  /** Whether its last file is unreadable, so that it may have gone beyond `knownIndex`. */
-  readonly mayGoFurther: boolean
   /** Whether only its last file is cut or damaged, as after an interrupted upload. */
   readonly hasCutEnd: boolean
-  /** Whether it has only file 0 and at most a part of its base, as when shipping the base has failed. */
-  readonly isAbandoned: boolean
   /** What is wrong with it. */
   readonly problems: readonly string[]
 }
@@ -76,7 +66,8 @@ export class Archive {
   async read(file: BackupName, previous?: string): Promise<{ head: ChangesHead; hash: string; batches: Uint8Array }> {
     const pieces: Uint8Array[] = []
     const { head, hash } = await decodeChanges(this.crypto, this.chunksOf(file.name), (piece) => pieces.push(piece))
-    if (head.chain !== file.chain || head.number !== file.number) throw invalid('it is another file than its name says')
+    const ending = changesEnding(head.number, endOf(head).index, head.origin)
+    if (head.chain !== file.chain || !file.name.includes(ending)) throw invalid('it is another file than its name says')
     if (previous !== undefined && head.previous !== previous) throw invalid('it does not follow the file before it')
     return { head, hash, batches: concatBytes(pieces) }
   }
@@ -85,7 +76,7 @@ export class Archive {
     const names = parseNames(await this.files.list(this.source.folder)).filter(({ isPartial }) => !isPartial)
     const groups = new Map<string, Map<number | undefined, BackupName>>()
     for (const file of names) {
-      const key = file.chain ?? file.name
+      const key = chainKey(file)
       const group = groups.get(key) ?? new Map<number | undefined, BackupName>()
       // A file that was decrypted by hand may lie beside its original.
       if (!group.has(file.number)) groups.set(key, group.set(file.number, file))
@@ -99,8 +90,9 @@ export class Archive {
   }
 
   /** The files are in the order of their names, so the base comes first. */
-  private async chainOf(files: readonly BackupName[], depth: Depth): Promise<StoredChain> {
-    const { name, cluster, number, timeMs } = files[0] as BackupName
+  async chainOf(files: readonly BackupName[], depth: Depth): Promise<StoredChain> {
+    const { name, cluster, number } = files[0] as BackupName
+    const outline = files.reduce<Outline | undefined>(withFile, undefined) as Outline
     const problems = number === undefined ? [] : [`the backup that ${name} follows is missing`]
     const base = number === undefined ? await this.baseOf(name, depth).catch(noteIn(problems, name)) : undefined
     const changes = files.filter((file) => file.number !== undefined)
@@ -114,16 +106,14 @@ export class Archive {
     const unread = usable && changes.length === usable.number + 2 ? changes.at(-1) : undefined
     const isNext = unread !== undefined && unread.number === changes.length - 1
     return {
-      name,
-      namedMs: timeMs,
+      ...outline,
       cluster: (head?.clusterId ?? (base ? hex(base.clusterId) : cluster)).slice(0, cluster.length),
       head,
       changes: changes.slice(0, (usable?.number ?? -1) + 1),
       end: fits ? usable && endOf(usable) : undefined,
-      knownIndex: head === undefined ? base?.index : endOf(head).index,
-      mayGoFurther: head?.number !== changes.at(-1)?.number,
+      knownIndex: outline.knownIndex ?? base?.index,
       hasCutEnd: isNext && (await isDamaged(decodeChanges(this.crypto, this.chunksOf(unread.name)))),
-      isAbandoned: hasCutBase || (files.length === 1 && number === 0),
+      isAbandoned: hasCutBase || outline.isAbandoned,
       problems: [...new Set(problems)],
     }
   }

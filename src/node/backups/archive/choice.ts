@@ -2,13 +2,16 @@
  * Chooses the chain that a merge reads.
  *
  * The clusters of an archive must form one line, in which each was restored from the last point of the one before, or from a later
- * one. The newest point is that of the last cluster with the highest log index.
+ * one. The newest point is that of the last cluster with the highest log index. Times and revisions, which may follow a clock,
+ * have no part in that. A file that cannot be shown to be older leads to a refusal.
  */
 import { NitroError } from '../../../../base/index.ts'
+import type { Origin } from '../../../replica/index.ts'
 import type { ChangesHead, Point } from '../changes-file.ts'
 import { timeText } from '../names.ts'
 import { invalid } from './archive.ts'
 import type { StoredChain } from './archive.ts'
+import { ancestorsOf, hasChanges } from './outline.ts'
 
 /** Without `atMs` and `beforeRevision`, the target is the newest point. */
 export interface Target {
@@ -22,8 +25,6 @@ export interface Target {
   readonly environment?: string | undefined
   /** A cut last file counts as not shipped, and gives only a warning. */
   readonly skipsCutEnd?: boolean | undefined
-  /** The first files of chains that were fetched only in part, on purpose. They give no warning. */
-  readonly leftOut?: readonly string[] | undefined
 }
 
 export type UsableChain = StoredChain & { readonly head: ChangesHead; readonly end: Point }
@@ -43,9 +44,10 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
   const wanted = all.filter(({ cluster }) => cluster.startsWith(target.cluster?.slice(0, cluster.length) ?? ''))
   checkEnvironment(wanted, target)
   const chains = wanted.filter(({ isAbandoned }) => !isAbandoned)
-  const warnings = wanted.flatMap(({ name, problems }) => (target.leftOut?.includes(name) ? [] : problems.slice(0, 1)))
+  const warnings = wanted.flatMap(({ problems }) => problems.slice(0, 1))
   const usable = chains.filter((one): one is UsableChain => one.end !== undefined)
-  if (usable.length === 0 && warnings.length > 0) throw invalid(`nothing can be restored: ${warnings[0]}`)
+  if (usable.length === 0 && warnings.length > 0)
+    throw invalid(`nothing can be restored: ${warnings[0]}${keyAdvice(chains)}`)
   if (usable.length === 0) {
     const whose = target.cluster === undefined ? '' : ` of the cluster ${target.cluster}`
     throw new NitroError(
@@ -53,19 +55,38 @@ export function chooseChain(all: readonly StoredChain[], target: Target): { chai
       `the folder has no continuous backup${whose}; subfolders are not read, and a full backup needs no merge`,
     )
   }
-  const ancestors = checkAncestry(chains, lineOf(wanted), warnings)
+  const superseded = checkAncestry(chains, wanted, warnings)
   if ((target.atMs ?? target.beforeRevision) !== undefined)
     return { chain: covering(usable, target, warnings), warnings }
-  const age = ({ cluster }: StoredChain): number => Number(ancestors.has(cluster))
+  const age = ({ cluster }: StoredChain): number => Number(superseded.has(cluster))
   const chain = usable.toSorted(
-    (a, b) => age(a) - age(b) || b.end.index - a.end.index || b.head.base.index - a.head.base.index,
+    (a, b) =>
+      age(a) - age(b) ||
+      b.end.index - a.end.index ||
+      b.head.base.index - a.head.base.index ||
+      (a.head.chain < b.head.chain ? -1 : 1),
   )[0] as UsableChain
-  const newer = chains.find((one) => mayBeNewer(one, chain, ancestors, target))
-  if (newer === undefined) return { chain, warnings }
-  const why = newer.problems[0] ?? `${newer.name} is a full backup without changes`
-  throw invalid(
-    `the archive may have newer data than can be merged: ${why}. ${wayOut(chain.end)}, or move those files away`,
+  const newer = chains.filter((one) =>
+    one.cluster === chain.cluster ? reachOf(one, target) > chain.end.index : !superseded.has(one.cluster),
   )
+  const [first] = newer
+  if (first === undefined) return { chain, warnings }
+  const whose = first.cluster === chain.cluster ? '' : `, of a cluster that is no known ancestor of ${chain.cluster}`
+  const why = first.problems[0] ?? `${first.name} is a full backup without changes${whose}`
+  const more = newer.length > 1 ? ` (and ${newer.length - 1} more)` : ''
+  throw invalid(
+    `the archive may have newer data than can be merged: ${why}${more}${keyAdvice(newer)}. ${wayOut(chain.end)}, or move those files away`,
+  )
+}
+
+/** The log index up to which a chain may have data. */
+function reachOf({ hasCutEnd, previousIndex, knownIndex = Infinity }: StoredChain, { skipsCutEnd }: Target): number {
+  return hasCutEnd && skipsCutEnd === true ? previousIndex : knownIndex
+}
+
+function keyAdvice(chains: readonly StoredChain[]): string {
+  const mayLackKey = chains.some(({ name, head, problems }) => name.endsWith('.age') && !head && problems.length > 0)
+  return mayLackKey ? '. If the key was changed, put both private keys into the key file' : ''
 }
 
 export function wayOut(end: Point): string {
@@ -79,73 +100,56 @@ function checkEnvironment(chains: readonly StoredChain[], { environment }: Targe
   throw new NitroError('WrongCluster', `the archive has files of the environment ${found.join(' and of ')}: ${advice}`)
 }
 
-/** The chains of the clusters that have shipped data, and of their ancestors. Even an abandoned chain links two clusters. */
-function lineOf(all: readonly StoredChain[]): readonly StoredChain[] {
-  const clusters = new Set(all.filter(({ isAbandoned }) => !isAbandoned).map(({ cluster }) => cluster))
-  const parents = new Map(all.flatMap(({ cluster, head }) => (head?.origin ? [[cluster, head.origin.clusterId]] : [])))
-  for (const cluster of clusters) clusters.add((parents.get(cluster) ?? cluster).slice(0, cluster.length))
-  return all.filter(({ cluster }) => clusters.has(cluster))
-}
-
-/** Returns the clusters that another has followed. */
+/** Returns the clusters that another has followed. `all` includes the abandoned chains. */
 function checkAncestry(
   chains: readonly StoredChain[],
-  line: readonly StoredChain[],
+  all: readonly StoredChain[],
   warnings: string[],
 ): ReadonlySet<string> {
-  const fork = (what: string): NitroError =>
-    new NitroError('WrongCluster', `the archive has more than one history: ${what}. Choose one with --cluster`)
-  const ancestors = new Set<string>()
-  const restored = new Map(line.filter(({ head }) => head?.origin).map(({ cluster, head }) => [cluster, head]))
-  for (const [cluster, head] of restored) {
-    if (head?.origin === undefined) continue
-    const { clusterId, index } = head.origin
-    const parent = clusterId.slice(0, cluster.length)
-    ancestors.add(parent)
+  const ancestors = ancestorsOf(chains, all)
+  const clusters = new Set([...ancestors, ...chains.map(({ cluster }) => cluster)])
+  const origins = new Map(
+    all.flatMap(({ cluster, origin }) => (origin && clusters.has(cluster) ? [[cluster, origin]] : [])),
+  )
+  for (const [cluster, { clusterId: parent, index }] of origins) {
     const later = chains.filter((one) => one.cluster === parent && (one.knownIndex ?? 0) > index)
     // A command can outlive its server, so the last file of a chain may arrive after the restore.
-    if (later.some((one) => (one.head?.previousIndex ?? Infinity) > index))
+    if (later.some((one) => one.lastNumber === undefined || one.previousIndex > index))
       throw fork(`the cluster ${parent} went on after the point from which ${cluster} was restored`)
-    const late = `the cluster ${cluster} was restored without the last changes of ${parent}`
-    if (later.length > 0 && !warnings.includes(late)) warnings.push(late)
+    if (later.length > 0) warnings.push(`the cluster ${cluster} was restored without the last changes of ${parent}`)
   }
-  const last = new Set(
-    chains.filter(({ head, cluster }) => head && !ancestors.has(cluster)).map(({ cluster }) => cluster),
-  )
-  for (const cluster of last) {
-    if (!wasOvertaken(cluster, line)) continue
-    warnings.push(`the first backup of the cluster ${cluster} arrived after the next restore, and is not used`)
-    ancestors.add(cluster)
-    last.delete(cluster)
-  }
-  if (last.size > 1) throw fork(`of the clusters ${[...last].join(' and ')}, none was restored from another`)
-  return ancestors
-}
-
-/** Whether a cluster was lost while it shipped its first base, so that its parent was restored again, at higher revisions. */
-function wasOvertaken(cluster: string, line: readonly StoredChain[]): boolean {
-  const others = line.flatMap((one) => (one.cluster === cluster ? [] : (one.head ?? [])))
-  const isOvertaken = ({ head, mayGoFurther }: StoredChain): boolean =>
-    head?.origin !== undefined &&
-    head.number === 0 &&
-    !mayGoFurther &&
-    others.some(
-      ({ origin, base }) => origin?.clusterId === head.origin?.clusterId && base.revision > head.base.revision,
+  const overtaken = overtakenClusters(chains, origins, ancestors)
+  for (const cluster of overtaken)
+    warnings.push(
+      `the cluster ${cluster} has shipped no changes and is not used, since another restore of its parent went on`,
     )
-  return line.filter((one) => one.cluster === cluster).every(isOvertaken)
+  const superseded = new Set([...ancestors, ...overtaken])
+  const last = new Set(
+    chains.filter((one) => one.lastNumber !== undefined && !superseded.has(one.cluster)).map(({ cluster }) => cluster),
+  )
+  if (last.size > 1) throw fork(`of the clusters ${[...last].join(' and ')}, none was restored from another`)
+  return superseded
 }
 
-/**
- * An unreadable end does not count if the best chain began after it, as when a maker died while it shipped. Names decide only where
- * contents cannot: for the files of a former key, and for the full backups of an unrelated cluster.
- */
-function mayBeNewer(other: StoredChain, best: UsableChain, ancestors: ReadonlySet<string>, target: Target): boolean {
-  const isComparable = other.cluster === best.cluster ? other.knownIndex !== undefined : other.head !== undefined
-  if (!isComparable && other.namedMs < best.namedMs) return false
-  if (other.cluster !== best.cluster) return !ancestors.has(other.cluster)
-  const { knownIndex = Infinity } = other
-  const mayGoFurther = other.mayGoFurther && !(other.hasCutEnd && target.skipsCutEnd === true)
-  return knownIndex > best.end.index || (mayGoFurther && knownIndex >= best.head.base.index)
+function fork(what: string): NitroError {
+  const advice = 'Move the files of the unwanted cluster away, or merge with --cluster'
+  return new NitroError('WrongCluster', `the archive has more than one history: ${what}. ${advice}`)
+}
+
+/** The clusters that were lost while they shipped their first base, so that their parent was restored again. */
+function overtakenClusters(
+  chains: readonly StoredChain[],
+  origins: ReadonlyMap<string, Origin>,
+  ancestors: ReadonlySet<string>,
+): string[] {
+  const wentOn = new Set([...ancestors, ...chains.filter(hasChanges).map(({ cluster }) => cluster)])
+  const continued = [...wentOn].flatMap((cluster) => origins.get(cluster) ?? [])
+  return [...origins]
+    .filter(
+      ([cluster]) => !wentOn.has(cluster) && chains.every((one) => one.cluster !== cluster || one.lastNumber === 0),
+    )
+    .filter(([, own]) => continued.some(({ clusterId, index }) => clusterId === own.clusterId && index >= own.index))
+    .map(([cluster]) => cluster)
 }
 
 function covering(chains: readonly UsableChain[], target: Target, problems: readonly string[]): UsableChain {

@@ -8,6 +8,7 @@ import { runShellCommand } from '../command.ts'
 import { parseNames } from '../names.ts'
 import type { BackupOptions } from '../options.ts'
 import { Archive, invalid } from './archive.ts'
+import type { StoredChain } from './archive.ts'
 import { fetchLatest } from './selection.ts'
 import type { RemoteArchive } from './selection.ts'
 
@@ -31,8 +32,8 @@ export class Download {
     this.request = request
   }
 
-  /** Returns the files whose chains were left out on purpose. Throws `Unavailable`, `Timeout`, `SnapshotInvalid`. */
-  async run(): Promise<readonly string[] | 'empty'> {
+  /** Returns the chains that were left out on purpose. Throws `Unavailable`, `Timeout`, `SnapshotInvalid`. */
+  async run(): Promise<readonly StoredChain[] | 'empty'> {
     const { folder } = this
     const { files, crypto } = this.ports
     await files.makeDirectory(folder)
@@ -40,7 +41,7 @@ export class Download {
     if (pages === undefined) return (await isEmpty([await this.fetch()])) ? 'empty' : []
     if (await isEmpty(pages())) return 'empty'
     const archive = await Archive.open({ folder, keyFile: this.plan.keyFile, files, crypto })
-    return fetchLatest({ pages, fetch: (names) => this.fetchNamed(names) }, archive, this.request.signal)
+    return fetchLatest({ pages, fetch: (names) => this.fetchNamed(names) }, archive, this.ports.logger)
   }
 
   private async list(): Promise<RemoteArchive['pages'] | undefined> {

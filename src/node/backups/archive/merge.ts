@@ -33,6 +33,8 @@ import { Overlay } from './overlay.ts'
 export interface MergeOptions extends ArchiveSource, Target {
   /** The backup to write. With `keyFile`, it is encrypted to the keys in that file. */
   readonly out: string
+  /** The chains of the archive that were not fetched into the folder. */
+  readonly leftOut?: readonly StoredChain[] | undefined
   /** Only raises `minRevision`. */
   readonly clock?: Clock | undefined
   readonly random?: Random | undefined
@@ -57,7 +59,7 @@ export async function merge(options: MergeOptions): Promise<MergeResult> {
   if (atMs !== undefined && options.beforeRevision !== undefined)
     throw new NitroError('InvalidArgument', 'give a time or a revision, not both')
   const listing = await Archive.open(options)
-  const chains = await listing.chains('ends')
+  const chains = [...(await listing.chains('ends')), ...(options.leftOut ?? [])]
   const { chain, warnings } = chooseChain(chains, options)
   const { crypto } = listing
   // Verifying the result takes about as long as reading the base again.

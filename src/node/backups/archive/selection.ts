@@ -1,11 +1,13 @@
 /**
- * Fetches only what the newest point needs, from an archive whose names are known. File 0 of every chain comes first, and gives the
- * order and the ancestry. The merge then judges the latest chains as it would judge the whole archive.
+ * Fetches only the chains that may have the newest point, from an archive whose names are known. The merge gets the outlines of the
+ * others, and so chooses as it would from the whole archive.
  */
-import type { ChangesHead } from '../changes-file.ts'
+import type { Logger } from '../../../../base/index.ts'
 import { parseNames } from '../names.ts'
 import type { BackupName } from '../names.ts'
-import type { Archive } from './archive.ts'
+import type { Archive, StoredChain } from './archive.ts'
+import { ancestorsOf, chainKey, hasChanges, withFile } from './outline.ts'
+import type { Outline } from './outline.ts'
 
 export interface RemoteArchive {
   /** A year has millions of names, so they come in pages. It is called twice. */
@@ -14,80 +16,69 @@ export interface RemoteArchive {
   readonly fetch: (names: readonly string[]) => Promise<void>
 }
 
-/** A chain, or a backup without changes. */
-interface Listed {
-  readonly key: string
-  readonly timeMs: number
-  first?: BackupName
-  hasChanges?: boolean
-}
-
-type Described = Listed & { readonly head: ChangesHead }
-
-/** A chain goes on until the next one is shipped, so the last but one may reach furthest. */
-const latestCount = 2
-
-/** Returns the files 0 that stay without their chains, because they link the clusters. */
-export async function fetchLatest(remote: RemoteArchive, archive: Archive, signal: AbortSignal): Promise<string[]> {
-  const listed = await chainsIn(remote)
-  await remote.fetch(listed.flatMap(({ first }) => first?.name ?? []))
-  const described: Described[] = []
-  const unknown: Listed[] = []
-  for (const one of listed) {
-    signal.throwIfAborted()
-    const read = one.first && (await archive.read(one.first).catch(() => undefined))
-    if (read === undefined) unknown.push(one)
-    else described.push({ ...one, head: read.head })
+/** Returns the chains that are not in the folder. */
+export async function fetchLatest(remote: RemoteArchive, archive: Archive, logger: Logger): Promise<StoredChain[]> {
+  const outlines = new Map<string, Outline>()
+  for await (const file of filesIn(remote)) outlines.set(chainKey(file), withFile(outlines.get(chainKey(file)), file))
+  const all = [...outlines.values()]
+  const chains = all.filter(({ lastNumber }) => lastNumber !== undefined)
+  const fullBackups = all.filter(({ lastNumber }) => lastNumber === undefined)
+  if (fullBackups.length > 0) {
+    const message =
+      'each full backup without changes must be read; move the old ones out of the archive to restore sooner'
+    logger.warn({ count: fullBackups.length }, message)
   }
-  described.sort((a, b) => b.head.base.revision - a.head.base.revision || b.head.base.index - a.head.base.index)
-  const sinceMs = described.find(({ hasChanges }) => hasChanges)?.timeMs ?? -Infinity
-  const mayBeNewer = unknown.filter(({ timeMs }) => !(timeMs < sinceMs))
-  const chosen = new Set([...latestOf(described), ...mayBeNewer].map(({ key }) => key))
+  const read = await readFullBackups(remote, archive, fullBackups, chains)
+  const chosen = new Set<Outline | undefined>(latestOf(chains))
   const names: string[] = []
-  for await (const file of filesIn(remote)) if (chosen.has(keyOf(file)) && file.number !== 0) names.push(file.name)
+  for await (const file of filesIn(remote)) if (chosen.has(outlines.get(chainKey(file)))) names.push(file.name)
   await remote.fetch(names)
-  const links = new Set(new Map(described.toReversed().map(({ head, key }) => [head.clusterId, key])).values())
-  const left: string[] = []
-  for (const { key, first } of listed) {
-    if (first === undefined || chosen.has(key)) continue
-    if (links.has(key)) left.push(first.name)
-    else await archive.files.remove(archive.pathOf(first.name))
-  }
-  return left
+  return [...read, ...chains.filter((one) => !chosen.has(one)).map(unread)]
 }
 
-/** The latest chains of the clusters without a successor, of their parents, and of those that went on. `all` has the newest first. */
-function latestOf(all: readonly Described[]): Described[] {
-  const origins = new Map(all.flatMap(({ head: { origin } }) => (origin ? [[origin.clusterId, origin.index]] : [])))
-  const wanted = new Set(
-    all
-      .filter(({ head }) => head.base.index > (origins.get(head.clusterId) ?? -1))
-      .flatMap(({ head }) => [head.clusterId, head.origin?.clusterId]),
+/** The last upload of each chain may turn out to be cut, so only the files before it rule another chain out. */
+function latestOf(chains: readonly Outline[]): Outline[] {
+  const superseded = ancestorsOf(chains.filter(hasChanges), chains)
+  const reached = new Map<string, number>()
+  for (const { cluster, previousIndex } of chains)
+    reached.set(cluster, Math.max(previousIndex, reached.get(cluster) ?? 0))
+  return chains.filter(
+    ({ cluster, knownIndex = 0 }) => !superseded.has(cluster) && knownIndex >= (reached.get(cluster) ?? 0),
   )
-  const counts = new Map<string, number>()
-  return all.filter(({ head: { clusterId }, hasChanges }) => {
-    const count = counts.get(clusterId) ?? 0
-    if (hasChanges === true) counts.set(clusterId, count + 1)
-    return wanted.has(clusterId) && count < latestCount
-  })
 }
 
-async function chainsIn(remote: RemoteArchive): Promise<Listed[]> {
-  const chains = new Map<string, Listed>()
-  for await (const file of filesIn(remote)) {
-    const key = keyOf(file)
-    const chain = chains.get(key) ?? { key, timeMs: file.timeMs }
-    if (file.number === 0) chain.first ??= file
-    else if (file.number !== undefined) chain.hasChanges = true
-    chains.set(key, chain)
+/**
+ * Only its contents have the log index of a full backup. The disk holds one at a time. A refused restore is tried again and again,
+ * so none is fetched of a cluster that is unrelated, or that has no successor and an unreadable backup.
+ */
+async function readFullBackups(
+  remote: RemoteArchive,
+  archive: Archive,
+  backups: readonly Outline[],
+  chains: readonly Outline[],
+): Promise<StoredChain[]> {
+  const ancestors = ancestorsOf(chains, chains)
+  const comparable = new Set(chains.map(({ cluster }) => cluster))
+  const found: StoredChain[] = []
+  for (const backup of backups) {
+    const { cluster, name } = backup
+    if (!ancestors.has(cluster) && !comparable.has(cluster)) {
+      found.push(unread(backup))
+      continue
+    }
+    await remote.fetch([name])
+    const read = await archive.chainOf(parseNames([name]), 'ends')
+    await archive.files.remove(archive.pathOf(name))
+    if (read.knownIndex === undefined) comparable.delete(cluster)
+    found.push(read)
   }
-  return [...chains.values()]
+  return found
+}
+
+function unread(outline: Outline): StoredChain {
+  return { ...outline, head: undefined, changes: [], end: undefined, hasCutEnd: false, problems: [] }
 }
 
 async function* filesIn(remote: RemoteArchive): AsyncIterable<BackupName> {
   for await (const page of remote.pages()) yield* parseNames(page).filter(({ isPartial }) => !isPartial)
-}
-
-function keyOf({ chain, name }: BackupName): string {
-  return chain ?? name
 }
