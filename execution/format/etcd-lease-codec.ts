@@ -3,7 +3,8 @@
  * outlive the move go on using them. So each id that does not fit gets a substitute from a block below 2^53. The
  * original ids are stored once, by the restore, as big-endian numbers in ascending order.
  */
-import { keyTags, utf8 } from '../../base/index.ts'
+import { concatBytes, keyTags, utf8 } from '../../base/index.ts'
+import { encodeKeepAliveArgs } from './lease-codec.ts'
 
 export const etcdLeaseIdsKey: Uint8Array = utf8(`\0${keyTags.product}_etcd/lease-ids`)
 /** Lists the ids that needed no substitute, in the same form. */
@@ -50,7 +51,7 @@ export class EtcdLeaseIds {
     return !this.isEmpty || this.kept.size > 0
   }
 
-  /** Whether a lease from etcd has got this id in the store. */
+  /** Whether a lease from etcd got this id in the store. Another lease may have the id by now. */
   isImported(id: number): boolean {
     return id < firstSubstitute ? this.kept.has(id) : id < firstSubstitute + this.originals.length
   }
@@ -68,6 +69,11 @@ export class EtcdLeaseIds {
   toEtcd(id: number): number | bigint {
     return id < firstSubstitute ? id : (this.originals[id - firstSubstitute] ?? id)
   }
+}
+
+/** Arguments of lease.keepAlive that renew a lease only if it came from etcd. */
+export function encodeImportedKeepAliveArgs(id: number): Uint8Array {
+  return concatBytes([encodeKeepAliveArgs([id]), Uint8Array.of(1)])
 }
 
 function fits(id: bigint): boolean {

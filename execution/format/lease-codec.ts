@@ -7,6 +7,9 @@
  *   timeToLive  uint id, u8 with keys                          -> uint id, uint grantedMs, uint remainingMs, uint keys, u8 more,
  *                                                                 uint n, n x blob key
  *   list        nothing                                        -> uint n, n x uint id, ascending
+ *
+ * With the byte 1 after its ids, `keepAlive` renews only leases that came from etcd. That byte is malformed unless the state has such
+ * a lease. It needs no flag, because the releases that always refuse it can't load such a state.
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 

@@ -6,13 +6,14 @@
  *
  * A lease with an owner has format 2, and the owner's name after the deadline. An automatic lease has format 3: after the
  * deadline come the owner's name, which may be empty, and uint full deadline, which is 0 unless the lease is emptied.
+ * An imported lease has format 4, with the fields of format 1.
  */
 import { ByteReader, ByteWriter, NitroError, hash128Into, isNitroError } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { Lease } from './lease.ts'
 import { damaged } from '../keys/record.ts'
 
-const formats = { plain: 1, owned: 2, automatic: 3 } as const
+const formats = { plain: 1, owned: 2, automatic: 3, imported: 4 } as const
 const prefix = 0x6c
 const idBytes = 8
 const hashBytes = 16
@@ -67,27 +68,37 @@ export function decodeLease(key: Uint8Array, value: Uint8Array): Lease {
   }
 }
 
+function formatOf({ kind, owner, isImported }: Lease): number {
+  if (kind !== 'ordinary') return formats.automatic
+  if (isImported) return formats.imported
+  return owner === '' ? formats.plain : formats.owned
+}
+
+function hasOwner(format: number): boolean {
+  return format === formats.owned || format === formats.automatic
+}
+
 function write(lease: Lease): void {
-  const ordinaryFormat = lease.owner === '' ? formats.plain : formats.owned
-  const format = lease.kind === 'ordinary' ? ordinaryFormat : formats.automatic
+  const format = formatOf(lease)
   writer.clear()
   writer.u64(lease.id)
   writer.u8(format)
   writer.uint(lease.ttlMs)
   writer.uint(lease.deadline)
-  if (format !== formats.plain) writer.latin1(lease.owner)
+  if (hasOwner(format)) writer.latin1(lease.owner)
   if (format === formats.automatic) writer.uint(lease.fullDeadline)
 }
 
 function read(id: number, reader: ByteReader): Lease {
   const format = reader.u8()
-  if (format < formats.plain || format > formats.automatic)
+  if (format < formats.plain || format > formats.imported)
     throw new NitroError('UnsupportedFormat', `lease record of format ${format}`)
   const ttlMs = reader.uint()
   const deadline = reader.uint()
-  const owner = format === formats.plain ? '' : reader.latin1()
+  const owner = hasOwner(format) ? reader.latin1() : ''
   const fullDeadline = format === formats.automatic ? reader.uint() : 0
   reader.finish()
   const automaticKind = fullDeadline === 0 ? 'automatic' : 'emptied'
-  return { kind: format === formats.automatic ? automaticKind : 'ordinary', id, ttlMs, deadline, fullDeadline, owner }
+  const kind = format === formats.automatic ? automaticKind : 'ordinary'
+  return { kind, id, ttlMs, deadline, fullDeadline, owner, isImported: format === formats.imported }
 }

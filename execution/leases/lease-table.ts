@@ -19,6 +19,7 @@ export class LeaseTable {
   private heapAt = new Int32Array(rowsMin)
   /** By row. Only signed commands make owners, so it usually stays empty. */
   private readonly owners: string[] = []
+  private readonly importedIds = new Set<number>()
 
   constructor(kind: LeaseKind) {
     this.kind = kind
@@ -26,6 +27,10 @@ export class LeaseTable {
 
   get size(): number {
     return this.rowById.size
+  }
+
+  get hasImported(): boolean {
+    return this.importedIds.size > 0
   }
 
   /** The memory outside the heap. */
@@ -49,7 +54,7 @@ export class LeaseTable {
   }
 
   /** Adds a lease whose id is not in the table. */
-  add({ id, deadline, ttlMs, fullDeadline, owner }: Lease): void {
+  add({ id, deadline, ttlMs, fullDeadline, owner, isImported }: Lease): void {
     const row = this.size
     if (row === this.heap.length) this.resize(2 * row)
     const { cells, owners } = this
@@ -58,6 +63,7 @@ export class LeaseTable {
     cells[width * row + columns.ttlMs] = ttlMs
     cells[width * row + columns.fullDeadline] = fullDeadline
     if (owner !== '') owners[row] = owner
+    if (isImported) this.importedIds.add(id)
     this.rowById.set(id, row + 1)
     this.sift(row, row)
   }
@@ -67,6 +73,7 @@ export class LeaseTable {
     const { heap, heapAt, owners } = this
     const row = this.rowById.get(id) - 1
     this.rowById.delete(id)
+    if (this.hasImported) this.importedIds.delete(id)
     const last = this.size
     if (heap[last] !== row) this.sift(heap[last] as number, heapAt[row] as number)
     if (row !== last) {
@@ -93,6 +100,7 @@ export class LeaseTable {
       deadline: this.cell(row, columns.deadline),
       fullDeadline: this.cell(row, columns.fullDeadline),
       owner: this.owners[row] ?? '',
+      isImported: this.hasImported && this.importedIds.has(this.cell(row, columns.id)),
     }
   }
 

@@ -18,4 +18,6 @@ export interface Lease {
   readonly fullDeadline: number
   /** The user whose signed command granted the lease, as latin1; empty for any other lease. */
   readonly owner: string
+  /** Whether it came from etcd. Such a lease is ordinary and has no owner. */
+  readonly isImported: boolean
 }

@@ -184,7 +184,9 @@ export class Leases implements LeaseKeysListener {
 
   /** Adds a lease of another store. Throws as {@link grant}. */
   import(id: number, ttlMs: number, deadline: number): void {
-    this.stored.change(this.grant(id, ttlMs), 'ordinary', deadline)
+    const granted = this.grant(id, ttlMs)
+    this.stored.remove(granted)
+    this.stored.add({ ...granted, deadline, isImported: true })
   }
 
   /** Renews a lease. Returns for how long, or 0 if the running command has no such lease. */
@@ -276,7 +278,15 @@ export class Leases implements LeaseKeysListener {
   private add(kind: LeaseKind, wanted: number, ttlMs: number): Lease {
     const id = wanted === 0 ? this.nextId(this.counter) : wanted
     if (wanted === 0) this.counter = id
-    const lease = { kind, id, ttlMs, deadline: this.deadlineAfter(ttlMs), fullDeadline: 0, owner: this.rights.newOwner }
+    const lease = {
+      kind,
+      id,
+      ttlMs,
+      deadline: this.deadlineAfter(ttlMs),
+      fullDeadline: 0,
+      owner: this.rights.newOwner,
+      isImported: false,
+    }
     this.stored.add(lease)
     return lease
   }

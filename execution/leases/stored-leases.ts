@@ -48,7 +48,8 @@ export class StoredLeases {
 
   change(lease: Lease, kind: Lease['kind'], deadline: number, fullDeadline = 0): void {
     this.remove(lease)
-    this.insert({ kind, id: lease.id, ttlMs: lease.ttlMs, deadline, fullDeadline, owner: lease.owner })
+    const { id, ttlMs, owner, isImported } = lease
+    this.insert({ kind, id, ttlMs, deadline, fullDeadline, owner, isImported })
   }
 
   /** The `limit` smallest ids above `after` of the leases that end after `logTime`, ascending. */

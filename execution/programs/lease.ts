@@ -31,8 +31,11 @@ export function keepAlive({ leases, limits, meter }: TxnContext, reader: ByteRea
   meter.charge(prices.operation * count)
   const ids: number[] = []
   for (let i = 0; i < count; i++) ids.push(reader.uint())
+  const onlyImported = reader.remaining > 0 && leases.stored.ordinary.hasImported && reader.u8() !== 0
   reader.finish()
-  return ok([count, ...ids.map((id) => leases.keepAlive(id))])
+  const renew = (id: number): number =>
+    onlyImported && leases.find(id)?.isImported !== true ? 0 : leases.keepAlive(id)
+  return ok([count, ...ids.map(renew)])
 }
 
 /** Answers the query lease.timeToLive as of a log time. Throws `LeaseNotFound`. */

@@ -197,6 +197,7 @@ test('a table of leases agrees with a map while it grows and shrinks', () => {
     deadline: fc.nat(9),
     ttlMs: fc.nat(),
     fullDeadline: fc.nat(),
+    isImported: fc.boolean(),
     owner: fc.constantFrom('', 'a', 'b'),
   })
   fc.assert(

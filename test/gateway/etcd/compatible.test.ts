@@ -1,5 +1,6 @@
 /** What `etcdCompatible` changes, and the ids of new leases. */
 import { expect, onTestFinished, test } from 'vitest'
+import { EtcdLeaseIds } from '../../../execution/format/etcd-lease-codec.ts'
 import { ProlongedTokens } from '../../../src/node/auth/prolonged-tokens.ts'
 import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
 import { lease, put, restore, snapshot } from '../../storage/etcd/snapshot-file.ts'
@@ -63,11 +64,16 @@ test('the token that was idle for longest is forgotten first, and tokens for one
   expect(['a', 'b', 'c'].map((token) => tokens.use(token, 1000, 1100))).toEqual([true, false, true])
 })
 
-async function openMoved(isOn, id) {
+async function moved(id, ...others) {
   const files = new MemoryFiles()
-  await restore(files, snapshot({ key: [put(2, 'k', 'v', { lease: id })], lease: [lease(id, 600)] }))
-  return open(isOn, { dataDir: 'data', ports: { files, kv: new MemoryKvFactory(files) } })
+  await restore(
+    files,
+    snapshot({ key: [put(2, 'k', 'v', { lease: id })], lease: [...others, id].map((one) => lease(one, 600)) }),
+  )
+  return { dataDir: 'data', ports: { files, kv: new MemoryKvFactory(files) } }
 }
+
+const openMoved = async (isOn, id) => open(isOn, await moved(id))
 
 test.each([0x694d_77aa_9e38_2601n, 7n])(
   'any token renews the lease %s from etcd, and does nothing else',
@@ -90,11 +96,39 @@ test.each([0x694d_77aa_9e38_2601n, 7n])(
   },
 )
 
-test('the store does not choose the id of an ended lease from etcd, which any token could renew', async () => {
-  const { node, post, protect } = await openMoved(true, 1n)
-  await post('lease/revoke', { ID: 1 }, await protect())
-  const { id } = await node.leases.grant({ ttl: 600_000 })
-  expect(await post('lease/keepalive', { ID: id }, 'old.53')).toBe(invalid)
+test.each([0x694d_77aa_9e38_2601n, 7n])('a later lease with the id %s needs a valid token', async (original) => {
+  const { node, post, protect, time } = await open(true, await moved(original, 5n))
+  const [root, ID] = [await protect(), String(original)]
+  const { lease: id } = await node.store.get('k')
+  await node.leases.revoke(id)
+  await node.leases.grant({ id, ttlMs: 600_000 })
+  await time.pass(3_000)
+  expect(await post('lease/keepalive', { ID }, 'old.53')).toBe(invalid)
+  expect((await node.leases.timeToLive(id)).remainingMs).toBeLessThan(599_000)
+  expect(await post('lease/keepalive', { ID }, root)).toMatchObject({ TTL: '600' })
+})
+
+test.each([undefined, 17])(
+  'a renewed lease is still from etcd after a restart, with flags up to %s',
+  async (flagsUpTo) => {
+    const options = { ...(await moved(7n)), flagsUpTo }
+    const first = await open(true, options)
+    await first.protect()
+    await first.node.leases.keepAlive(7)
+    await first.node.close()
+    const { post } = await open(true, options)
+    expect(await post('lease/keepalive', { ID: 7 }, 'old.53')).toMatchObject({ TTL: '600' })
+  },
+)
+
+test('a lease that release 0.3.0 has imported is renewed with a valid token during the upgrade', async () => {
+  const { node, post, protect } = await open(true, { flagsUpTo: 17 })
+  const [original, ID] = [2n ** 60n, String(2n ** 60n)]
+  const ids = EtcdLeaseIds.of([original])
+  for (const one of ids.encode()) await node.store.put(one.key, one.value)
+  await node.leases.grant({ id: ids.toStore(original), ttlMs: 600_000 })
+  expect(await post('lease/keepalive', { ID }, await protect())).toMatchObject({ TTL: '600' })
+  expect(await post('lease/keepalive', { ID }, 'old.53')).toBe(invalid)
 })
 
 test('without the option, a lease from etcd needs a valid token', async () => {

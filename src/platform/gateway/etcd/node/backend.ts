@@ -6,6 +6,7 @@ import { isNitroError, systemRandom } from '../../../../../base/index.ts'
 import type { Clock, Crypto, Random, Scheduler } from '../../../../../base/index.ts'
 import {
   decodeHistoryResult,
+  decodeKeepAliveResult,
   decodeRangeResult,
   decodeTimeToLiveResult,
   encodeHistoryArgs,
@@ -13,7 +14,12 @@ import {
   encodeTimeToLiveArgs,
 } from '../../../../../execution/codec.ts'
 import type { KeyRange } from '../../../../../execution/codec.ts'
-import { EtcdLeaseIds, etcdKeptLeaseIdsKey, etcdLeaseIdsKey } from '../../../../../execution/format/etcd-lease-codec.ts'
+import {
+  EtcdLeaseIds,
+  encodeImportedKeepAliveArgs,
+  etcdKeptLeaseIdsKey,
+  etcdLeaseIdsKey,
+} from '../../../../../execution/format/etcd-lease-codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type {
   Actor,
@@ -199,9 +205,12 @@ export class Backend {
     return this.owner.auth
   }
 
-  /** The leases without any check of the caller. */
-  get ownersLeases(): Leases {
-    return this.owner.leases
+  /** Renews a lease without any check of the caller. Resolves with its time to live, or 0 unless it came from etcd. */
+  async keepImportedAlive(id: number, timeoutMs: number): Promise<number> {
+    const payload = await this.owner.engine.command('lease', 'keepAlive', encodeImportedKeepAliveArgs(id), {
+      timeoutMs,
+    })
+    return decodeKeepAliveResult(payload)[0] ?? 0
   }
 
   status(): NodeStatus {

@@ -57,17 +57,17 @@ export class Renewals {
     }
   }
 
-  /**
-   * As {@link renew}, for any caller. Resolves with undefined if the lease from etcd has ended and a client has granted its id
-   * again. Such a lease has a reserve, which those from etcd lack.
-   */
+  /** As {@link renew}, for any caller. Resolves with undefined if the lease with this id is not marked as one from etcd. */
   async renewImported(id: number, timeoutMs: number): Promise<number | undefined> {
-    const leases = this.backend.ownersLeases
     try {
-      const { grantedMs } = await leases.timeToLive(id, { timeoutMs })
-      return grantedMs % 1000 === 0 ? await this.renew(leases, id, timeoutMs) : undefined
+      // Tells an ended lease from one without the mark, and spares the log an entry for it.
+      await this.backend.leaseRemainingMs(id, timeoutMs)
+      const ttlMs = await this.backend.keepImportedAlive(id, timeoutMs)
+      return ttlMs === 0 ? undefined : secondsOf(ttlMs)
     } catch (error) {
       if (isNitroError(error, 'LeaseNotFound')) return 0
+      // No lease has the mark: all from etcd have ended, or release 0.3.0 has imported them.
+      if (isNitroError(error, 'MalformedFrame')) return undefined
       throw error
     }
   }
