@@ -29,13 +29,16 @@ export function unexpired<T>(entry: Entry | undefined): Expiring<T> | undefined 
 }
 
 /** Yields names and values. Each page is read at the newest revision, so that compaction cannot end a slow loop. */
-export async function* allUnexpired<T>({ store, prefix }: KeySpace): AsyncGenerator<[string, T], void> {
+export async function* allUnexpired<T>(
+  { store, prefix }: KeySpace,
+  isHidden?: (entry: Entry) => boolean,
+): AsyncGenerator<[string, T], void> {
   const end = `${prefix.slice(0, -1)}>`
   for (let start = prefix, more = true; more;) {
     const page = await store.range({ start, end })
     for (const entry of page.entries) {
       const stored = unexpired<T>(entry)
-      if (stored !== undefined) yield [stored.name, stored.value]
+      if (stored !== undefined && isHidden?.(entry) !== true) yield [stored.name, stored.value]
       start = `${entry.keyText()}\0`
     }
     more = page.more

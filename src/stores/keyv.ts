@@ -2,6 +2,7 @@
 import { NitroError, systemClock, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
+import { FailedWrites, isOutage, warnOfFailedWrite } from './failed-writes.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
 
 /** What Keyv calls. Times to live are in milliseconds. */
@@ -37,6 +38,7 @@ class NitroKeyvStore implements KeyvStore {
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
   readonly opts = { dialect: 'etcd' }
   readonly #root: KeySpace
+  readonly #failed: FailedWrites
   #space: KeySpace
   #namespace: string | undefined
   #instances = 0
@@ -45,6 +47,7 @@ class NitroKeyvStore implements KeyvStore {
 
   constructor(root: KeySpace) {
     this.#root = root
+    this.#failed = new FailedWrites(root.store)
     this.#space = root.within('')
   }
 
@@ -76,7 +79,7 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    return unexpired<Value>(await this.#space.store.get(this.#key(key)))?.value
+    return unexpired<Value>(await this.#failed.get(this.#key(key)))?.value
   }
 
   async has(key: string): Promise<boolean> {
@@ -84,18 +87,27 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async set(name: string, value: unknown, ttl?: number): Promise<boolean> {
-    if (typeof value !== 'string')
-      throw new NitroError(
-        'InvalidArgument',
-        'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
-      )
-    const text = JSON.stringify({ name, expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined, value })
-    await this.#space.store.put(this.#key(name), text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
+    const key = this.#key(name)
+    await this.#failed.guard(key, (writtenAtMs) => {
+      if (typeof value !== 'string')
+        throw new NitroError(
+          'InvalidArgument',
+          'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
+        )
+      const text = JSON.stringify({
+        name,
+        writtenAtMs,
+        expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined,
+        value,
+      })
+      return this.#space.store.put(key, text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
+    })
     return true
   }
 
-  async delete(key: string): Promise<boolean> {
-    const { previous } = await this.#space.store.delete(this.#key(key), { prev: true })
+  async delete(name: string): Promise<boolean> {
+    const key = this.#key(name)
+    const { previous } = await this.#failed.guard(key, () => this.#space.store.delete(key, { prev: true }))
     return unexpired(previous?.[0]) !== undefined
   }
 
@@ -108,21 +120,49 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async setMany<Result>(entries: { key: string; value: unknown; ttl?: number }[]): Promise<Result> {
-    return (await inBatches(entries, ({ key, value, ttl }) => this.set(key, value, ttl))) as Result
+    return (await this.#writeAll(entries, ({ key, value, ttl }) => this.set(key, value, ttl))) as Result
   }
 
   async deleteMany<Result>(keys: string[]): Promise<Result> {
-    const existed = await inBatches(keys, (key) => this.delete(key))
+    const existed = await this.#writeAll(
+      keys.map((key) => ({ key })),
+      ({ key }) => this.delete(key),
+    )
     return (this.#isKeyv6 ? existed : existed.every(Boolean)) as Result
   }
 
   async clear(): Promise<void> {
     if (this.#isShared) throw new NitroError('InvalidArgument', sharedMessage)
-    await this.#space.clear()
+    await this.#space.clear().catch((error: unknown) => {
+      warnOfFailedWrite(error)
+      throw error
+    })
   }
 
   iterator(): AsyncGenerator<[string, string], void> {
-    return allUnexpired(this.#space)
+    return allUnexpired(this.#space, (entry) => this.#failed.hides(entry))
+  }
+
+  /** Goes on after an error, because a key that was left out would keep its old value. In an outage the rest fail at once. */
+  async #writeAll<T extends { key: string }>(
+    items: readonly T[],
+    write: (item: T) => Promise<boolean>,
+  ): Promise<boolean[]> {
+    let first: unknown
+    let outage: unknown
+    const results = await inBatches(items, async (item) => {
+      try {
+        return await (outage === undefined
+          ? write(item)
+          : this.#failed.guard<boolean>(this.#key(item.key), () => Promise.reject(outage)))
+      } catch (error) {
+        first ??= error
+        if (isOutage(error)) outage = error
+        return false
+      }
+    })
+    if (first !== undefined) throw first
+    return results
   }
 
   #key(name: string): string {

@@ -2,10 +2,12 @@ import { createCache } from 'cache-manager'
 import { Keyv as Keyv5 } from 'keyv'
 import { Keyv as Keyv6 } from 'keyv6'
 import { describe, expect, test } from 'vitest'
-import { put } from '../../src/index.ts'
+import { NitroError, put } from '../../src/index.ts'
 import { keyvStore } from '../../src/stores/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin, passWallTime } from './world.ts'
+
+const oversized = 'x'.repeat(2 << 20)
 
 async function contentOf(keyv) {
   const content = new Map()
@@ -29,6 +31,17 @@ describe.each([
       await cache.clear()
       expect(await cache.has('k')).toBe(false)
     }
+  })
+
+  test('a refused write warns, and leaves no replica with the old value', async () => {
+    const { store } = await begin()
+    const warnings = captureWarnings()
+    const [keyv, other] = [1, 2].map(() => new Keyv(keyvStore(store)))
+    keyv.on('error', () => {})
+    await keyv.set('k', 'old')
+    expect(await keyv.set('k', oversized)).toBe(false)
+    expect(await other.get('k')).toBeUndefined()
+    expect(warnings()).toEqual([expect.stringContaining('a write of keyvStore failed')])
   })
 
   test('long and odd keys stay apart', async () => {
@@ -84,6 +97,7 @@ test('iterator and clear cover more keys than one request can', async () => {
 })
 
 test('a value that Keyv has not serialized is refused', async () => {
+  captureWarnings()
   await expect(keyvStore((await begin()).store).set('k', { value: new Map() })).rejects.toThrow('serialization')
 })
 
@@ -117,4 +131,32 @@ test('a Keyv 5 cannot clear or write the namespace of another that has taken its
   await expect(first.clear()).rejects.toThrow('once for each namespace')
   await expect(first.set('k', 2)).rejects.toThrow('once for each namespace')
   expect(await second.get('k')).toBe(1)
+})
+
+test('a refused entry of a list spares a later write of its key, and the rest of the list', async () => {
+  captureWarnings()
+  const adapter = keyvStore((await begin()).store)
+  const rest = Array.from({ length: 101 }, (_, at) => ({ key: `k${at}`, value: 'new' }))
+  await expect(adapter.setMany([{ key: 'k0', value: oversized }, ...rest])).rejects.toThrow('bytes')
+  expect(await adapter.getMany(['k0', 'k100'])).toEqual(['new', 'new'])
+})
+
+test('writes that fail in an outage end the old values afterwards, but no newer one', async () => {
+  captureWarnings()
+  const { store, keyCount } = await begin()
+  const timeout = () => Promise.reject(new NitroError('Timeout', 'no answer'))
+  const [cutOff, other] = [
+    { get: store.get, txn: store.txn, range: store.range, put: timeout, delete: timeout },
+    store,
+  ].map((one) => keyvStore(one))
+  for (const key of 'abc') await other.set(key, 'old')
+  passWallTime(10)
+  await Promise.allSettled([cutOff.set('a', 'lost'), cutOff.delete('b'), cutOff.set('c', 'lost')])
+  passWallTime(10)
+  await other.set('c', 'newer')
+  expect([...(await contentOf(cutOff)).values()]).toEqual(['newer'])
+  expect(await cutOff.getMany(['a', 'b', 'c'])).toEqual([undefined, undefined, 'newer'])
+  // The calls of this store take turns, so each count lets the deletions make one step.
+  for (let turn = 0; turn < 8; turn++) await keyCount()
+  expect(await other.getMany(['a', 'b', 'c'])).toEqual([undefined, undefined, 'newer'])
 })
