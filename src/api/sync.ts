@@ -388,7 +388,10 @@ export interface Sync {
   semaphore(name: BytesLike, options: SemaphoreOptions): Promise<Lock>
   /** Returns a handle to the barrier of this name. */
   barrier(name: BytesLike, options?: NameOptions): Barrier
-  /** Enters a double barrier. Resolves when `count` participants have entered. */
+  /**
+   * Enters a double barrier. Resolves when `count` participants have entered. A node or client that has left the barrier first
+   * waits until the others of that round have left too. Warns if another participant has a different count.
+   */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */
   latch(name: BytesLike, options: LatchOptions): Latch

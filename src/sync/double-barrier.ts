@@ -3,19 +3,67 @@
  * `leave` resolves when all have left.
  *
  * Each participant holds a shared grant and reads the history from its own grant onward. It therefore sees the moment
- * at which the count was reached, even if some participants have left since.
+ * at which the count was reached, even if some participants have left since. The value of a grant is its
+ * count as text; that of an older release is empty.
  */
-import { decodeRangeResult, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
+import { latin1 } from '../../base/index.ts'
+import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
+import type { KvEntry, SyncResource } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
-import { withinLimits } from '../waiting/index.ts'
+import { Reporter, onAbort, withinLimits } from '../waiting/index.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
 import { GrantHandle } from './locks.ts'
+import { text } from './names.ts'
 import type { SyncPorts } from './ports.ts'
+
+/**
+ * The rounds that a node or client has left while others may still be inside. If it entered again at once, it would count them
+ * for its next round, and so would they count it.
+ */
+export class PastRounds {
+  private readonly ports: SyncPorts
+  private readonly ends = new Map<string, Promise<unknown>>()
+
+  constructor(ports: SyncPorts) {
+    this.ports = ports
+  }
+
+  /** Resolves when the participants of these rounds have left. Undefined if they have already. */
+  endOf(resource: SyncResource): Promise<unknown> | undefined {
+    return this.ends.get(idOf(resource))
+  }
+
+  add(resource: SyncResource, sequences: ReadonlySet<number>): void {
+    const id = idOf(resource)
+    // An error, such as `Closed`, also meets the next call of `enter`.
+    const end: Promise<unknown> = Promise.allSettled([
+      this.ends.get(id),
+      untilGone(this.ports, resource, sequences),
+    ]).then(() => this.ends.get(id) === end && this.ends.delete(id))
+    this.ends.set(id, end)
+  }
+}
+
+function idOf(resource: SyncResource): string {
+  return latin1(syncRange(resource).start)
+}
+
+function untilGone(
+  ports: SyncPorts,
+  resource: SyncResource,
+  sequences: ReadonlySet<number>,
+  signal = new AbortController().signal,
+): Promise<void> {
+  return followEntries(ports, resource, signal, (entries) => {
+    for (const sequence of sequences) if (entries.has(sequence)) return false
+    return true
+  })
+}
 
 /** Waits until `count` participants are in. Gives the grant back if that fails. */
 export async function enterTogether(
@@ -23,11 +71,14 @@ export async function enterTogether(
   grant: Grant,
   count: number,
   limits: WaitOptions,
+  past: PastRounds,
 ): Promise<Together> {
   try {
     return await withinLimits(ports.scheduler, limits, async (signal) => {
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
-      return new Participant(ports, grant, await untilOpen(ports, grant, count, either))
+      const together = await untilOpen(ports, grant, count, either)
+      onAbort(grant.signal, () => past.add(grant.resource, together))
+      return new Participant(ports, grant, together)
     })
   } catch (error) {
     await grant[Symbol.asyncDispose]()
@@ -38,22 +89,38 @@ export async function enterTogether(
 /** Resolves when the barrier opens, with the sequences of the participants that are in. */
 async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: AbortSignal): Promise<Set<number>> {
   const range = syncRange(grant.resource)
+  const compare = countComparer(ports, grant, count)
   if (ports.doubtWatches !== undefined) {
     const isOver = ({ size }: KeyEntries): boolean => size >= count
     const entries = await untilConfirmed(ports, { range, signal, isOver, everSince: grant.token })
+    entries.forEach(compare)
     return new Set([...entries.values()].map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   }
-  const args = encodeRangeArgs({ ...range, revision: grant.token, keysOnly: true, limit: 0 })
+  const args = encodeRangeArgs({ ...range, revision: grant.token, limit: 0 })
   const { records } = decodeRangeResult(await ports.engine.query('kv', 'range', args, { signal }))
+  records.forEach(compare)
   const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   if (inside.size >= count) return inside
-  await watchKeys(ports.engine, range, grant.token + 1, signal, ({ key, kind }) => {
+  await watchKeys(ports.engine, range, grant.token + 1, signal, ({ key, kind, entry }) => {
+    if (entry !== undefined) compare(entry)
     const sequence = decodeSyncKey(key)?.sequence ?? 0
     if (kind === 'delete') inside.delete(sequence)
     else inside.add(sequence)
     return inside.size >= count
   })
   return inside
+}
+
+/** Returns a function that warns, once, of a participant with another count. */
+function countComparer({ logger }: SyncPorts, { resource }: Grant, count: number): (entry: KvEntry) => void {
+  let hasWarned = false
+  return ({ value }) => {
+    const otherCount = Number(text(decodeSyncEntry(value).value))
+    if (hasWarned || otherCount === 0 || otherCount === count) return
+    hasWarned = true
+    const fields = { barrier: text(resource.name), count, otherCount }
+    new Reporter(logger).warn('the participants of a double barrier have different counts', fields)
+  }
 }
 
 class Participant extends GrantHandle implements Together {
@@ -63,8 +130,7 @@ class Participant extends GrantHandle implements Together {
   constructor(ports: SyncPorts, grant: Grant, together: Set<number>) {
     super(grant)
     this.ports = ports
-    together.delete(grant.sequence)
-    this.others = together
+    this.others = new Set([...together].filter((sequence) => sequence !== grant.sequence))
   }
 
   async leave(options: WaitOptions = {}): Promise<void> {
@@ -74,10 +140,6 @@ class Participant extends GrantHandle implements Together {
 
   private async leaveWithOthers(signal: AbortSignal | undefined): Promise<void> {
     await this.grant.give({ signal })
-    const { others } = this
-    await followEntries(this.ports, this.grant.resource, signal ?? new AbortController().signal, (entries) => {
-      for (const sequence of others) if (entries.has(sequence)) return false
-      return true
-    })
+    await untilGone(this.ports, this.grant.resource, this.others, signal)
   }
 }

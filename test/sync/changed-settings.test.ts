@@ -1,9 +1,10 @@
-/** Groups and semaphores whose users disagree about their settings, as during a deploy. */
+/** Groups, barriers and semaphores whose users disagree about their settings, as during a deploy. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Acquirer } from '../../src/sync/acquire.ts'
-import { groupResource } from '../../src/sync/names.ts'
+import { groupResource, resourceFor } from '../../src/sync/names.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 let world
 let node
@@ -102,4 +103,15 @@ test('other permits are refused with advice that works', async () => {
   })
   await permit.unlock()
   expect((await node.sync.semaphore('pool', { permits: 3 })).state).toBe('held')
+})
+
+test.each([
+  [3, 0],
+  [2, 2],
+])('a double barrier with the counts 3 and %i, and an older client, gives %i warnings', async (count, expected) => {
+  const warnings = captureWarnings()
+  const old = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
+  await old.acquire({ resource: resourceFor('doubleBarrier', 'b'), mode: 'shared', capacity: 0 }, {})
+  await Promise.all([node.sync.enter('b', { count: 3 }), node.sync.enter('b', { count })])
+  expect(warnings()).toEqual(Array(expected).fill(expect.stringContaining('different counts')))
 })
