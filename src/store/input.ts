@@ -2,7 +2,17 @@
  * Validates the keys, values and ranges passed to the store, and converts them to bytes. The state machine validates
  * them again, but errors from here are earlier and clearer.
  */
-import { NitroError, durationOf, equalBytes, fromLatin1, isBytes, latin1, prefixEnd, utf8 } from '../../base/index.ts'
+import {
+  NitroError,
+  durationOf,
+  equalBytes,
+  fromLatin1,
+  isBytes,
+  latin1,
+  prefixEnd,
+  utf8,
+  warnOnce,
+} from '../../base/index.ts'
 import { defaultLimits, maxValueBytes } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'
 import type { BytesLike, ConditionalOptions, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
@@ -158,10 +168,23 @@ export function putOperation(key: BytesLike, value: BytesLike, options: Omit<Wri
 
 /** The bytes of text or bytes. Throws `InvalidArgument` for anything else. */
 export function toBytes(value: BytesLike, what: string): Uint8Array {
-  if (typeof value === 'string') return shortAscii(value) ?? utf8(value)
+  if (typeof value === 'string') return shortAscii(value) ?? encodeText(value, what)
   if (isBytes(value)) return value
   const advice = what === 'value' ? '; use JSON.stringify, or store.collection() for typed values' : ''
   throw new NitroError('InvalidArgument', `the ${what} must be a string or a Uint8Array, not ${typeof value}${advice}`)
+}
+
+/** Warns of a name that UTF-8 can't hold. ASCII text and payloads, which may be large, are not searched. */
+function encodeText(value: string, what: string): Uint8Array {
+  const bytes = utf8(value)
+  if (bytes.length === value.length || what === 'value' || what === 'event' || !/\p{Surrogate}/u.test(value))
+    return bytes
+  warnOnce(
+    `surrogate in ${what}`,
+    () =>
+      `the ${what} of a call has a lone surrogate, such as half of an emoji. It becomes U+FFFD, so different keys can become one; cut strings between characters`,
+  )
+  return bytes
 }
 
 /** Encodes short ASCII text, as most keys are. For such text this loop takes a third of the time of the platform's encoder. */
