@@ -135,6 +135,19 @@ describe.each([
     expect(await settings('s.dead.h')).toMatchObject({ ...generous, ...week })
   })
 
+  test('a consumer that takes over an idle partition does not warn of expired events of the others', async () => {
+    const { start, answer, pass, log } = await begin()
+    const stream = (await start()).app.stream('s', { partitions: 2, retainMs: 2_000 })
+    const first = stream.consume('g', () => {}, earliest)
+    await pass(2_000)
+    await answer(stream.append(1))
+    await pass(5_000)
+    await answer(first.close())
+    stream.consume('g', () => {}, earliest)
+    await pass(12_000)
+    expect(log).toEqual([])
+  })
+
   test('a new group at earliest says once how many events were dropped before', async () => {
     const { start, answer, pass, log } = await begin()
     const stream = (await start()).app.stream('s', { partitions: 1, retainMs: 1_000 })

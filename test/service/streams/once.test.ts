@@ -125,6 +125,23 @@ test('an event that ends its process is buried after five attempts, and the slow
   expect(await fixture.read(app.stream('s.dead.g'))).toMatchObject([{ value: 'killer', burial: { attempts: 5 } }])
 })
 
+test.each([
+  ['one that crashes after a long time', 1, 15_000, 30_000],
+  ['a series that crash at once', 6, 50, 12_000],
+])('a slow event is not buried beside %s', async (_what, killers, killerMs, slowMs) => {
+  const fixture = await StreamFixture.begin()
+  const { app } = await fixture.startApp()
+  await fixture.answer(app.stream('good', { partitions: 1 }).append('slow'))
+  await fixture.answer(app.stream('bad', { partitions: 1 }).append(Array(killers).fill('killer')))
+  let isHandled = false
+  await fixture.startRestartingApp(({ app: own, process, pause }) => {
+    own.stream('good').consume('g', () => pause(slowMs).then(() => (isHandled = true)), options)
+    own.stream('bad').consume('g', () => pause(killerMs).then(() => fixture.kill(process)), options)
+  })
+  await fixture.until(() => isHandled && fixture.log.some((line) => line.includes('bad.dead.g')), 240_000)
+  expect(await fixture.read(app.stream('good.dead.g'))).toEqual([])
+})
+
 test.each([1])('effects are written once and in order whatever dies or is cut off, with seed %i', async (seed) => {
   const fixture = await StreamFixture.begin(3, seed)
   const { world } = fixture

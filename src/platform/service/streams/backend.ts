@@ -33,7 +33,7 @@ export interface StreamRequests extends Pick<EventStreams, 'read' | 'begin' | 'r
   status(...given: Parameters<EventStreams['status']>): Promise<BackendStatus | undefined>
 }
 
-export type BackendStatus = Omit<StreamStatus, 'retainBytes' | 'retainMs'>
+export type BackendStatus = Omit<StreamStatus, 'retainBytes'>
 
 export interface GroupTerms {
   /** The stream's name without its namespace, and with it. */

@@ -97,8 +97,8 @@ export class CatchUp {
 
   /** Takes the due keys whose offsets are at `from` or later through the page. Tries at least one event, if there is any. */
   private async handlePage({ events, upTo }: Page, from: number, untilMs: number): Promise<void> {
-    const { work, place, keys, isEnding } = this.ports
-    const { clock, turns, alone } = work
+    const { work, place, keys, runner, isEnding } = this.ports
+    const { clock, turns } = work
     const nowMs = clock.monotonicMs()
     const due = new Set([...keys.byId.values()].filter((key) => key.readyAtMs <= nowMs && key.stored.next >= from))
     let end = Math.min(upTo, place.next)
@@ -109,7 +109,7 @@ export class CatchUp {
       if (key === undefined || !due.has(key) || sequence < key.stored.next) continue
       if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
       await (key.stored.crashes > 0
-        ? alone(() => this.attempt(key, event).then(() => keys.write()))
+        ? runner.alone(key.stored.crashes, () => this.attempt(key, event).then(() => keys.write()))
         : this.attempt(key, event))
       if (key.stored.next <= sequence) due.delete(key)
       if (isEnding() || clock.monotonicMs() >= untilMs) end = sequence + 1

@@ -4,6 +4,7 @@ import type { Around, Context } from '../api.ts'
 import type { Event } from './api.ts'
 import type { Retrier, StreamPorts, StreamRequests } from './backend.ts'
 import type { ConsumerSettings } from './input.ts'
+import type { Isolation } from './isolation.ts'
 import type { OffsetCommitter } from './offsets.ts'
 import type { StreamSpec } from './reader.ts'
 
@@ -17,8 +18,7 @@ export interface ConsumerContext
   /** Aborts when the consumer leaves its group, to close or to start over. */
   readonly leaving: AbortSignal
   readonly turns: TurnBudget
-  /** Runs an attempt in isolation from this app's other events that are suspected of causing a crash. */
-  readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
+  readonly isolation: Isolation
   readonly retrier: Retrier
   readonly places: OffsetCommitter
   readonly streams: StreamRequests

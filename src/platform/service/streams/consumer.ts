@@ -32,7 +32,7 @@ export interface ConsumerParams
     StreamPorts,
     StreamSpec,
     ConsumerSettings,
-    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'alone'> {
+    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'isolation'> {
   /** The lag may have changed. */
   readonly lagged: () => void
 }

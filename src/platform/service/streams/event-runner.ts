@@ -11,6 +11,7 @@ import { Attempt } from './attempt.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
+import { crashesMax } from './retries.ts'
 import { describeCauses, describeThrown } from '../thrown.ts'
 
 /**
@@ -55,20 +56,28 @@ export class EventRunner {
     return this.scope.signal.aborted
   }
 
+  /** Isolates the attempt of an event that may have caused so many crashes. */
+  alone<T>(crashes: number, attempt: () => Promise<T>): Promise<T> {
+    return this.work.isolation.alone(this.scope, crashes + 1 >= crashesMax(this.work.retries), attempt)
+  }
+
   /** Makes the attempt with this number. Its transaction commits the move `past`. */
   async run(event: StreamEvent, number: number, past: StreamMove): Promise<Outcome> {
+    const { handlerTimeoutMs, isolation, metrics } = this.work
+    this.isAttempting = true
+    while (isolation.obstacleOf(this.scope) !== undefined) await isolation.obstacleOf(this.scope)
     if (this.scope.signal.aborted) return 'lost'
-    const { handlerTimeoutMs, metrics } = this.work
     const limit = handlerTimeoutMs === undefined ? undefined : this.limitTo(handlerTimeoutMs)
     const attempt = new Attempt(limit?.scope ?? this.scope, event, past)
     let failure: Failure | undefined
-    this.isAttempting = true
+    isolation.handlerStarted()
     try {
       const running = withParentCall(attempt, () => this.callInSpan(event, attempt))
       await (limit === undefined ? running : Promise.race([running, limit.expired]))
     } catch (error) {
       failure = this.refused(attempt) ?? this.failed(event, number, error)
     }
+    isolation.handlerEnded()
     limit?.cancel()
     // A commit that was sent in time decides the attempt, even after the time limit.
     const committing = Attempt.end(attempt)

@@ -26,6 +26,7 @@ import { WaitingKeys } from './waiting-keys.ts'
 const carefulEvents = 1_000
 /** How often a handover that waits for a handler checks that the consumer is still healthy. */
 const healthCheckMs = 50
+const idleMsMin = 250
 /** The timeout for the final offset commit. */
 export const finalCommitMs = 1_000
 
@@ -58,6 +59,11 @@ export class Partition {
   private carefulLeft = carefulEvents
   /** Whether the takeover completed, so that the offset must be committed at handover. */
   private isTaken = false
+  /**
+   * How long a read may wait. The offset passes the events of other partitions only when a read returns. That must happen before
+   * they expire, or the next read from this offset would report them as lost.
+   */
+  private idleMs = waitMs
   private isBlocked = false
   private windDownTimer: Timer | undefined
 
@@ -206,7 +212,7 @@ export class Partition {
     const { signal } = this.owned
     // The remaining events may all belong to other partitions. Don't wait then, so that the offset skips them
     // immediately.
-    const wait = this.end > from ? 0 : Math.min(waitMs, this.keys.restMs)
+    const wait = this.end > from ? 0 : Math.min(this.idleMs, this.keys.restMs)
     const options = {
       from,
       number,
@@ -254,6 +260,7 @@ export class Partition {
     const { next, attempts } = (await this.keys.load(signal)) ?? found
     this.place.next = next
     this.end = status.next
+    this.idleMs = Math.min(waitMs, Math.max(idleMsMin, Math.floor(status.retainMs / 4)))
     this.begun = attempts
     // The request is not cancelled by the signal, because a raised barrier must be lifted again.
     const wasLifted = await retrier.run(signal, () => this.owned.barrier.raise())
@@ -276,11 +283,13 @@ export class Partition {
 
   /** Handles or dead-letters an event, or lets its key wait. Returns false if the partition stops first. */
   private async settle(event: StreamEvent): Promise<boolean> {
-    const { retries, clock, scheduler, alone } = this.work
+    const { retries, clock, scheduler } = this.work
     const isCareful = this.takeCare(event.sequence)
     // A count in the log never falls, so it may include attempts that found no room. It condemns only after a crash.
     if (isCareful && this.begun >= crashesMax(retries)) return this.bury(event, crashed)
-    let failure = await (this.begun > 0 ? alone(() => this.suspect(event, isCareful)) : this.attempt(event, isCareful))
+    let failure = await (this.begun > 0
+      ? this.runner.alone(isCareful ? this.begun : 0, () => this.suspect(event, isCareful))
+      : this.attempt(event, isCareful))
     let failedAtMs: number | undefined
     while (failure !== undefined && !this.over.signal.aborted) {
       let pauseMs: number | undefined = noSpacePauseMs

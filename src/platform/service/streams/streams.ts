@@ -36,6 +36,7 @@ import {
   readStreamOptions,
   streamName,
 } from './input.ts'
+import { Isolation } from './isolation.ts'
 import { finalCommitMs } from './partition.ts'
 import { firstFrom, readEvents, summaryOf } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
@@ -67,9 +68,6 @@ const readEventsRules = new OptionRules<ReadEventsOptions>(
   { from: 'any', follow: 'truthy', signal: 'any' },
   { strict: true },
 )
-
-/** How long an event suspected of a crash may run before the next suspect starts anyway. */
-const isolationMs = 10_000
 
 export interface StreamsOptions extends Omit<StreamPorts, 'backend'> {
   readonly random: Random
@@ -107,13 +105,14 @@ export class Streams {
   private readonly turns: TurnBudget
   private readonly ending = new AbortController()
   private adapted: AdapterBackend | undefined
-  private suspects: Promise<unknown> = Promise.resolve()
+  private readonly isolation: Isolation
   /** The drain deadline. Undefined until shutdown begins. */
   private drainedMs: number | undefined
 
   constructor(options: StreamsOptions) {
     this.options = { ...options, backend: () => this.backend() }
     this.turns = new TurnBudget(options)
+    this.isolation = new Isolation(options.scheduler)
   }
 
   /** Throws `InvalidArgument`. */
@@ -257,7 +256,7 @@ export class Streams {
       group,
       handler,
       turns: this.turns,
-      alone: (attempt) => this.alone(attempt),
+      isolation: this.isolation,
       lagged: () => this.measureLag(),
     })
     const { beginning } = this.shared.get(stream.name)
@@ -284,13 +283,6 @@ export class Streams {
     const known = typeof from === 'object' ? await firstFrom(streams, stream, { ...options, from }) : from
     const next = known === 'earliest' ? 1 : known === 'latest' ? 'end' : known
     return { position: await streams.rewind(stream, group, next, options) }
-  }
-
-  private alone<T>(attempt: () => Promise<T>): Promise<T> {
-    const previous = this.suspects
-    const running = previous.then(attempt)
-    this.suspects = previous.then(() => atMost(this.options.scheduler, isolationMs, running, this.ending.signal))
-    return running
   }
 
   private measureLag(): void {

@@ -133,7 +133,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       if (stream === undefined) return undefined
       const names = group === undefined ? ((await groupNames(this.adapter, stream).load()).value ?? []) : [group]
       const groups = await Promise.all(names.map((one) => this.groupStatus(stream, one, group === undefined)))
-      const { first, next, bytes, partitions } = stream
+      const { first, next, bytes, partitions, retainMs = Infinity } = stream
       return {
         name,
         number: numberOf(stream),
@@ -141,6 +141,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         next,
         bytes,
         partitions,
+        retainMs,
         delayed: delayed?.count ?? 0,
         groups: groups.flat(),
       }
