@@ -50,7 +50,10 @@ export interface CollectionListOptions extends GetOptions {
 }
 
 /** Options of {@link Collection.watch}. */
-export interface CollectionWatchOptions extends Pick<WatchOptions, 'fromRevision' | 'progressMs' | 'signal'> {
+export interface CollectionWatchOptions extends Pick<
+  WatchOptions,
+  'fromRevision' | 'progressMs' | 'staleAfterMs' | 'signal'
+> {
   /** Only this id. */
   readonly id?: string | undefined
   /** Only ids that begin with this text. */

@@ -16,6 +16,11 @@ export interface WatchOptions extends KeyRange {
   readonly filter?: WatchEventType | undefined
   /** After this many milliseconds without events, the watch delivers an empty batch as a progress notification. */
   readonly progressMs?: number | undefined
+  /**
+   * The iteration throws `Unavailable` when the watch has been cut off from a majority of the cluster for this many milliseconds,
+   * at least 100. By default it waits.
+   */
+  readonly staleAfterMs?: number | undefined
   /** Aborting this signal ends the watch: the iteration throws `signal.reason`. */
   readonly signal?: AbortSignal | undefined
 }
@@ -80,6 +85,8 @@ export interface FollowOptions {
   readonly consistency?: Consistency | undefined
   /** Each event also carries the previous record of its key. */
   readonly prev?: boolean | undefined
+  /** As {@link WatchOptions.staleAfterMs}. It is also the time limit for reading a state, which may throw `Timeout`. */
+  readonly staleAfterMs?: number | undefined
   /** Aborting this signal ends the iteration, which throws `signal.reason`. */
   readonly signal?: AbortSignal | undefined
 }

@@ -27,9 +27,14 @@ export async function* follow(
   followRules.check(options, 'follow')
   // Callers who know watch() put the options into the range.
   const inRange = Object(range) as FollowOptions
-  const { prev = inRange.prev, signal = inRange.signal, consistency = inRange.consistency } = options
+  const {
+    prev = inRange.prev,
+    signal = inRange.signal,
+    consistency = inRange.consistency,
+    staleAfterMs = inRange.staleAfterMs,
+  } = options
   try {
-    yield* statesAndEvents(source, range, { prev, signal, consistency })
+    yield* statesAndEvents(source, range, { prev, signal, consistency, staleAfterMs })
   } catch (error) {
     if (!isClosedByOwner(error)) throw error
   }
@@ -38,13 +43,13 @@ export async function* follow(
 async function* statesAndEvents(
   source: FollowSource,
   range: KeyRange,
-  { prev, signal, consistency }: FollowOptions,
+  { prev, signal, consistency, staleAfterMs }: FollowOptions,
 ): AsyncGenerator<FollowItem, void, undefined> {
   // Named one by one, because a spread would lose getters, such as the key of an entry, and the watch would see all keys.
   const { key, prefix, start, end, filter, progressMs } = Object(range) as WatchOptions
-  const watched = { key, prefix, start, end, filter, progressMs, prev, signal }
+  const watched = { key, prefix, start, end, filter, progressMs, prev, signal, staleAfterMs }
   for (;;) {
-    const revision = yield* state(source, range, { signal, consistency })
+    const revision = yield* state(source, range, { signal, consistency, timeoutMs: staleAfterMs })
     try {
       for await (const batch of source.watch({ ...watched, fromRevision: revision + 1 })) {
         yield { type: 'events', ...batch }
@@ -68,13 +73,14 @@ async function* state(
   return revision
 }
 
-/** Repeats the read until it succeeds: an outage does not end a watch, so it must not end `follow` either. */
+/** Without a time limit, repeats the read until it succeeds: an outage does not end a watch, so it must not end `follow` either. */
 async function readState(source: FollowSource, range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
   for (;;) {
     try {
       return await untraced(() => source.read(range, options))
     } catch (error) {
-      const passing = isNitroError(error) && (error.retryable || error.code === 'Compacted')
+      const passing =
+        isNitroError(error) && ((error.retryable && options.timeoutMs === undefined) || error.code === 'Compacted')
       if (!passing) throw error
     }
   }

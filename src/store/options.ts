@@ -202,12 +202,13 @@ export const watchRules = new OptionRules<WatchOptions>(
     prev: 'boolean',
     filter: 'any!',
     progressMs: 'numeric',
+    staleAfterMs: 'number',
     signal: 'signal',
   },
   { unsupported: selectors },
 )
 export const followRules = new OptionRules<FollowOptions>(
-  { prev: 'boolean', signal: 'signal', consistency: 'string' },
+  { prev: 'boolean', signal: 'signal', consistency: 'string', staleAfterMs: 'number' },
   {
     unsupported: [
       { names: ['fromRevision'], warns: true, advice: 'it begins with the current state; watch() can begin earlier' },
@@ -263,7 +264,14 @@ export const collectionListRules = new OptionRules<CollectionListOptions>(
   },
 )
 export const collectionWatchRules = new OptionRules<CollectionWatchOptions>(
-  { id: 'string', prefix: 'string', fromRevision: 'number', progressMs: 'number', signal: 'signal' },
+  {
+    id: 'string',
+    prefix: 'string',
+    fromRevision: 'number',
+    progressMs: 'number',
+    staleAfterMs: 'number',
+    signal: 'signal',
+  },
   {
     critical: true,
     unsupported: [

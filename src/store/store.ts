@@ -298,7 +298,7 @@ export class EngineStore implements Store {
   }
 
   watch(options: WatchOptions = {}): Watch {
-    return openWatch(this.engine, options)
+    return openWatch(this.engine, this.ports.scheduler, options)
   }
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {

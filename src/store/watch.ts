@@ -3,6 +3,7 @@
  * to the watch's flow control credit, and consuming them returns the credit.
  */
 import { NitroError, isClosedByOwner, timerMsMax } from '../../base/index.ts'
+import type { Scheduler } from '../../base/index.ts'
 import type { DecodedRevision } from '../../execution/codec.ts'
 import type {
   Engine,
@@ -17,12 +18,13 @@ import type {
 import { StoredEvent } from './event.ts'
 import { codedRange } from './input.ts'
 import { watchRules } from './options.ts'
+import { probeWatch } from './watch-probe.ts'
 
 const creditBytes = 1 << 20
 
 /** Opens a watch. Errors in the options are thrown by the iteration, as all other errors are. */
-export function openWatch(engine: Engine, options: WatchOptions): Watch {
-  return new IteratedWatch(engine, options)
+export function openWatch(engine: Engine, scheduler: Scheduler, options: WatchOptions): Watch {
+  return new IteratedWatch(engine, scheduler, options)
 }
 
 /** A call of `next` that waits for a batch. */
@@ -34,6 +36,7 @@ interface Step {
 class IteratedWatch implements Watch {
   readonly opened: Promise<number>
   private handle: WatchHandle | undefined
+  private stopProbing: (() => void) | undefined
   private readonly signal: AbortSignal | undefined
   private settleOpened!: { resolve(revision: number): void; reject(reason: unknown): void }
   /** Deliveries that the loop has not begun to read. A number is a progress mark. */
@@ -47,7 +50,7 @@ class IteratedWatch implements Watch {
   private end: { readonly error: unknown } | undefined
   private over = false
 
-  constructor(engine: Engine, options: WatchOptions) {
+  constructor(engine: Engine, scheduler: Scheduler, options: WatchOptions) {
     this.opened = new Promise((resolve, reject) => (this.settleOpened = { resolve, reject }))
     // Prevents an unhandled rejection. A caller that does not use `opened` gets the error from the iteration.
     this.opened.catch(() => undefined)
@@ -55,7 +58,17 @@ class IteratedWatch implements Watch {
       watchRules.check(options, 'watch')
       this.signal = options.signal
       this.signal?.throwIfAborted()
-      this.handle = engine.watch(requestOf(options), this.listener())
+      const request = requestOf(options)
+      const listener = this.listener()
+      this.handle = engine.watch(request, listener)
+      const { staleAfterMs } = options
+      if (staleAfterMs !== undefined) {
+        const failed = (error: Error): void => {
+          this.handle?.close()
+          listener.ended(error)
+        }
+        this.stopProbing = probeWatch({ engine, scheduler, request, staleAfterMs, failed })
+      }
       this.signal?.addEventListener('abort', this.aborted)
     } catch (error) {
       this.finish(error)
@@ -86,6 +99,7 @@ class IteratedWatch implements Watch {
   private finish(error: unknown): void {
     if (this.end !== undefined) return
     this.end = { error }
+    this.stopProbing?.()
     this.signal?.removeEventListener('abort', this.aborted)
     this.settleOpened.reject(error ?? new NitroError('Closed', 'the watch was closed'))
     this.serve()
@@ -177,7 +191,7 @@ class IteratedWatch implements Watch {
 
 /** Throws `InvalidArgument`, `KeyTooLarge`. */
 function requestOf(options: WatchOptions): WatchRequest {
-  const { filter, progressMs = 0, fromRevision = 0, prev } = options
+  const { filter, progressMs = 0, fromRevision = 0, prev, staleAfterMs } = options
   if (filter !== undefined && filter !== 'put' && filter !== 'delete' && filter !== 'emit') {
     throw new NitroError('InvalidArgument', `filter is ${JSON.stringify(filter)}; it must be put, delete or emit`)
   }
@@ -186,6 +200,9 @@ function requestOf(options: WatchOptions): WatchRequest {
   }
   if (options.progressMs !== undefined && !(progressMs >= 1 && progressMs <= timerMsMax)) {
     throw new NitroError('InvalidArgument', `progressMs is ${progressMs}; it must be 1 to ${timerMsMax}`)
+  }
+  if (staleAfterMs !== undefined && !(staleAfterMs >= 100 && staleAfterMs <= timerMsMax)) {
+    throw new NitroError('InvalidArgument', `staleAfterMs is ${staleAfterMs}; it must be 100 to ${timerMsMax}`)
   }
   const wants = (type: string): boolean => filter === undefined || filter === type
   return {

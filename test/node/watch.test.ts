@@ -109,6 +109,32 @@ describe('a member that was cut off', () => {
     world.stop()
   })
 
+  test('ends the watches that have a staleAfterMs, after the events that they have received', async () => {
+    const cutOff = followerOf(nodes)
+    const { name } = cutOff.status()
+    const { store } = cutOff
+    const options = { staleAfterMs: 1_000 }
+    const follow = () => store.follow({ prefix: 'quiet/' }, options)[Symbol.asyncIterator]()
+    const watch = store.watch({ key: 'stale', ...options })
+    const following = follow()
+    await following.next()
+    const codes = []
+    for (const one of [following, store.collection('quiet/').watch(options)])
+      one.next().catch(({ code }) => codes.push(code))
+    await world.pass(2_000)
+    await store.put('stale', 'seen')
+    await world.pass(100)
+    expect(codes).toEqual([])
+    for (const peer of members.filter((one) => one !== name)) world.network.partition(name, peer)
+    await world.pass(1_100)
+    expect(codes).toEqual(['Unavailable', 'Unavailable'])
+    expect(line((await watch.next()).value)).toBe('put stale=seen')
+    await expect(watch.next()).rejects.toMatchObject({ code: 'Unavailable' })
+    await expect(follow().next()).rejects.toMatchObject({ retryable: true })
+    world.network.healAll()
+    await store.put('stale', 'healed')
+  })
+
   test('and gets a snapshot: its watches see every revision of the jump, once', async () => {
     const cutOff = followerOf(nodes)
     const writer = nodes.find((node) => node !== cutOff && node.status().role === 'leader') as Node

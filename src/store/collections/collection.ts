@@ -124,10 +124,10 @@ function rangeOf(format: CollectionFormat<unknown>, { prefix, start, end }: Coll
 
 function watch<T>(store: Store, format: CollectionFormat<T>, options: CollectionWatchOptions): CollectionWatch<T> {
   collectionWatchRules.check(options, 'watch')
-  const { id, prefix, fromRevision, progressMs, signal } = options
+  const { id, prefix, fromRevision, progressMs, staleAfterMs, signal } = options
   if (id !== undefined && prefix !== undefined) throw new NitroError('InvalidArgument', 'give either id or prefix')
   const range = id === undefined ? { prefix: format.keyOf(prefix ?? '') } : { key: format.keyOf(id) }
-  const untyped = store.watch({ ...range, fromRevision, progressMs, signal })
+  const untyped = store.watch({ ...range, fromRevision, progressMs, staleAfterMs, signal })
   return {
     opened: untyped.opened,
     requestProgress: () => untyped.requestProgress(),
