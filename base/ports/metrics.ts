@@ -228,6 +228,10 @@ export const metricTable = {
     'histogram',
     'Duration of HTTP/1 requests, by `namespace` and `service`.',
   ],
+  nitrostate_gateway_call_results_total: [
+    'counter',
+    'Calls of any protocol to apps, also to those that are down, by `namespace`, `service` and the HTTP `status` that stands for their result.',
+  ],
   nitrostate_gateway_calls_total: [
     'counter',
     'Calls of any protocol that were passed on to apps, by `namespace`, `service` and `outcome`.',

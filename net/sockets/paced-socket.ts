@@ -97,6 +97,15 @@ export class PacedSocket extends Duplex {
     return this.socket.localPort
   }
 
+  get bytesRead(): number {
+    return this.socket.bytesRead
+  }
+
+  /** Includes the bytes that wait to be sent, as for a socket. */
+  get bytesWritten(): number {
+    return this.socket.bytesWritten - this.socket.writableLength + this.writableLength
+  }
+
   /** As `setTimeout` of the socket. */
   setTimeout(ms: number, listener?: () => void): this {
     this.socket.setTimeout(ms)

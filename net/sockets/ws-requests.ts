@@ -1,7 +1,7 @@
 /** The HTTP/1 server behind a WebSocket transport's port: its timeouts, and its responses to malformed requests. */
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import type { Scheduler } from '../../base/index.ts'
+import type { Scheduler, Timer } from '../../base/index.ts'
 import type { Admission } from './admission.ts'
 import { nodeHttp } from './node-http.ts'
 
@@ -48,9 +48,7 @@ export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptio
     answers.set(socket, response)
     response.once('close', () => {
       answers.delete(socket)
-      if (request.complete || socket.destroyed) return
-      const rest = scheduler.after(timeoutMs, () => socket.destroy())
-      request.once('close', () => rest.cancel())
+      if (!request.complete && !socket.destroyed) limitRest(request, scheduler, timeoutMs)
     })
     http(request, response)
   })
@@ -63,6 +61,31 @@ export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptio
   // A server that never listens checks no timeouts and closes no connections, unless it gets this event.
   server.emit('listening')
   return server
+}
+
+const restSilenceMs = new WeakMap<IncomingMessage, number>()
+
+/** Lets the body of a request go on after its answer, until nothing arrives during one interval of `silenceMs`. */
+export function limitRestBySilence(request: IncomingMessage, silenceMs: number): void {
+  restSilenceMs.set(request, silenceMs)
+}
+
+/** Ends the connection of a request that has been answered, unless the rest of its body arrives in time. */
+function limitRest(request: IncomingMessage, scheduler: Scheduler, timeoutMs: number): void {
+  const { socket } = request
+  const silenceMs = restSilenceMs.get(request)
+  const wait = (bytesRead: number): Timer =>
+    scheduler.after(silenceMs ?? timeoutMs, () => {
+      if (silenceMs !== undefined && socket.bytesRead > bytesRead) timer = wait(socket.bytesRead)
+      else socket.destroy()
+    })
+  let timer = wait(socket.bytesRead)
+  const stop = (): void => {
+    timer.cancel()
+    socket.off('close', stop)
+  }
+  request.once('close', stop)
+  socket.once('close', stop)
 }
 
 /** The paths that orchestrators and Prometheus ask for. */

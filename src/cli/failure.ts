@@ -30,6 +30,11 @@ export function withHint<T extends Error>(error: T, hint: string): T {
   return error
 }
 
+/** Returns the hint that {@link withHint} has attached. */
+export function hintOf(error: Error): string | undefined {
+  return ownHints.get(error)
+}
+
 /**
  * Formats the hint line. Commands in the hint begin with `"nitrostate `, which is replaced with the user's actual
  * invocation.

@@ -29,10 +29,20 @@ export interface CallWords {
 
 /** The options of `call`; each has a value. */
 export function addCallOptions(command: Command): Command {
-  return addNamespaceOptions(command).option(
-    '--json <file>',
-    'the input as JSON: a file, - for standard input, or the text',
-  )
+  return addNamespaceOptions(command)
+    .option('--json <file>', 'the input as JSON: a file, - for standard input, or the text')
+    .option('--gateway <url>', 'call through this gateway; it goes before the service (env: NITROSTATE_GATEWAY)')
+    .option('--gateway-ca <file>', "authority of the gateway's certificate, PEM (env: NITROSTATE_GATEWAY_CA)")
+}
+
+/** The address of the gateway to call through, if any. A flag that names a cluster outranks the variable. */
+export function gatewayOf({ environment }: CliContext, command: Command): string | undefined {
+  const { gateway, endpoints, dataDir } = command.optsWithGlobals<{
+    gateway?: string
+    endpoints?: Words
+    dataDir?: string
+  }>()
+  return gateway ?? ((endpoints ?? dataDir) === undefined ? environment['NITROSTATE_GATEWAY'] || undefined : undefined)
 }
 
 /** This command is younger than release 0.2.0, in which a service could have its name. So the two share the word. */
@@ -69,6 +79,8 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
     return undefined
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
+  // In release 0.3.0, `nitrostate pay --gateway stripe` sets a field of the input.
+  for (const flag of ['--gateway', '--gateway-ca']) flags.delete(flag)
   const words = { isExplicit, service, endpoint: nextWord(), cliOptions, inputFlags: left }
   if (first === sharedWord && words.endpoint === 'cluster' && /^(?:get|set|unset)$/.test(left[0] ?? ''))
     return undefined
@@ -104,7 +116,7 @@ export async function expandServiceShorthand(
   // If flags are given without an endpoint, the endpoint defaults to `call`, as it does at the gateway.
   const rest = wantsList(words) ? [] : [endpoint ?? 'call', ...inputFlags]
   const call = { args: ['call', ...cliOptions, '--', service, ...rest] }
-  if (words.isExplicit) return call
+  if (words.isExplicit || cliOptions.some((word) => word.startsWith('--gateway'))) return call
   const found = await lookUp(context, words)
   if (isAlsoCommand(words))
     return found === 'there' ? { ...call, remark: unknownCommandHint(service, root, context.invocation) } : { args }
@@ -178,6 +190,11 @@ async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 
   try {
     const command = await commandOf(context, words.cliOptions)
     const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
+    const gateway = gatewayOf(context, command)
+    if (gateway !== undefined) {
+      const { gatewayRoute, hasService } = await import('./call/gateway-route.ts')
+      return (await hasService(await gatewayRoute(context, command, gateway), place.name)) ? 'there' : 'absent'
+    }
     const { endpoints, login, timeoutMs } = sharedOptions(context, command)
     const found = await withTimeout(context, timeoutMs, async (signal) => {
       const client = await context.connect({

@@ -1,5 +1,13 @@
 /** The settings that a server with `--services` only passes on to its gateway. */
-import { invalid, parseAddress, readCount, readList, readText, type GivenSettings } from './setting-values.ts'
+import {
+  invalid,
+  parseAddress,
+  readCount,
+  readList,
+  readText,
+  readTimeout,
+  type GivenSettings,
+} from './setting-values.ts'
 
 /** Each is the flag of `nitrostate gateway http` that has its name without `services`. */
 export interface ServerGatewayOptions {
@@ -10,6 +18,8 @@ export interface ServerGatewayOptions {
   readonly servicesCallerProxies?: readonly string[] | undefined
   readonly servicesCallerExempt?: readonly string[] | undefined
   readonly servicesCallerIpv6Prefix?: number | undefined
+  /** In milliseconds. */
+  readonly servicesSiteTimeout?: number | undefined
   readonly servicesMetricsListen?: string | undefined
 }
 
@@ -23,6 +33,7 @@ export function readGatewayOptions(given: GivenSettings): ServerGatewayOptions {
     servicesCallerProxies: readList(given.servicesCallerProxies),
     servicesCallerExempt: readList(given.servicesCallerExempt),
     servicesCallerIpv6Prefix: readCount(given.servicesCallerIpv6Prefix, 1e9),
+    servicesSiteTimeout: readTimeout(given.servicesSiteTimeout),
     servicesMetricsListen: readText(given.servicesMetricsListen),
   }
   const metrics = given.servicesMetricsListen

@@ -111,6 +111,14 @@ export function readLifetime(given: SettingValue | undefined): number | undefine
   throw refuse(given, 'a time from a second to 100 years, such as 300 (seconds), 30m or 12h')
 }
 
+/** A time with its unit that a timer can wait, in milliseconds. Throws `InvalidArgument`. */
+export function readTimeout(given: SettingValue | undefined): number | undefined {
+  if (given === undefined) return undefined
+  const ms = typeof given.value === 'string' ? millisecondsOf(given.value.trim()) : Number.NaN
+  if (ms >= timeUnits.s && ms <= 24 * timeUnits.d) return ms
+  throw refuse(given, 'a time from a second to 24 days with its unit, such as 90s or 10m')
+}
+
 function readWhole(
   given: SettingValue | undefined,
   { min, max, what }: { readonly min: number; readonly max: number; readonly what: string },

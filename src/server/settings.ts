@@ -264,6 +264,11 @@ export const settings = {
     '--services-caller-ipv6-prefix <bits>',
     'with --services: IPv6 addresses with this prefix in common are one caller (default: 64)',
   ),
+  servicesSiteTimeout: setting(
+    withGroup,
+    '--services-site-timeout <time>',
+    'with --services: how long a website may be silent before its answer begins (default: 1m)',
+  ),
   servicesMetricsListen: setting(
     withGroup,
     '--services-metrics-listen <host:port>',

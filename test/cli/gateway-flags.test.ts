@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { gatewayCommand } from '../../src/cli/commands/gateway.ts'
 import { checkGatewaySettings, gatewayFlagsOf } from '../../src/cli/sidecars/gateway-flags.ts'
 import { resolveServerOptions } from '../../src/server/index.ts'
+import { runInHarness } from './harness.ts'
 
 const optionsOf = (flags) => resolveServerOptions({ flags: { dataDir: 'data', services: true, ...flags } })
 
@@ -20,10 +21,14 @@ test("a server's gateway reads the settings that the server was given for it", (
     `services${name[0].toUpperCase()}${name.slice(1)}`,
     value,
   ])
-  const options = optionsOf({ ...Object.fromEntries(settings), servicesListen: '0.0.0.0:443' })
+  const options = optionsOf({
+    ...Object.fromEntries(settings),
+    servicesSiteTimeout: '5m',
+    servicesListen: '0.0.0.0:443',
+  })
   const [http] = gatewayCommand({}).commands
   expect(http.parseOptions([...gatewayFlagsOf(options, 'n1.example')])).toEqual({ operands: [], unknown: [] })
-  expect(http.opts()).toMatchObject({ ...values, serverName: ['n1.example'] })
+  expect(http.opts()).toMatchObject({ ...values, siteTimeout: '300000ms', serverName: ['n1.example'] })
   expect(gatewayFlagsOf(optionsOf({}), '127.0.0.1')).toEqual([])
 })
 
@@ -32,4 +37,14 @@ test.each([
   [{ servicesCertDir: 'no such directory' }, '--services-cert-dir: ENOENT'],
 ])('%j is refused before the server starts', async (flags, message) => {
   await expect(checkGatewaySettings(optionsOf(flags))).rejects.toThrow(message)
+})
+
+test.each([
+  [['--site-timeout', '300'], {}, '--site-timeout'],
+  [[], { NITROSTATE_SITE_TIMEOUT: '25d' }, 'NITROSTATE_SITE_TIMEOUT'],
+])('the time for a website in %j %j is refused', async (flags, environment, origin) => {
+  expect(await runInHarness(['gateway', 'http', ...flags], { environment })).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`${origin}: expected a time`),
+  })
 })

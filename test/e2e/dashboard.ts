@@ -14,6 +14,7 @@ import { documents } from './dashboard/documents.ts'
 import { embedded } from './dashboard/embedded.ts'
 import { held } from './dashboard/held.ts'
 import { incident } from './dashboard/incident.ts'
+import { interrupted } from './dashboard/interrupted.ts'
 import { keys } from './dashboard/keys.ts'
 import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
@@ -51,6 +52,7 @@ await runWithFixture({
   rough,
   revoked,
   returning,
+  interrupted,
   // Last, because it leaves a lot of data behind.
   crowd,
 })

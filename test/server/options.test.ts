@@ -126,6 +126,7 @@ test('every setting can be given in each of its three ways, and reaches the opti
     servicesCallerProxies: '10.0.0.0/8,::1',
     servicesCallerExempt: '::1',
     servicesCallerIpv6Prefix: '56',
+    servicesSiteTimeout: '5m',
     servicesMetricsListen: '127.0.0.1:5',
     dashboardListen: '127.0.0.1:4',
     dashboardReadOnly: 'true',

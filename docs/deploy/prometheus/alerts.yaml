@@ -294,6 +294,11 @@ groups:
           ) / sum by (cluster, namespace, service) (
             rate(nitrostate_gateway_requests_total{job="nitrostate-gateway"}[5m])
           ) > 0.05
+          or sum by (cluster, namespace, service) (
+            rate(nitrostate_gateway_call_results_total{job="nitrostate-gateway", status=~"5.."}[5m])
+          ) / sum by (cluster, namespace, service) (
+            rate(nitrostate_gateway_call_results_total{job="nitrostate-gateway"}[5m])
+          ) > 0.05
         for: 5m
         labels: { severity: critical }
         annotations:

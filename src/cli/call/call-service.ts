@@ -10,7 +10,7 @@ import { endpointName, serviceName } from '../../platform/service/tools.ts'
 import { untilInterrupted, type AppScope } from '../app.ts'
 import { note, type CliContext } from '../context.ts'
 import { type ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
-import { reportFailure, inNamespace, withHint } from '../failure.ts'
+import { hintOf, reportFailure, inNamespace, withHint } from '../failure.ts'
 import { printEach, printJson } from '../json-output.ts'
 import { announce } from '../namespace.ts'
 import { printRows } from '../output.ts'
@@ -18,6 +18,7 @@ import { namespacesWith } from '../run/namespace-search.ts'
 import { readFlags, wantsHelp } from './flags.ts'
 import { endpointHelp } from './help.ts'
 import { manyMessages, oneMessage } from './input.ts'
+import type { CallRoute } from './route.ts'
 
 /** The arguments of `nitrostate call`, as they were typed. */
 export interface CallArguments {
@@ -42,7 +43,7 @@ const serviceErrorCodes: ReadonlySet<string> = new Set([
 export async function callService(
   context: CliContext,
   command: Command,
-  scope: AppScope,
+  route: CallRoute,
   args: CallArguments,
 ): Promise<void> {
   const service = serviceName(args.service)
@@ -54,14 +55,17 @@ export async function callService(
       inNamespace(hint, command.opts<{ readonly namespace?: string }>().namespace),
     )
   let hasUntypedFlags = false
+  let isReached = false
   try {
-    if (args.endpoint === undefined) return await listEndpoints(context, scope, service)
+    if (args.endpoint === undefined) return await listEndpoints(context, route, service)
     const endpoint = endpointName(service, args.endpoint)
-    const contract = await contractOf(scope, service, endpoint)
+    const contract = await contractOf(route, service, endpoint)
+    isReached = true
     hasUntypedFlags = areUntyped(args.flags, contract)
-    await callEndpoint(context, command, scope, { ...args, service, endpoint }, contract)
+    await callEndpoint(context, command, route, { ...args, service, endpoint }, contract)
   } catch (error) {
-    if (isNitroError(error, 'ServiceNotFound')) throw await reportNoInstance(fail, scope, { ...args, service }, error)
+    if (isNitroError(error, 'ServiceNotFound'))
+      throw await reportNoInstance(fail, route.cluster, { ...args, service }, error)
     const endpoint = /^[\w.-]+$/.test(args.endpoint ?? '') ? args.endpoint : 'ENDPOINT'
     const seeHelp = `see "nitrostate call ${service} ${endpoint} --help"`
     if (isNitroError(error, 'InvalidArgument') && args.endpoint !== undefined) {
@@ -72,7 +76,10 @@ export async function callService(
     if (!isNitroError(error) || !serviceErrorCodes.has(error.code)) throw error
     const { reason = error.code } = error as Partial<ServiceError>
     const happened = error.executed === 'maybe' ? ' (the call may have run)' : ''
-    const hint = error.code === 'ServiceError' ? seeHelp : `see "nitrostate services ${service}"`
+    const mayBeUnreachable = route.cluster !== undefined && !isReached && error.code !== 'Overloaded'
+    const useGateway = `; if this machine cannot reach its instances, use "nitrostate call --gateway URL ${service}"`
+    const seeInstances = `see "nitrostate services ${service}"${mayBeUnreachable ? useGateway : ''}`
+    const hint = hintOf(error) ?? (error.code === 'ServiceError' ? seeHelp : seeInstances)
     throw await fail(exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
   }
 }
@@ -83,22 +90,16 @@ function areUntyped(flags: readonly string[], contract: EndpointDescription | un
   return !hasSchema && flags.some((flag) => /^--(?!json(?:=|$))/.test(flag))
 }
 
-/** Fetches the description of a service's endpoints, using the command's credentials. */
-export function describe({ app, client }: AppScope, service: string): Promise<Description> {
-  const headers = client.token === undefined ? {} : { authorization: `Bearer ${client.token}` }
-  return app.call(service, 'nitro.describe', undefined, { idempotent: true, headers })
-}
-
-async function listEndpoints(context: CliContext, scope: AppScope, service: string): Promise<void> {
-  const { endpoints } = await describe(scope, service)
+async function listEndpoints(context: CliContext, route: CallRoute, service: string): Promise<void> {
+  const { endpoints } = await route.describe(service)
   const rows = endpoints.map(({ name, reads, manyOutputs, doc }) => ({
     endpoint: name,
     reads,
     answers: manyOutputs ? 'many' : 'one',
     description: doc,
   }))
-  await printRows(context, scope.output ?? 'table', rows, 'endpoint')
-  if (scope.output === undefined)
+  await printRows(context, route.output ?? 'table', rows, 'endpoint')
+  if (route.output === undefined)
     await note(context, `"${context.invocation} call ${service} ENDPOINT --help" shows its flags.`)
 }
 
@@ -107,15 +108,17 @@ async function listEndpoints(context: CliContext, scope: AppScope, service: stri
  * describe the service.
  */
 async function contractOf(
-  scope: AppScope,
+  route: CallRoute,
   service: string,
   endpoint: string,
 ): Promise<EndpointDescription | undefined> {
   let description: Description
   try {
-    description = await describe(scope, service)
+    description = await route.describe(service)
   } catch (error) {
-    if (isNitroError(error, 'PermissionDenied') && error.details['service'] !== undefined) return undefined
+    // A gateway refuses the user `public` with `UserEmpty`.
+    const isRefused = isNitroError(error, 'PermissionDenied') || isNitroError(error, 'UserEmpty')
+    if (isRefused && error.details['service'] !== undefined) return undefined
     throw error
   }
   const found = description.endpoints.find(({ name }) => name === endpoint)
@@ -130,13 +133,13 @@ async function contractOf(
 async function callEndpoint(
   context: CliContext,
   command: Command,
-  scope: AppScope,
+  route: CallRoute,
   { service, endpoint, flags }: CallArguments & { readonly endpoint: string },
   contract: EndpointDescription | undefined,
 ): Promise<void> {
   if (wantsHelp(flags, contract?.input ?? {})) {
     if (contract === undefined) {
-      await describe(scope, service)
+      await route.describe(service)
       return
     }
     return context.stdout.write(endpointHelp(`${context.invocation} call ${service} ${endpoint}`, contract))
@@ -146,21 +149,12 @@ async function callEndpoint(
   if (contract?.reads !== true) await announce(context, command)
   // A streaming call may last for days, so it has no default timeout.
   const isLong = contract?.manyInputs === true || contract?.manyOutputs === true
-  const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : scope.timeoutMs)
-  const format = scope.output ?? 'table'
+  const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : route.timeoutMs)
+  const format = route.output ?? 'table'
   const call = async (signal?: AbortSignal): Promise<void> => {
-    const { app, client } = scope
-    const answer = await app.forward({
-      service,
-      endpoint,
-      contentType: 'application/json',
-      body,
-      timeoutMs,
-      signal,
-      token: client.token,
-    })
-    if (isBytes(answer.body)) await printJson(context, format, JSON.parse(text(answer.body)))
-    else await printEach(context, format, parseMessages(answer.body))
+    const answer = await route.call({ service, endpoint, body, timeoutMs, signal })
+    if (isBytes(answer)) await printJson(context, format, JSON.parse(text(answer)))
+    else await printEach(context, format, parseMessages(answer))
   }
   await (contract?.manyOutputs === true ? untilInterrupted(context, call) : call())
 }
@@ -187,10 +181,13 @@ async function* parseMessages(messages: AsyncIterable<Uint8Array>): AsyncIterabl
 /** Reports why a service has no instance: it does not exist, it is down, or it is not an app. */
 async function reportNoInstance(
   fail: Fail,
-  scope: AppScope,
+  scope: AppScope | undefined,
   args: CallArguments,
   error: NitroError,
 ): Promise<ExitWith> {
+  // A gateway tells the other two cases by errors of their own.
+  if (scope === undefined)
+    return fail(exitCodes.notFound, `ServiceNotFound: ${error.message}`, 'see "nitrostate services"')
   const name = args.service
   const { client, namespace, timeoutMs } = scope
   const read = <T>(key: string, as: (bytes: Uint8Array) => T): Promise<T | undefined> =>

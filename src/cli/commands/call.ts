@@ -2,10 +2,12 @@
 import type { Command } from 'commander'
 import { withApp } from '../app.ts'
 import { callService } from '../call/call-service.ts'
+import { directRoute, type CallRoute } from '../call/route.ts'
 import { declareCommand } from '../command-effect.ts'
-import type { CliContext } from '../context.ts'
+import { note, type CliContext } from '../context.ts'
 import { addServiceArgument } from '../namespace.ts'
-import { addCallOptions } from '../service-shorthand.ts'
+import { addCallOptions, gatewayOf } from '../service-shorthand.ts'
+import { sharedOptions } from '../shared-options.ts'
 
 const examples = `
 After the endpoint every flag is a field of its input; options of nitrostate go before it.
@@ -17,7 +19,8 @@ Examples:
   nitrostate helloworld                   # list its endpoints
   nitrostate helloworld call --help       # list the fields of an endpoint
   nitrostate -o json shop order --address.city Bern --item tea --item milk
-  nitrostate call shop order --json order.json`
+  nitrostate call shop order --json order.json
+  nitrostate call --gateway https://api.example helloworld call --name Jane`
 
 export function callCommand(context: CliContext): Command {
   return addServiceArgument(addCallOptions(declareCommand('call', 'may change')), '<service>', String)
@@ -27,7 +30,15 @@ export function callCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(
       async (service: string, endpoint: string | undefined, flags: string[], _options: unknown, command: Command) => {
-        await withApp(context, command, (scope) => callService(context, command, scope, { service, endpoint, flags }))
+        const call = (route: CallRoute): Promise<void> =>
+          callService(context, command, route, { service, endpoint, flags })
+        const gateway = gatewayOf(context, command)
+        if (gateway === undefined) return withApp(context, command, (scope) => call(directRoute(scope)))
+        const { gatewayRoute } = await import('../call/gateway-route.ts')
+        const { identity, user, token } = sharedOptions(context, command).login ?? {}
+        if (identity !== undefined && (user ?? token) === undefined)
+          await note(context, 'A gateway does not see your identity file, so this call has no login.')
+        await call(await gatewayRoute(context, command, gateway))
       },
     )
 }

@@ -65,6 +65,10 @@ function httpCommand(context: CliContext): Command {
     option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(
       listenAddress,
     ),
+    option(
+      '--site-timeout <time>',
+      'how long a website may be silent before its answer begins (env: NITROSTATE_SITE_TIMEOUT, default: 1m)',
+    ),
     option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
     ...callerOptions(),
     ...processOptions(),
@@ -122,7 +126,7 @@ function yjsCommand(context: CliContext): Command {
       '--editor-rate <rate>',
       'requests and edits that are handled for one connection, such as 50/s; further ones wait (default: no limit)',
     )
-  const httpOnly = /^(?:listen|dashboard-.*|namespace|host)$/
+  const httpOnly = /^(?:listen|dashboard-.*|namespace|host|site-timeout)$/
   for (const one of httpCommand(context).options) if (!httpOnly.test(one.name())) command.addOption(one)
   return command.addHelpText('after', yjsExamples).action(async () => {
     const { runYjsGateway } = await import('../gateway/yjs.ts')

@@ -6,7 +6,7 @@ import { Command } from 'commander'
 import { wantedPrefix } from '../../platform/runner/codec.ts'
 import { endpointName, serviceName } from '../../platform/service/tools.ts'
 import { withApp, type AppScope } from '../app.ts'
-import { describe } from '../call/call-service.ts'
+import { directRoute } from '../call/route.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../platform/service/codec.ts'
 import { activePrograms } from '../commands/program.ts'
 import type { CliContext } from '../context.ts'
@@ -51,7 +51,7 @@ async function wordsAfter(context: CliContext, root: Command, typed: Words): Pro
   if (flags.includes(typed.at(-1) ?? '')) return []
   if (call !== undefined) {
     return ask(call.cliOptions, async (scope) =>
-      (await describe(scope, call.service)).endpoints.map(({ name }) => name),
+      (await directRoute(scope).describe(call.service)).endpoints.map(({ name }) => name),
     )
   }
   const cliOptions = typed.filter(
@@ -84,7 +84,7 @@ async function servicesOf({ app, client, namespace }: AppScope): Promise<Words> 
 
 async function flagsOf(scope: AppScope, { service, endpoint, inputFlags }: CallWords): Promise<Words> {
   const wanted = endpointName(serviceName(service), endpoint)
-  const found = (await describe(scope, service)).endpoints.find(({ name }) => name === wanted)
+  const found = (await directRoute(scope).describe(service)).endpoints.find(({ name }) => name === wanted)
   if (found === undefined || inputFlags.at(-1) === '--json') return []
   const fields = fieldsOf(shapeOf(found.input))
   const { shape } = fields.find(({ name }) => `--${name}` === inputFlags.at(-1)) ?? {}

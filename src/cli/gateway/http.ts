@@ -6,6 +6,7 @@ import { readCallerLimits } from '../../platform/gateway/http/codec.ts'
 import type { CallerFlags } from '../../platform/gateway/http/codec.ts'
 import { startGateway } from '../../platform/gateway/http/index.ts'
 import type { GatewayOptions } from '../../platform/gateway/http/index.ts'
+import { readTimeout } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import type { ClusterConnection } from '../runner/connect.ts'
 import { runProcess } from './process.ts'
@@ -16,6 +17,7 @@ export interface GatewayFlags
   /** An address, or `off`. */
   readonly dashboardListen?: string
   readonly dashboardReadOnly?: true
+  readonly siteTimeout?: string
 }
 
 /** Runs the gateway and resolves after its shutdown. Throws if it cannot start. */
@@ -27,9 +29,16 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
     )
   }
   const callerLimits = readCallerLimits(flags)
+  const siteTimeoutMs = siteTimeoutOf(context, flags)
   await runProcess(context, flags, (options, connection) =>
-    startGateway({ ...flags, ...options, callerLimits, dashboard: dashboardOf(flags, connection) }),
+    startGateway({ ...flags, ...options, callerLimits, siteTimeoutMs, dashboard: dashboardOf(flags, connection) }),
   )
+}
+
+function siteTimeoutOf({ environment }: CliContext, { siteTimeout }: GatewayFlags): number | undefined {
+  if (siteTimeout !== undefined) return readTimeout({ value: siteTimeout, origin: '--site-timeout' })
+  const origin = 'NITROSTATE_SITE_TIMEOUT'
+  return environment[origin] ? readTimeout({ value: environment[origin], origin }) : undefined
 }
 
 export function dashboardOf(

@@ -24,6 +24,7 @@ export function gatewayFlagsOf(options: ServerOptions, host: string): readonly s
     certDir: options.servicesCertDir,
     allowOrigin,
     serverName: /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined,
+    siteTimeout: options.servicesSiteTimeout && `${options.servicesSiteTimeout}ms`,
     metricsListen: options.servicesMetricsListen,
     ...callerFlagsOf(options),
   }

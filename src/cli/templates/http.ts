@@ -12,6 +12,9 @@ export const server = createServer((request, response) => {
   if (path === '/health') response.end('ok\\n')
   else response.end(\`Hello \${new URLSearchParams(query).get('name') ?? 'world'}\\n\`)
 })
+
+// Node would end every upload after five minutes. The gateway ends those that stall.
+server.requestTimeout = 0
 `
 
 const main = ({ language }: Project): string => `\

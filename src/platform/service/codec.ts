@@ -26,3 +26,4 @@ export {
   originOf,
 } from './streams/derived-names.ts'
 export { positionOf } from './streams/reader.ts'
+export { errorCodeHeader, errorFromFields, readTaggedLines, taggedType } from './http/tagged-lines.ts'

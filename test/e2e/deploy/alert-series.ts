@@ -32,6 +32,8 @@ function holders(instance: string, count: number, peers: number): HourOfMetrics 
 }
 const requests = (status: number): string =>
   gateway('gateway_requests_total', `,namespace="shop",service="billing",status="${status}"`)
+const results = (status: number): string =>
+  gateway('gateway_call_results_total', `,namespace="shop",service="billing",status="${status}"`)
 
 /** A busy cluster. In minute 20 a node restarts, a service is updated, and many other metrics are briefly abnormal. */
 export const healthy: HourOfMetrics = {
@@ -121,10 +123,14 @@ export const healthy: HourOfMetrics = {
   [requests(200)]: '0+600x60',
   [requests(404)]: '0+300x60',
   [requests(503)]: '0+30x60',
+  [results(200)]: '0+600x60',
+  [results(400)]: '0+300x60',
+  [results(500)]: '0+30x60',
 }
 
 /** The second cause of each alert that has two. */
 export const otherCauses: readonly (readonly [alert: string, cause: string, series: HourOfMetrics])[] = [
+  ['CallsFail', 'calls by gRPC', { [results(500)]: '0+60x60' }],
   ['MemberAway', 'a voter that is lost during a scale-down', { [n2('network_peers_connected')]: '4x29 1x4 2x25' }],
   [
     'NoLeader',

@@ -1,5 +1,6 @@
 /** gRPC and Connect in a cluster with permissions, through the gateway and directly at the app. */
 import { once } from 'node:events'
+import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:tls'
 import { Code } from '@connectrpc/connect'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -116,4 +117,25 @@ test('an app chooses HTTP/2 for a program that offers both', async () => {
   await once(socket, 'secureConnect')
   expect(socket.alpnProtocol).toBe('h2')
   socket.destroy()
+})
+
+test('calls by gRPC are counted by their result, also if the service is down', async () => {
+  const { address, metricsAddress } = await world.gateway({ metricsListen: '127.0.0.1:0' })
+  const session = connectHttp2(`http://${address}`)
+  for (const path of ['/shop.v1.Stock/Echo', '/shop.v1.Mailer/Send', '/shop.v1.Invented/Send']) {
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' }
+    await once(
+      session
+        .request({ ...headers, ...as.ada.headers })
+        .end(Buffer.alloc(5))
+        .resume(),
+      'close',
+    )
+  }
+  session.destroy()
+  const { text } = await ask({ address: metricsAddress }, '/metrics')
+  expect(text.match(/(?<=^nitrostate_gateway_call_results_total).*/gm)).toEqual([
+    '{namespace="default",service="stock",status="200"} 1',
+    '{namespace="default",service="mailer",status="503"} 1',
+  ])
 })

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Dialog } from './dialog.tsx'
 import { Failure } from './notice.tsx'
 import { commandLine } from './format.ts'
+import { useUnsavedEdits } from './unsaved.tsx'
 
 export interface CommandProps {
   /** The program and its arguments, unquoted. */
@@ -121,19 +122,26 @@ function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
   useLayoutEffect(() => setFilled(form.current?.matches(':valid') === true))
   const [closing] = useState(() => new AbortController())
   useLayoutEffect(() => () => closing.abort(), [])
+  const { keep, discard } = useTypedText(title ?? label)
+  const cancel = (): void => {
+    // A dialog also reports that it has closed when its page goes away.
+    if (!closing.signal.aborted) discard()
+    onClose()
+  }
   const submit = (event: Event): void => {
     event.preventDefault()
     const dialog = (event.currentTarget as HTMLFormElement).closest('dialog')
     start(async () => {
       await run(closing.signal)
+      discard()
       dialog?.close()
       onClose()
       onDone?.()
     })
   }
   return (
-    <Dialog title={title ?? label} onClose={onClose}>
-      <form class="stack" ref={form} onSubmit={submit}>
+    <Dialog title={title ?? label} onClose={cancel}>
+      <form class="stack" ref={form} onSubmit={submit} onInput={keep}>
         {children}
         {command !== undefined && isFilled && (
           <div class="field">
@@ -143,7 +151,7 @@ function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
         )}
         <Failure error={error} />
         <div class="row end">
-          <button type="button" onClick={onClose}>
+          <button type="button" onClick={cancel}>
             Cancel
           </button>
           <button type="submit" class={look === 'danger' ? 'primary danger' : 'primary'} aria-busy={isBusy}>
@@ -153,4 +161,19 @@ function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
       </form>
     </Dialog>
   )
+}
+
+/** Keeps the content of a dialog's text area as an unsaved edit. */
+function useTypedText(title: string): { readonly keep: (event: Event) => void; readonly discard: () => void } {
+  const edits = useUnsavedEdits()
+  const [id] = useState(() => Symbol(title))
+  useLayoutEffect(() => () => edits.leave(id), [edits])
+  return {
+    keep: ({ target }) => {
+      if (!(target instanceof HTMLTextAreaElement)) return
+      const { value } = target
+      edits.set(id, value === '' ? undefined : { what: `the dialog “${title}”`, text: () => value })
+    },
+    discard: () => edits.set(id, undefined),
+  }
 }

@@ -49,7 +49,7 @@ export function Failure({ error }: { readonly error: unknown }): VNode | null {
   if (error === undefined) return null
   return (
     <Notice tone="bad">
-      {isNitroError(error) && <strong>{error.code}: </strong>}
+      {isNitroError(error) && <strong>{'reason' in error ? String(error.reason) : error.code}: </strong>}
       {messageOf(error)}
     </Notice>
   )

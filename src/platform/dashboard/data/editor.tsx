@@ -8,10 +8,14 @@ import { emptyBytes } from '../../../../base/index.ts'
 import type { EntryVersion } from '../../../api/index.ts'
 import { Command, useAttempt } from '../components/action.tsx'
 import { Failure, Notice } from '../components/notice.tsx'
+import { hrefOf } from '../components/route.ts'
+import { useUnsavedEdits } from '../components/unsaved.tsx'
 import { useSession } from '../session/session.ts'
 import { commandFor, commit } from './changes.ts'
+import { keyText } from './keys.ts'
 import { Difference, DraftFields } from './value.tsx'
 import { bytesIn, draftOf, isJson, invalidHexError } from './values.ts'
+import type { Draft } from './values.ts'
 
 export interface EditorProps {
   readonly name: string
@@ -22,11 +26,34 @@ export interface EditorProps {
   readonly onDone: () => void
 }
 
+interface EditorState {
+  /** The version that a save replaces. */
+  readonly base: EntryVersion | undefined
+  readonly draft: Draft
+}
+
+/** The state of a key's editor. Once changed, it is kept under the key's name, and the next editor begins with it. */
+function useEditorState(name: string, initial: () => EditorState): readonly [EditorState, (next: EditorState) => void] {
+  const edits = useUnsavedEdits()
+  const kept = edits.get(name)?.resume?.state as EditorState | undefined
+  const [state, setState] = useState(kept ?? initial)
+  const change = (next: EditorState): void => {
+    const key = keyText(name)
+    const resume = { href: hrefOf('data', [], { key }), state: next }
+    edits.set(name, { what: `the key ${key}`, text: () => next.draft.text, resume })
+    setState(next)
+  }
+  useLayoutEffect(() => {
+    if (kept !== undefined) change(kept)
+    return () => edits.leave(name)
+  }, [edits, name])
+  return [state, change]
+}
+
 export function Editor({ name, present, value: first, onDone }: EditorProps): VNode {
   const { store } = useSession().client
-  const [base, setBase] = useState(present)
-  const [draft, setDraft] = useState(() => draftOf(first))
-  const [wasJson] = useState(() => isJson(draft.text))
+  const [{ base, draft }, change] = useEditorState(name, () => ({ base: present, draft: draftOf(first) }))
+  const [wasJson] = useState(() => isJson(draftOf(first).text))
   const [isRefused, setRefused] = useState(false)
   const { isBusy, error, start } = useAttempt()
   const form = useRef<HTMLFormElement>(null)
@@ -45,13 +72,13 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
     })
   }
   const goOn = (): void => {
-    setBase(present)
+    change({ base: present, draft })
     setRefused(false)
     focus()
   }
   return (
     <form class="stack" ref={form} onSubmit={save}>
-      <DraftFields draft={draft} onChange={setDraft} wasJson={wasJson} />
+      <DraftFields draft={draft} onChange={(typed) => change({ base, draft: typed })} wasJson={wasJson} />
       {isOvertaken && (
         <Notice tone="warn">
           <div class="stack">

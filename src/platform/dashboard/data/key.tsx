@@ -7,6 +7,7 @@ import { Action, Command } from '../components/action.tsx'
 import { usePoll } from '../components/live.ts'
 import { Loaded, Notice } from '../components/notice.tsx'
 import { bytesText, countText, durationText } from '../components/format.ts'
+import { useUnsavedEdits } from '../components/unsaved.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/current-user.ts'
 import { commandFor, commit, cliCommand } from './changes.ts'
@@ -52,12 +53,14 @@ interface KeyProps {
 
 function Key({ name, history, onDone }: KeyProps): VNode {
   const session = useSession()
-  const [edited, setEdited] = useState<Uint8Array | undefined>(undefined)
+  const edits = useUnsavedEdits()
   const [newest] = history.versions
   const present = newest?.deleted === false ? newest : undefined
+  const [edited, setEdited] = useState(edits.get(name) && (present?.value ?? emptyBytes))
   const may = mayChange(session, name)
   const words = cliCommand('get', [keyArgument(name)])
   const done = (): void => {
+    edits.set(name, undefined)
     setEdited(undefined)
     onDone()
   }

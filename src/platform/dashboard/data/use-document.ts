@@ -1,13 +1,14 @@
 /** A dashboard hook that keeps a collaborative document open while it is displayed. */
 import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
-import { pause, useLive } from '../components/live.ts'
+import { useLive } from '../components/live.ts'
 import type { Live } from '../components/live.ts'
-import { renderIntervalMs } from '../components/render-throttle.ts'
 import { rowsPerPage } from '../components/table.tsx'
+import { useUnsavedEdits } from '../components/unsaved.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/current-user.ts'
 import { fieldsOf } from './fields.ts'
 import type { DocField } from './fields.ts'
+import { PendingChanges } from './pending-changes.ts'
 
 export interface DocumentView {
   readonly doc: LiveDocument
@@ -23,11 +24,13 @@ export const idOf = ({ kind, maps, name }: DocField): string => JSON.stringify([
 
 export function useDocument(name: string, mayRead: boolean): Live<DocumentView> {
   const { store } = useSession().client
+  const edits = useUnsavedEdits()
   return useLive<DocumentView>(
     async ({ signal, show }) => {
       if (!mayRead) return
       const doc = await store.doc(name, { ...committed, signal })
-      const close = (): void => void doc.close().catch(() => undefined)
+      const pending = new PendingChanges(doc, edits)
+      const close = (): void => void pending.close().catch(() => undefined)
       if (signal.aborted) return close()
       signal.addEventListener('abort', close)
       let isDeleted = false
@@ -43,17 +46,7 @@ export function useDocument(name: string, mayRead: boolean): Live<DocumentView> 
       const again = (): void => show(look)
       const change: DocumentView['change'] = (run) => {
         refusal = undefined
-        doc.change(run)
-        void settled()
-      }
-      // Polls instead of awaiting receipts: awaited changes are sent one by one, and keystrokes should be batched.
-      let isWaiting = false
-      const settled = async (): Promise<void> => {
-        if (isWaiting) return
-        isWaiting = true
-        while (doc.open > 0 && !signal.aborted) await pause(renderIntervalMs, signal)
-        isWaiting = false
-        again()
+        void pending.add(doc.change(run)).then(again)
       }
       doc.on('change', again)
       doc.on('refused', ({ error }) => {

@@ -5,6 +5,8 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
 import { pause } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
+import { UnsavedContext, editsOf } from '../components/unsaved.tsx'
+import type { UnsavedEdits } from '../components/unsaved.tsx'
 import { forgetLogin, isLoginError, savedLogin, takeLinkedLogin } from '../session/login.ts'
 import type { Login } from '../session/login.ts'
 import type { CurrentUser } from '../session/rights.ts'
@@ -29,6 +31,7 @@ type Show = (state: State) => void
 
 export function App(): VNode {
   const [state, show] = useState<State>({ at: 'start' })
+  const [edits] = useState(() => new Map<string, UnsavedEdits>())
   useEffect(() => void start(show), [])
   if (state.at === 'start') {
     return (
@@ -43,7 +46,11 @@ export function App(): VNode {
   const { settings } = state
   if (state.at === 'pages') {
     const { client, ending } = state.visit
-    return <Shell settings={settings} client={client} who={state.who} logOut={() => ending.abort(loggedOut)} />
+    return (
+      <UnsavedContext.Provider value={editsOf(edits, state.who.user)}>
+        <Shell settings={settings} client={client} who={state.who} logOut={() => ending.abort(loggedOut)} />
+      </UnsavedContext.Provider>
+    )
   }
   return (
     <LoginForm

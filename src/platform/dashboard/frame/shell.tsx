@@ -14,6 +14,7 @@ import { useFollow, usePoll } from '../components/live.ts'
 import { Badge, Notice } from '../components/notice.tsx'
 import { hrefOf, pages, useRoute } from '../components/route.ts'
 import { counted } from '../components/format.ts'
+import { LeftEdits } from '../components/unsaved.tsx'
 import { QueuesPage } from '../queues/page.tsx'
 import { RecordsPage } from '../records/page.tsx'
 import { FleetProvider } from '../services/fleet.tsx'
@@ -161,6 +162,7 @@ function Main(): VNode {
   return (
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
+      <LeftEdits />
       <ErrorBoundary>
         <View />
       </ErrorBoundary>

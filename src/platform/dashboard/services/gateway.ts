@@ -37,12 +37,14 @@ export async function read(
   throw new Error(message ?? `the gateway answers ${response.status}`)
 }
 
-/** Yields the response text as it arrives. Leaving the loop cancels the request. */
+/** Yields the response text as it arrives. Leaving the loop cancels the request. Throws `ConnectionClosed`. */
 export async function* textsOf({ body }: Response): AsyncIterable<string> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   if (reader === undefined) return
   try {
     for (let part = await reader.read(); !part.done; part = await reader.read()) yield part.value
+  } catch (cause) {
+    throw new NitroError('ConnectionClosed', 'the answer of the gateway broke off', { cause })
   } finally {
     reader.cancel().catch(() => undefined)
   }

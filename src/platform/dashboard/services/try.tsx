@@ -2,6 +2,7 @@
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { systemClock } from '../../../../base/index.ts'
+import { readTaggedLines, taggedType } from '../../service/codec.ts'
 import type { Description, EndpointDescription } from '../../service/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Card, Field } from '../components/layout.tsx'
@@ -180,7 +181,8 @@ interface CallResponse {
   readonly status: number
   readonly tookMs: number
   readonly text: string
-  readonly state: 'open' | 'whole' | 'cut'
+  readonly state: 'open' | 'whole' | 'cut' | 'failed'
+  readonly error?: unknown
 }
 
 function Answer({ call }: { readonly call: Call }): VNode {
@@ -188,31 +190,38 @@ function Answer({ call }: { readonly call: Call }): VNode {
   const live = useLive<CallResponse>(
     async ({ signal, show }) => {
       const beganMs = systemClock.monotonicMs()
-      const request = { method: 'POST', body: call.body, headers: { 'content-type': typeOf(call.endpoint) }, signal }
+      const headers = { 'content-type': typeOf(call.endpoint), accept: taggedType }
+      const request = { method: 'POST', body: call.body, headers, signal }
       const response = await fetchFromGateway(session, `call/${pathOf(call)}`, request)
       const head = { status: response.status, tookMs: Math.round(systemClock.monotonicMs() - beganMs) }
       let text = ''
       show(() => ({ ...head, text, state: 'open' }))
-      for await (const part of textsOf(response)) {
-        text += part
-        if (text.length > answerMax) return show(() => ({ ...head, text: text.slice(0, answerMax), state: 'cut' }))
-        show(() => ({ ...head, text, state: 'open' }))
+      const isStream = response.headers.get('content-type') === taggedType
+      try {
+        for await (const part of isStream ? readTaggedLines(textsOf(response)) : textsOf(response)) {
+          text += isStream ? `${part}\n` : part
+          if (text.length > answerMax) return show(() => ({ ...head, text: text.slice(0, answerMax), state: 'cut' }))
+          show(() => ({ ...head, text, state: 'open' }))
+        }
+      } catch (error) {
+        return show(() => ({ ...head, text, state: 'failed', error }))
       }
-      show(() => ({ ...head, text: call.endpoint.manyOutputs && response.ok ? text : indented(text), state: 'whole' }))
+      show(() => ({ ...head, text: isStream ? text : indented(text), state: 'whole' }))
     },
     // The session is deliberately not a dependency: a change of permissions must not repeat the call.
     [call],
   )
-  const notes = { open: ', more may come', whole: '', cut: ', cut short here' }
+  const notes = { open: ', more may come', whole: '', cut: ', cut short here', failed: ', and then it failed' }
   return (
     <Loaded live={live}>
-      {({ status, tookMs, text, state }) => (
+      {({ status, tookMs, text, state, error }) => (
         <>
           <p role="status">
-            <Badge tone={status < 300 ? 'good' : 'bad'}>{status}</Badge>
+            <Badge tone={status < 300 && state !== 'failed' ? 'good' : 'bad'}>{status}</Badge>
             <span class="muted">{` after ${tookMs} ms${notes[state]}`}</span>
           </p>
           <pre>{text}</pre>
+          <Failure error={error} />
         </>
       )}
     </Loaded>

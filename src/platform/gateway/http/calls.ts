@@ -3,7 +3,16 @@
  * the service is missing or down.
  */
 import { NitroError, asNitroError, isNativePromise, nearestName } from '../../../../base/index.ts'
-import { noHeaders, noService, replyHeadersOf, settle, tokenOf, andThen, firstWordOf } from '../../service/gateway.ts'
+import {
+  describeEndpoint,
+  noHeaders,
+  noService,
+  replyHeadersOf,
+  settle,
+  tokenOf,
+  andThen,
+  firstWordOf,
+} from '../../service/gateway.ts'
 import type { InboundCall, RequestHeaders, TargetFinder, MaybePromise, Target } from '../../service/gateway.ts'
 import { isGranted, withLoginHint } from './catalog/callers.ts'
 import type { Namespace } from './catalog/namespace.ts'
@@ -16,6 +25,19 @@ import type { Traffic } from './traffic.ts'
 
 /** The timeout of a call if neither the caller nor the endpoint sets one. */
 const defaultTimeoutMs = 10_000
+
+/** Every app has this endpoint, but does not list it. It checks who may call it, as for any other. */
+const describing: Target['about'] = {
+  name: describeEndpoint,
+  doc: undefined,
+  timeoutMs: undefined,
+  input: {},
+  output: {},
+  manyInputs: false,
+  manyOutputs: false,
+  reads: true,
+  idempotent: true,
+}
 
 export interface CallsOptions extends GatewayPorts {
   readonly namespaces: Namespaces
@@ -38,10 +60,14 @@ export class Calls implements TargetFinder {
       const { namespace, service } = located
       const refuse = async (error?: unknown): Promise<never> => {
         const token = tokenOf(asker.header('authorization'))
-        throw withLoginHint(await this.lookupError(located, typed, token, error).catch(asNitroError))
+        const refusal = withLoginHint(await this.lookupError(located, typed, token, error).catch(asNitroError))
+        if (service?.kind === 'app') this.options.metrics?.ended(namespace.name, service.name, refusal)
+        throw refusal
       }
       if (typed === '') return namespace.targets.find(path, named)
       if (service?.kind !== 'app' || service.instances.length === 0) return refuse()
+      if (named === undefined ? path === `/${typed}/${describeEndpoint}` : named === `${typed}.${describeEndpoint}`)
+        return { service: service.name, endpoint: describeEndpoint, about: describing }
       try {
         const found = namespace.targets.find(path, named)
         return isNativePromise(found) ? found.catch(refuse) : found
@@ -106,9 +132,10 @@ export class Calls implements TargetFinder {
   private async pass(namespace: Namespace, arrival: InboundCall): Promise<void> {
     const { traffic, metrics, isBehindProxy } = this.options
     const { head, credentials: shown } = arrival
-    const about = namespace.descriptions.endpoint(head.service, head.endpoint)
+    const about =
+      head.endpoint === describeEndpoint ? describing : namespace.descriptions.endpoint(head.service, head.endpoint)
     const isLong = about?.manyInputs === true || about?.manyOutputs === true
-    let outcome = 'ok'
+    let error: NitroError | undefined
     traffic.callBegun()
     try {
       await namespace.forwarder.forward(arrival, {
@@ -119,11 +146,11 @@ export class Calls implements TargetFinder {
         from: forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy),
       })
     } catch (thrown) {
-      const error = withLoginHint(await this.errorForCaller(namespace, arrival, asNitroError(thrown)))
-      outcome = error.code
+      error = withLoginHint(await this.errorForCaller(namespace, arrival, asNitroError(thrown)))
       arrival.fail(error, replyHeadersOf(thrown))
     } finally {
-      metrics?.called(namespace.name, head.service, outcome)
+      metrics?.called(namespace.name, head.service, error?.code ?? 'ok')
+      metrics?.ended(namespace.name, head.service, error)
       traffic.callEnded()
     }
   }

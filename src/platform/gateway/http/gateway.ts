@@ -34,7 +34,7 @@ export interface GatewayLimits {
   readonly namespacesMax: number
   /** The most dashboard connections that are proxied to members. */
   readonly linksMax: number
-  /** How long a caller may go without reading its response, and how long a website may take to begin responding. */
+  /** How long a caller may go without reading its response, or without sending more of its body to a website. */
   readonly patienceMs: number
   /**
    * How long a request waits for a website that is reported ready but unreachable, as during a restart of its runner.
@@ -75,6 +75,8 @@ export interface GatewayOptions extends GatewayPorts {
   readonly metricsListen?: string | undefined
   /** Default: no dashboard. */
   readonly dashboard?: DashboardOptions | undefined
+  /** How long a website may be silent before its response begins. Default: `limits.patienceMs`. */
+  readonly siteTimeoutMs?: number | undefined
   readonly limits?: Partial<GatewayLimits> | undefined
   /** Default: callers are not limited. */
   readonly callerLimits?: CallerLimits | undefined
@@ -149,6 +151,7 @@ class RunningGateway implements Gateway {
     const { client, clock, scheduler, random, logger, certificate, host, version, isBehindProxy = false } = options
     const ports = { client, clock, scheduler, random, logger }
     const limits = { ...defaultGatewayLimits, ...options.limits }
+    const { siteTimeoutMs = limits.patienceMs } = options
     const names = new Set(options.names?.map((name) => name.toLowerCase()))
     const open = { connections: () => this.port?.connections() ?? 0, links: () => this.dashboard?.links.count ?? 0 }
     const metrics = (options.metricsListen ?? options.dashboard) === undefined ? undefined : new GatewayMetrics(open)
@@ -171,7 +174,7 @@ class RunningGateway implements Gateway {
     this.metrics = metrics
     this.namespaces = namespaces
     this.traffic = traffic
-    this.sites = new Sites({ ...ports, ...limits, namespaces, pages, host, isDraining })
+    this.sites = new Sites({ ...ports, ...limits, siteTimeoutMs, namespaces, pages, host, isDraining })
     this.guard = options.callerLimits && this.createGuard(options.callerLimits, pages)
     this.callListener = createBareListener({
       interceptStream: this.guard?.interceptStream,

@@ -5,11 +5,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { metricTable } from '../../../../base/index.ts'
-import type { MetricName } from '../../../../base/index.ts'
+import type { MetricName, NitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
 import type { ServiceId } from '../../runner/codec.ts'
-import { headerOf, pathAndQuery } from '../../service/gateway.ts'
+import { headerOf, pathAndQuery, statusOf } from '../../service/gateway.ts'
 
 /** The upper bounds of the duration histogram, in seconds. */
 export const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10]
@@ -34,6 +34,9 @@ export class GatewayMetrics {
   private readonly registry = new Registry()
   private readonly requests = new Counter(this.define('nitrostate_gateway_requests_total', ...serviceLabels, 'status'))
   private readonly calls = new Counter(this.define('nitrostate_gateway_calls_total', ...serviceLabels, 'outcome'))
+  private readonly results = new Counter(
+    this.define('nitrostate_gateway_call_results_total', ...serviceLabels, 'status'),
+  )
   private readonly links = new Counter(this.define('nitrostate_gateway_links_total', 'outcome'))
   private readonly refusals = new Counter(this.define('nitrostate_gateway_limited_total', 'limit'))
   private readonly durations = new Histogram({
@@ -76,6 +79,11 @@ export class GatewayMetrics {
   /** `outcome` is `ok`, or the code of an error. */
   called(namespace: string, service: string, outcome: string): void {
     this.calls.inc({ namespace, service, outcome })
+  }
+
+  /** Counts the result of a call. The status of its response does not tell it: gRPC and streams fail with 200. */
+  ended(namespace: string, service: string, error: NitroError | undefined): void {
+    this.results.inc({ namespace, service, status: error === undefined ? 200 : statusOf(error).status })
   }
 
   /** Counts a page's request for a link. `outcome` is `ok`, or the code of an error. */

@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
+import { MemorySocket } from '../../service/gateway.ts'
 
 const sweeps = 4
 
@@ -96,7 +97,8 @@ export class Traffic {
     const before = this.stalled
     this.stalled = new Map()
     for (const socket of this.connections.keys()) {
-      if (socket.writableLength === 0) continue
+      // The socket of an HTTP/2 request stands still while its stream's buffer empties. The stream has its own limit.
+      if (socket.writableLength === 0 || socket instanceof MemorySocket) continue
       const sentBytes = socket.bytesWritten - socket.writableLength
       const known = before.get(socket)
       const count = known?.sentBytes === sentBytes ? known.sweeps + 1 : 0

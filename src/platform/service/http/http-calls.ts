@@ -7,7 +7,14 @@ import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { ServiceLimits } from '../api.ts'
 import { protoJsonHeader } from '../wire/heads.ts'
 import type { CallListener } from '../wire/inbound-call.ts'
-import { ConnectStreamWriter, EventStreamWriter, noHeaders, PlainWriter, sendError } from './response-writers.ts'
+import {
+  ConnectStreamWriter,
+  EventStreamWriter,
+  noHeaders,
+  PlainWriter,
+  sendError,
+  TaggedWriter,
+} from './response-writers.ts'
 import type { ResponseWriter } from './response-writers.ts'
 import { BodyReader } from './body-reader.ts'
 import { connectQueryInput, isConnectQuery } from './connect-query.ts'
@@ -20,6 +27,7 @@ import { HttpInboundCall } from './http-inbound-call.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf, inputOf, mediaTypeOf, queryInput } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'
+import { taggedType } from './tagged-lines.ts'
 import type { TargetFinder, Target } from './targets.ts'
 import { settle, andThen } from './maybe-promise.ts'
 import type { MaybePromise } from './maybe-promise.ts'
@@ -102,10 +110,11 @@ export class HttpCalls {
     if (version !== '1') throw invalid(`Connect-Protocol-Version is 1, not ${JSON.stringify(version)}`)
     const wantsEvents = /\btext\/event-stream\b/.test(exchange.header('accept') ?? '')
     if (wantsEvents && exchange.header('last-event-id') === 'end') return exchange.answer(204, base, new Uint8Array(0))
-    const writerOf = (codec: CodecTypes): ResponseWriter =>
-      wantsEvents
-        ? new EventStreamWriter(exchange, { base, codec, scheduler: this.options.scheduler })
-        : new PlainWriter(exchange, { base, codec, isConnect })
+    const writerOf = (codec: CodecTypes): ResponseWriter => {
+      if (wantsEvents) return new EventStreamWriter(exchange, { base, codec, scheduler: this.options.scheduler })
+      const Writer = codec.name === 'json' && exchange.header('accept') === taggedType ? TaggedWriter : PlainWriter
+      return new Writer(exchange, { base, codec, isConnect })
+    }
     if (exchange.method === 'GET' || exchange.method === 'HEAD') {
       return this.one(request, { inputOf: (target) => this.queryInput(request, target), writerOf, fail })
     }

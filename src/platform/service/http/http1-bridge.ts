@@ -36,7 +36,7 @@ export class Http1Bridge {
     this.scheduler = scheduler
     this.requestsMax = requestsMax
     this.patienceMs = patienceMs
-    this.server = nodeHttp().createServer({ requireHostHeader: false }, handler)
+    this.server = nodeHttp().createServer({ requireHostHeader: false, requestTimeout: 0 }, handler)
     // Node's own listener destroys the connection before its answer is read.
     this.server.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
       if (code === 'HPE_HEADER_OVERFLOW') socket.end('HTTP/1.1 431 Request Header Fields Too Large\r\n\r\n')

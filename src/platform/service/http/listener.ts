@@ -107,6 +107,12 @@ export interface BareListenerOptions extends Omit<HttpListenerOptions, 'director
 }
 
 /**
+ * HTTP/2 for the visitors of websites. A ping waits behind a download, so the only sign of life from a slow reader is
+ * that a write completes. Writes are therefore small.
+ */
+const websiteLimits = { outputBytes: 64 << 10 } as const
+
+/**
  * Creates a listener for a server that also handles other requests on the same port. That server must close idle HTTP/1
  * connections itself.
  */
@@ -129,7 +135,7 @@ export function createBareListener(options: BareListenerOptions): HttpListener {
     headOf: rpc.headOf,
     take: rpc.take,
     messageBytesMax: limits.messageBytesMax,
-    limits: { streamUnsentBytes: limits.creditBytes },
+    limits: { streamUnsentBytes: limits.creditBytes, ...(bridge && websiteLimits) },
     interceptStream: options.interceptStream,
     other: (stream, peer) => {
       const exchange = new Http2Exchange(stream, peer, scheduler)

@@ -2,7 +2,6 @@
 import { Duplex } from 'node:stream'
 
 export class MemorySocket extends Duplex {
-  bytesRead = 0
   private peer: MemorySocket = this
   /** Completes the peer's write once this end reads again. */
   private unblock: (() => void) | undefined
@@ -12,11 +11,6 @@ export class MemorySocket extends Duplex {
     one.peer = other
     other.peer = one
     return [one, other]
-  }
-
-  /** Includes the bytes that wait to be sent, as for a socket. */
-  get bytesWritten(): number {
-    return this.peer.bytesRead + this.writableLength
   }
 
   override _read(): void {
@@ -32,7 +26,6 @@ export class MemorySocket extends Duplex {
   }
 
   private receive(bytes: Buffer, done: () => void): void {
-    this.bytesRead += bytes.length
     if (this.destroyed || this.peer.destroyed || bytes.length === 0 || this.push(bytes)) done()
     else this.unblock = done
   }

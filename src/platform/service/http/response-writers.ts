@@ -9,6 +9,7 @@ import { errorFields, HttpError, jsonOf, statusOf } from './errors.ts'
 import { sendable } from './exchange.ts'
 import type { Exchange, Fields } from './exchange.ts'
 import type { CodecTypes } from './input.ts'
+import { endLine, errorCodeHeader, itemStart, taggedType } from './tagged-lines.ts'
 
 /** Writes a handler's output in one format. `reply`, `end` and `fail` each finish the response. */
 export interface ResponseWriter {
@@ -60,7 +61,7 @@ export interface PlainWriterOptions {
 export class PlainWriter implements ResponseWriter {
   protected readonly exchange: Exchange
   protected readonly options: PlainWriterOptions
-  private isBegun = false
+  protected isBegun = false
 
   constructor(exchange: Exchange, options: PlainWriterOptions) {
     this.exchange = exchange
@@ -98,7 +99,7 @@ export class PlainWriter implements ResponseWriter {
     this.exchange.begin(200, { ...this.fields(noHeaders, this.typeOfMany), ...unbuffered })
   }
 
-  private get typeOfMany(): string {
+  protected get typeOfMany(): string {
     const { codec } = this.options
     return codec.name === 'json' ? 'application/jsonl' : typeOf(codec)
   }
@@ -107,6 +108,31 @@ export class PlainWriter implements ResponseWriter {
     const fields: Record<string, string> = { ...this.options.base, 'content-type': type }
     for (const [name, value] of sendable(headers)) fields[name] = value
     return fields
+  }
+}
+
+/** Writes a unary JSON response as the body, and a stream in the form of `tagged-lines.ts`. */
+export class TaggedWriter extends PlainWriter {
+  override send(message: Uint8Array): void {
+    super.send(Buffer.concat([Buffer.from(itemStart), message, Buffer.from('}')]))
+  }
+
+  override end(): void {
+    this.finish(endLine)
+  }
+
+  override fail(error: NitroError, headers: Headers): void {
+    if (this.isBegun) this.finish(jsonOf({ error: errorFields(error, false), code: error.code }))
+    else super.fail(error, new Map(headers).set(errorCodeHeader, error.code))
+  }
+
+  protected override get typeOfMany(): string {
+    return taggedType
+  }
+
+  private finish(line: string): void {
+    super.send(Buffer.from(line))
+    this.exchange.end()
   }
 }
 

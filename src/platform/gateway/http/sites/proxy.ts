@@ -3,9 +3,10 @@
  * buffered whole.
  */
 import { request as httpRequest } from 'node:http'
-import type { Agent, IncomingMessage } from 'node:http'
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import { limitRestBySilence } from '../../../../../net/sockets/ws-requests.ts'
 import { keepingOwnOrigin } from './cross-site.ts'
 import { endToEnd, hasBody } from './headers.ts'
 import type { SiteRequest } from './request.ts'
@@ -25,8 +26,10 @@ export interface ProxyOptions {
   readonly path: string
   readonly headers: readonly string[]
   readonly scheduler: Scheduler
-  /** The idle timeout until the response begins. */
+  /** How long the caller may send nothing of a body that the website is ready to take. */
   readonly patienceMs: number
+  /** How long the website may neither take more of the request nor begin its response. */
+  readonly siteTimeoutMs: number
   readonly isDraining: () => boolean
 }
 
@@ -34,18 +37,15 @@ export interface ProxyOptions {
 const probeMs = 60_000
 
 /** `added` are headers for the answer. */
-export function send(
-  agent: Agent,
-  { siteRequest, path, headers, scheduler, patienceMs, isDraining }: ProxyOptions,
-  added: readonly string[],
-): Promise<Outcome> {
+export function send(agent: Agent, options: ProxyOptions, added: readonly string[]): Promise<Outcome> {
+  const { siteRequest, path, headers, patienceMs, isDraining } = options
   const { request, response, head } = siteRequest
   return new Promise((resolve) => {
     const outgoing = httpRequest({ agent, method: request.method, path, headers, setHost: false })
     let isSent = false
-    let timer: Timer
+    let timer: Timer | undefined
     const settle = (outcome: Outcome): void => {
-      timer.cancel()
+      timer?.cancel()
       resolve(outcome)
     }
     const giveUp = (outcome: Outcome): void => {
@@ -59,35 +59,61 @@ export function send(
       giveUp('over')
       request.resume()
     }
-    const wait = (): void => {
-      const { bytesRead } = request.socket
-      timer = scheduler.after(patienceMs, () => {
-        if (!request.complete && request.socket.bytesRead > bytesRead) wait()
-        else giveUp(request.complete || outgoing.writableNeedDrain ? 'late' : 'stalled')
-      })
-    }
     const fail = (error?: NodeJS.ErrnoException): void => {
       if (response.headersSent) return
       if (error === undefined || error.code?.startsWith('HPE_') === true) giveUp('garbled')
       else giveUp(isSent ? 'broken' : 'unsent')
     }
-    wait()
     response.once('close', ended)
     outgoing.on('error', fail)
     outgoing.once('socket', () => {
+      if (outgoing.destroyed) return
       isSent = true
       if (head === undefined && hasBody(request)) request.pipe(outgoing)
       else outgoing.end()
+      timer = whenSilent(outgoing, options, giveUp)
     })
-    outgoing.once('response', (answer) =>
-      passBack(siteRequest, answer, added, isDraining()) ? settle('over') : fail(),
-    )
+    outgoing.once('response', (answer) => {
+      // Many clients read an early answer, such as 413, only when they have sent their whole body.
+      if (!request.complete) limitRestBySilence(request, patienceMs)
+      if (passBack(siteRequest, answer, added, isDraining())) settle('over')
+      else fail()
+    })
     outgoing.once('upgrade', (answer, socket, first) => {
       if (head !== undefined) join(siteRequest, [...endToEnd(answer), ...added], socket, first)
       else socket.destroy()
       settle(head === undefined ? 'broken' : 'over')
     })
   })
+}
+
+/**
+ * Reports the side whose turn it is, once that has been silent for its limit. Back-pressure makes it the website's turn.
+ * The request must be piped already, so that each chunk has been written when it is seen here.
+ */
+function whenSilent(
+  outgoing: ClientRequest,
+  { siteRequest: { request }, scheduler, patienceMs, siteTimeoutMs }: ProxyOptions,
+  report: (outcome: 'late' | 'stalled') => void,
+): Timer {
+  let timer: Timer | undefined
+  const restart = (): void => {
+    timer?.cancel()
+    timer =
+      outgoing.writableEnded || outgoing.writableNeedDrain
+        ? scheduler.after(siteTimeoutMs, () => report('late'))
+        : scheduler.after(patienceMs, () => report('stalled'))
+  }
+  if (!outgoing.writableEnded) request.on('data', restart).on('end', restart)
+  outgoing.on('drain', restart).on('information', restart)
+  restart()
+  return {
+    cancel: () => {
+      timer?.cancel()
+      request.off('data', restart).off('end', restart)
+      outgoing.off('drain', restart).off('information', restart)
+    },
+  }
 }
 
 /** Streams the response to the caller. Returns false if it is not valid HTTP. */

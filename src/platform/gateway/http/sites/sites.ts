@@ -43,6 +43,7 @@ export interface SitesOptions extends GatewayPorts {
   readonly pages: PageRules
   readonly host: string | undefined
   readonly patienceMs: number
+  readonly siteTimeoutMs: number
   readonly reachMs: number
   readonly isDraining: () => boolean
 }
@@ -69,7 +70,7 @@ export class Sites {
   }
 
   private async answer(siteRequest: SiteRequest, service: KnownService): Promise<void> {
-    const { namespaces, pages, scheduler, patienceMs, isDraining } = this.options
+    const { namespaces, pages, scheduler, patienceMs, siteTimeoutMs, isDraining } = this.options
     const { request, response, prefix, head } = siteRequest
     checkOrigin(pages, siteRequest, service)
     const namespace = await namespaces.of(service.namespace)
@@ -93,6 +94,7 @@ export class Sites {
       siteRequest,
       scheduler,
       patienceMs,
+      siteTimeoutMs,
       isDraining,
       path: (path.slice(prefix.length) || '/') + search,
       headers: requestHeaders(request, forwarding),
