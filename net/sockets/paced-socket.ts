@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { Scheduler } from '../../base/index.ts'
+import { withDrain } from './drain.ts'
 
 /** The most lines that all paced connections together may pass to the parser in a turn. A chunk has two lines. */
 const linesPerTurn = 800
@@ -131,14 +132,14 @@ export class PacedSocket extends Duplex {
   }
 
   override _write(bytes: Buffer, encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    this.socket.write(bytes, encoding, done)
+    this.socket.write(bytes, encoding, withDrain(this, done))
   }
 
   override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], done: (error?: Error | null) => void): void {
     const { socket } = this
     socket.cork()
     chunks.forEach(({ chunk, encoding }, at) => {
-      socket.write(chunk, encoding, at === chunks.length - 1 ? done : undefined)
+      socket.write(chunk, encoding, at === chunks.length - 1 ? withDrain(this, done) : undefined)
     })
     socket.uncork()
   }

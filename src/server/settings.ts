@@ -266,7 +266,7 @@ export const settings = {
   ),
   servicesSiteTimeout: setting(
     withGroup,
-    '--services-site-timeout <time>',
+    '--services-site-timeout <interval>',
     'with --services: how long a website may be silent before its answer begins (default: 1m)',
   ),
   servicesMetricsListen: setting(

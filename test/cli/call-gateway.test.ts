@@ -38,7 +38,7 @@ beforeAll(async () => {
       yield* inputs
     },
     async *wait(_input, { signal }) {
-      signal.addEventListener('abort', left.resolve)
+      signal.addEventListener('abort', () => left.resolve(0))
       waiting.resolve()
       yield await left.promise
     },

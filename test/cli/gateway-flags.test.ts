@@ -28,7 +28,7 @@ test("a server's gateway reads the settings that the server was given for it", (
   })
   const [http] = gatewayCommand({}).commands
   expect(http.parseOptions([...gatewayFlagsOf(options, 'n1.example')])).toEqual({ operands: [], unknown: [] })
-  expect(http.opts()).toMatchObject({ ...values, siteTimeout: '300000ms', serverName: ['n1.example'] })
+  expect(http.opts()).toMatchObject({ ...values, siteTimeout: 300_000, serverName: ['n1.example'] })
   expect(gatewayFlagsOf(optionsOf({}), '127.0.0.1')).toEqual([])
 })
 
@@ -40,7 +40,7 @@ test.each([
 })
 
 test.each([
-  [['--site-timeout', '300'], {}, '--site-timeout'],
+  [['--site-timeout', '300ms'], {}, '--site-timeout'],
   [[], { NITROSTATE_SITE_TIMEOUT: '25d' }, 'NITROSTATE_SITE_TIMEOUT'],
 ])('the time for a website in %j %j is refused', async (flags, environment, origin) => {
   expect(await runInHarness(['gateway', 'http', ...flags], { environment })).toMatchObject({

@@ -46,7 +46,7 @@ export async function hasService(route: CallRoute, service: string): Promise<boo
     return true
   } catch (error) {
     if (isNitroError(error, 'ServiceNotFound')) return false
-    if (isNitroError(error) && (error.code === 'EndpointNotFound' || error.details['service'] !== undefined)) return true
+    if (isNitroError(error) && error.details['service'] !== undefined) return true
     throw error
   }
 }
@@ -73,8 +73,8 @@ async function describe(gateway: GatewayAccess, service: string, timeoutMs: numb
     if (Array.isArray(description.endpoints)) return description
     throw noGateway(gateway, 200)
   } catch (error) {
-    if (!isNitroError(error, 'EndpointNotFound') || !error.message.includes(endpoint)) throw error
-    // Gateways up to release 0.3.0 take it for an unknown endpoint.
+    if (!isNitroError(error, 'EndpointNotFound') || error.details['service'] !== undefined) throw error
+    // Gateways up to release 0.3.0 take it for an unknown endpoint. Later ones name a service that has no endpoints.
     const tooOld = new NitroError('UnsupportedVersion', `the gateway at ${gateway.url.host} is too old for --gateway`)
     throw withHint(tooOld, 'upgrade it, or run "nitrostate call" without a gateway')
   }

@@ -2,7 +2,16 @@
  * `nitrostate gateway http|yjs`: runs the HTTP gateway for services, or the gateway for Yjs editors.
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { defaultEndpoints, duration, endpointList, integer, listenAddress, oneOf, wordList } from '../arguments.ts'
+import {
+  defaultEndpoints,
+  duration,
+  endpointList,
+  integer,
+  listenAddress,
+  oneOf,
+  timeWithUnit,
+  wordList,
+} from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
 import type { CliContext } from '../context.ts'
 import type { DashboardFlags } from '../gateway/dashboard.ts'
@@ -68,7 +77,7 @@ function httpCommand(context: CliContext): Command {
     option(
       '--site-timeout <time>',
       'how long a website may be silent before its answer begins (env: NITROSTATE_SITE_TIMEOUT, default: 1m)',
-    ),
+    ).argParser(timeWithUnit),
     option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
     ...callerOptions(),
     ...processOptions(),

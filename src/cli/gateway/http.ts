@@ -17,7 +17,7 @@ export interface GatewayFlags
   /** An address, or `off`. */
   readonly dashboardListen?: string
   readonly dashboardReadOnly?: true
-  readonly siteTimeout?: string
+  readonly siteTimeout?: number
 }
 
 /** Runs the gateway and resolves after its shutdown. Throws if it cannot start. */
@@ -36,7 +36,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
 }
 
 function siteTimeoutOf({ environment }: CliContext, { siteTimeout }: GatewayFlags): number | undefined {
-  if (siteTimeout !== undefined) return readTimeout({ value: siteTimeout, origin: '--site-timeout' })
+  if (siteTimeout !== undefined) return readTimeout({ value: `${siteTimeout}ms`, origin: '--site-timeout' })
   const origin = 'NITROSTATE_SITE_TIMEOUT'
   return environment[origin] ? readTimeout({ value: environment[origin], origin }) : undefined
 }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { parseAddress } from '../../../net/index.ts'
 import { TestAuthority, pkcs8 } from '../../identity/test-authority.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
-import { GatewayWorld, inDefault } from './world.ts'
+import { GatewayWorld, ask, inDefault } from './world.ts'
 
 const world = new GatewayWorld()
 const patienceMs = 1_000
@@ -150,8 +150,14 @@ test('a caller that does not read the answer to a chunked upload is dropped', as
   response.write(Buffer.alloc(32 << 20))
   // The kernel takes real time to fill its buffers.
   while (!response.destroyed && time.monotonicMs() < 5_000 * patienceMs) await time.pass(patienceMs)
-  console.log('AT', time.monotonicMs())
   expect(response.destroyed).toBe(true)
+})
+
+test.each(['here', 'there'])('a large answer from "%s" to a chunked upload does not get stuck', async (host) => {
+  const { gateway } = await start()
+  site.once('request', (_incoming, response) => response.write(Buffer.alloc(1 << 20), () => response.end()))
+  const headers = { 'transfer-encoding': 'chunked', connection: 'keep-alive' }
+  expect((await ask(gateway, `/${host}/`, { body: '', headers })).text).toHaveLength(1 << 20)
 })
 
 test('a slow reader over HTTP/2 gets its whole answer', async () => {

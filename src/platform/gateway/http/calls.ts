@@ -98,6 +98,7 @@ export class Calls implements TargetFinder {
       return new NitroError(
         'EndpointNotFound',
         `${service.name} is a website: it answers HTTP/1 below /${service.name}/`,
+        { details: { service: service.name } },
       )
     }
     if (error === undefined) return outageOf(service, this.options.clock.wallMs())

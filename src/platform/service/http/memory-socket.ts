@@ -1,5 +1,6 @@
 /** A connection within the process, with the parts of a socket that Node's HTTP code and request handlers use. */
 import { Duplex } from 'node:stream'
+import { withDrain } from '../../../../net/sockets/drain.ts'
 
 export class MemorySocket extends Duplex {
   private peer: MemorySocket = this
@@ -22,7 +23,7 @@ export class MemorySocket extends Duplex {
   override _write(bytes: Buffer, _encoding: string, done: () => void): void {
     const { peer } = this
     // Node's HTTP parser must not be entered again from one of its own callbacks.
-    void Promise.resolve().then(() => peer.receive(bytes, done))
+    void Promise.resolve().then(() => peer.receive(bytes, withDrain(this, done)))
   }
 
   private receive(bytes: Buffer, done: () => void): void {

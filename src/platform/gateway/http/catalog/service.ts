@@ -33,7 +33,9 @@ export function isServed(service: KnownService | undefined): boolean {
 /** The error for a service of which no instance takes requests. */
 export function outageOf({ name, kind, wanted, reports }: KnownService, wallMs: number): NitroError {
   if (kind === 'worker') {
-    return new NitroError('EndpointNotFound', `${name} is a worker, which takes no calls`)
+    return new NitroError('EndpointNotFound', `${name} is a worker, which takes no calls`, {
+      details: { service: name },
+    })
   }
   const ready = reports.filter(({ state }) => state === 'ready').length
   const count = typeof wanted?.instances === 'number' ? wanted.instances : reports.length

@@ -4,6 +4,7 @@
  */
 import { Duplex, PassThrough } from 'node:stream'
 import { NitroError } from '../../../../../base/index.ts'
+import { withDrain } from '../../../../../net/sockets/drain.ts'
 import {
   hostsPrefix,
   ownNamespace,
@@ -97,7 +98,7 @@ function tunnel(inputs: PassThrough, answers: AsyncIterator<Uint8Array>): Duplex
         (error: Error) => duplex.destroy(error),
       )
     },
-    write: (bytes: Buffer, _encoding, done) => void inputs.write(bytes, () => done()),
+    write: (bytes: Buffer, _encoding, done) => void inputs.write(bytes, () => withDrain(duplex, done)()),
     final: (done) => {
       inputs.end()
       done()
