@@ -1,8 +1,8 @@
 /** A connection within the process, with the parts of a socket that Node's HTTP code and request handlers use. */
 import { Duplex } from 'node:stream'
+import { withDrain } from '../../../../net/sockets/drain.ts'
 
 export class MemorySocket extends Duplex {
-  bytesRead = 0
   private peer: MemorySocket = this
   /** Completes the peer's write once this end reads again. */
   private unblock: (() => void) | undefined
@@ -14,11 +14,6 @@ export class MemorySocket extends Duplex {
     return [one, other]
   }
 
-  /** Includes the bytes that wait to be sent, as for a socket. */
-  get bytesWritten(): number {
-    return this.peer.bytesRead + this.writableLength
-  }
-
   override _read(): void {
     const { unblock } = this
     this.unblock = undefined
@@ -28,11 +23,10 @@ export class MemorySocket extends Duplex {
   override _write(bytes: Buffer, _encoding: string, done: () => void): void {
     const { peer } = this
     // Node's HTTP parser must not be entered again from one of its own callbacks.
-    void Promise.resolve().then(() => peer.receive(bytes, done))
+    void Promise.resolve().then(() => peer.receive(bytes, withDrain(this, done)))
   }
 
   private receive(bytes: Buffer, done: () => void): void {
-    this.bytesRead += bytes.length
     if (this.destroyed || this.peer.destroyed || bytes.length === 0 || this.push(bytes)) done()
     else this.unblock = done
   }
