@@ -11,7 +11,7 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | Conditions>>
 }
 
-/** The files that are started by their path: the executable, and the scripts of worker threads. */
+/** The files that are started by their path: the executable, the first process of a built service, and the scripts of worker threads. */
 export const programSources: readonly string[] = [
   './src/cli/main.ts',
   './src/documents/fold-worker.ts',
@@ -19,6 +19,7 @@ export const programSources: readonly string[] = [
   './src/node/auth/bcrypt-worker.ts',
   './src/node/thread/worker.ts',
   './src/platform/gateway/yjs/worker.ts',
+  './src/platform/runner/system/init.ts',
 ]
 
 /** Sources that are often used without the rest of their folder. As further inputs of the bundler they get chunks of their own. */

@@ -295,10 +295,7 @@ export const metricTable = {
   nitrostate_runner_instances_ready: ['gauge', 'Service instances of this runner that are ready.'],
   nitrostate_runner_starts_total: ['counter', 'Processes of services that this runner has started.'],
   nitrostate_runner_crashes_total: ['counter', 'Processes that ended although their instance was still wanted.'],
-  nitrostate_runner_liveness_restarts_total: [
-    'counter',
-    'Processes that were ended because their liveness path did not answer.',
-  ],
+  nitrostate_runner_liveness_restarts_total: ['counter', 'Processes that were ended because they hung.'],
   nitrostate_runner_memory_restarts_total: ['counter', 'Processes that were ended because they took too much memory.'],
   nitrostate_runner_adoptions_total: ['counter', 'Processes that this runner adopted from its predecessor.'],
   nitrostate_runner_strays_total: ['counter', 'Processes that were killed because they belonged to no instance.'],

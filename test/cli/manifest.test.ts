@@ -128,10 +128,11 @@ describe('service manifest', () => {
     expect(err).toContain('only loopback addresses')
   })
 
-  test('warns of a .env file, and of a start script that would not get SIGTERM', async () => {
+  test('warns of a .env file, but not of a start script with several commands', async () => {
     const scripts = { start: 'node migrate.js && node index.js' }
     const { err } = await manifest(project({}, { '.env': '', 'package.json': JSON.stringify({ scripts }) }))
-    expect(err).toMatch(/leaves out \.env.*put "exec" before/s)
+    expect(err).toMatch(/leaves out \.env/)
+    expect(err).not.toContain('SIGTERM')
   })
 
   test('an edited file is replaced only with --force', async () => {

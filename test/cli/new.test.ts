@@ -34,7 +34,7 @@ test.each([
   const { code, out, err } = await runInHarness(['new', folder, '--template', template])
   expect({ code, out }).toEqual({ code: 0, out: '' })
   expect(err).toContain(`nitrostate run ${folder}\n`)
-  expect(read(folder, 'nitrostate.json')).toMatchObject({ kind })
+  expect(read(folder, 'nitrostate.json')).toMatchObject({ kind, autoRollback: true })
   const { name, main, dependencies = {} } = read(folder, 'package.json')
   expect([name, existsSync(join(folder, String(main)))]).toEqual([`my-${template}`, true])
   // The versions that the templates are tested with.

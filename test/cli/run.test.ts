@@ -15,6 +15,7 @@ import {
 } from '../../src/platform/runner/codec.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 import { folderWith } from '../runner/folders.ts'
+import { reportOf } from '../runner/plan/values.ts'
 import { runInHarness, type Outcome } from './harness.ts'
 
 let node: Node
@@ -92,6 +93,24 @@ test('services lists what is run, with its trouble, and apps that run by themsel
   expect((await cli('services', 'mailer')).err).toContain(String.raw`  | \u001b[2Jboom`)
   expect(JSON.parse((await cli('services', 'mailer', '-o', 'json')).out)).toMatchObject([{ restarts: 4, lastCode: 7 }])
   expect((await cli('services', 'nobody')).code).toBe(3)
+})
+
+test('services shows a hung app, and warns of a release that keeps crashing unless it has --auto-rollback', async () => {
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'shaky', '--kind', 'app', '--no-wait')
+  const shaky = placeOf('shaky')
+  const listed = async (changes: object) => {
+    const revision = (await node.store.get(wantedKey(shaky)))?.modRevision ?? 0
+    await node.store.put(progressKey(shaky), bytesOf({ revision, state: 'done', good: 1, since: 0 }))
+    await node.store.put(reportKey({ ...shaky, instance: 1, host: 'm1' }), bytesOf(reportOf(changes)))
+    const { out, err } = await cli('services')
+    return out + err
+  }
+  const crashed = { crashes: 3, last: { code: 1, signal: null, at: 1e14 } }
+  expect(await listed({ state: 'starting', isHung: true })).toMatch(/shaky +down +0 of 1 .*hangs; --restart-hung/)
+  expect(await listed(crashed)).toMatch(/shaky +running .*has crashed 3 times[^]*warning: shaky .*--auto-rollback/)
+  await cli('service', 'update', 'shaky', '--auto-rollback', '--restart-hung', '--no-wait')
+  expect(await listed(crashed)).not.toContain('warning: shaky')
+  expect(readWanted(await valueAt(wantedKey(shaky)))).toMatchObject({ release: 1, restartHung: true })
 })
 
 test('services mentions a quota that is reached, and remove a runner that is down', async () => {
@@ -178,6 +197,7 @@ test.each([
   ['--port 3000', /hint: .*variable PORT/],
   ['--stiky -- node app.js --port 3000', /hint: see/],
   ['--cross-site', /needs --domain/],
+  ['--kind worker --restart-hung', /is for apps/],
   ['--sticky --kind worker', /listens on PORT/],
   ['--liveness alive', /liveness is a path/],
   ['--liveness /alive --kind app', /needs --kind port/],

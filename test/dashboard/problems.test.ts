@@ -336,6 +336,19 @@ describe('problems of services', () => {
     }
   })
 
+  test('one that keeps crashing is told of while it is ready, with the setting that it lacks', () => {
+    const instances = [{ last: ended, crashes: 3 }, {}]
+    expect(findingsOf([mailer(instances)])).toMatchObject([
+      { what: 'mailer is crashing', helps: expect.stringContaining('--auto-rollback') },
+    ])
+    expect(findingsOf([mailer(instances, {}, { autoRollback: true })])[0]?.helps).not.toContain('--auto-rollback')
+    expect(findingsOf([mailer(instances)], { now: now + 600_000 })).toEqual([])
+  })
+
+  test('an app that hangs is not taken for one that crashes', () => {
+    expect(findingsOf([mailer([{ state: 'starting', isHung: true, last: ended }])])[0]?.what).toBe('mailer hangs')
+  })
+
   test('a failed release offers the way back to the good one', () => {
     const failure = { code: 'ReleaseFailed', message: 'it was not ready in time', lines: [] } as const
     const [finding] = findingsOf([mailer([{}, {}], { state: 'failed', failure }, { release: 4 })])

@@ -19,6 +19,7 @@ import { output } from './run/output.ts'
 import { releases } from './run/releases.ts'
 import { served } from './run/served.ts'
 import { sources } from './run/sources.ts'
+import { startScripts } from './run/start-scripts.ts'
 import { teams } from './run/teams.ts'
 import { templates } from './run/templates.ts'
 import { upload } from './run/upload.ts'
@@ -39,6 +40,7 @@ await runParts('run', {
   crashes,
   keeping,
   liveness,
+  'start-scripts': startScripts,
   output,
   'closed-runner': closedRunner,
   gateway,

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Invitation } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
-import { folderWarnings, scriptOf, workspaceWarnings } from '../../platform/runner/sources/index.ts'
+import { folderWarnings, workspaceWarnings } from '../../platform/runner/sources/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { inviteSecretOf, settingsSecretOf } from './container.ts'
 import type { Deployable } from './container.ts'
@@ -26,9 +26,6 @@ export async function warningsOf(
     )
   if (wanted.domain !== undefined)
     warnings.push(`the gateway serves websites only from runners; lead ${wanted.domain} to the Service with an Ingress`)
-  const script = spec.command === undefined ? (scriptOf(manifest, 'start') ?? '') : ''
-  if (/[;&|]/.test(script) && !/\bexec /.test(script))
-    warnings.push('the "start" script has several commands; put "exec" before the last one, or it will not get SIGTERM')
   if (invitation?.endpoints.every((one) => isLoopback(parseAddress(one).host)) === true)
     warnings.push('the invite has only loopback addresses, at which no pod reaches the cluster')
   return warnings

@@ -7,12 +7,14 @@ import { mayRunIn, runsInKey, type DesiredState } from '../../platform/runner/co
 import {
   causeOf,
   conditionOf,
+  crashLoopOf,
   noSuchService,
   readReleases,
   readService,
   readServices,
   readyOf,
   sourceText,
+  stateText,
 } from '../../platform/runner/deploy/index.ts'
 import type { ServiceState } from '../../platform/runner/deploy/index.ts'
 import { shellLine } from '../../server/index.ts'
@@ -54,7 +56,7 @@ export async function printServices(context: CliContext, scope: DeployScope): Pr
       ...counts,
       release,
       ...facts,
-      problem: service && problemOf(service, registered.get(name)?.length),
+      problem: service && problemOf(service, context.clock.wallMs(), registered.get(name)?.length),
     }
   }
   const run = new Set(services.map(({ name }) => name))
@@ -66,10 +68,19 @@ export async function printServices(context: CliContext, scope: DeployScope): Pr
   const others = isTable ? (await namespacesWith(scope)).filter((one) => one !== namespace) : []
   const first = others.length === 0 ? { hint: '"nitrostate run" starts one' } : {}
   await printList(context, output, rows, { main: 'name', what: 'services', ...first })
+  if (isTable) for (const one of services) await warnOfCrashes(context, one)
   if (isTable) await hintIfFull(context, scope)
   if (others.length === 0) return
   const hint = `other namespaces have services: ${others.join(', ')}; see "nitrostate services --namespace ${others[0]}"`
   await context.stderr.write(hintLine(escapeText(hint), context.invocation))
+}
+
+/** Warns of a release that keeps crashing where no setting rolls it back. */
+async function warnOfCrashes(context: CliContext, service: ServiceState): Promise<void> {
+  const { name, wanted } = service
+  if (wanted?.autoRollback === true || crashLoopOf(service, context.clock.wallMs()) === undefined) return
+  const remedy = '"service update" goes back with --to, and with --auto-rollback does so by itself for later releases'
+  await note(context, escapeText(`warning: ${name} keeps crashing, and is only restarted; ${remedy}`))
 }
 
 /** Prints a hint if services are paused because the cluster is a restored backup. No runner reports that reason. */
@@ -98,13 +109,15 @@ async function hintIfFull(context: CliContext, { client }: DeployScope): Promise
 
 function settingsRow(wanted: DesiredState | undefined): Row {
   if (wanted === undefined) return {}
-  const { single, memoryMb, domain, sticky, crossSite, on } = wanted
+  const { single, memoryMb, domain, sticky, crossSite, autoRollback, restartHung, on } = wanted
   return {
     single,
     memoryBytes: memoryMb * mebibyte,
     domain,
     sticky,
     crossSite,
+    autoRollback,
+    restartHung,
     on: Object.entries(on).map((pair) => pair.join('=')),
   }
 }
@@ -113,13 +126,21 @@ function settingsRow(wanted: DesiredState | undefined): Row {
  * Describes the service's problem, if any. `registered` is its number of registry entries, which can outlive the runner
  * and its status reports.
  */
-function problemOf({ progress, revision, instances, wanted }: ServiceState, registered = 0): string | undefined {
+function problemOf(service: ServiceState, nowMs: number, registered = 0): string | undefined {
+  const { progress, revision, instances, wanted } = service
   if (wanted?.running === true && instances.length === 0 && registered > 0)
     return `${registered} registered, but no runner reports them; is a runner down?`
   if (progress?.revision !== revision) return 'no runner has taken up the last change yet'
   const crashing = instances.find(({ state }) => state === 'crashing' || state === 'unbuilt')
   const why = crashing?.last === undefined ? 'does not start' : `ends with ${causeOf(crashing.last)}`
-  return progress.failure?.message ?? (crashing && `instance ${crashing.instance} ${why}`)
+  const hung = instances.find(({ isHung }) => isHung)
+  const remedy = wanted?.restartHung === true ? '' : '; --restart-hung would restart it'
+  return (
+    progress.failure?.message ??
+    (crashing && `instance ${crashing.instance} ${why}`) ??
+    (hung && `instance ${hung.instance} hangs${remedy}`) ??
+    crashLoopOf(service, nowMs)
+  )
 }
 
 /** Lists the instances of a service. Throws `NotFound`. */
@@ -132,26 +153,26 @@ export async function printInstances(context: CliContext, scope: DeployScope, na
     return printRows(context, output, apps, 'instance')
   }
   const nowMs = context.clock.wallMs()
-  const rows = service.instances.map(
-    ({ instance, host, state, release, pid, restarts, last, since, address, adopted, lines }) => {
-      const own = { instance, host, state, release, pid: pid === 0 ? undefined : pid, restarts }
-      if (output !== 'table') {
-        const ended = {
-          lastCode: last?.code ?? undefined,
-          lastSignal: last?.signal ?? undefined,
-          lastAt: last && Measure.moment(last.at, nowMs),
-        }
-        return { ...own, since: Measure.moment(since, nowMs), address, adopted, ...ended, lines }
+  const rows = service.instances.map((report) => {
+    const { instance, host, state, release, pid, restarts, last, since, address, adopted, lines } = report
+    const own = { instance, host, state: stateText(report), release, pid: pid === 0 ? undefined : pid, restarts }
+    if (output !== 'table') {
+      const ended = {
+        lastCode: last?.code ?? undefined,
+        lastSignal: last?.signal ?? undefined,
+        lastAt: last && Measure.moment(last.at, nowMs),
       }
-      const lastEnd = last && `${causeOf(last)}, ${shortTime(nowMs - last.at)} ago`
-      return { ...own, lastEnd, up: state === 'ready' ? shortTime(nowMs - since) : undefined }
-    },
-  )
+      return { ...own, since: Measure.moment(since, nowMs), address, adopted, ...ended, lines }
+    }
+    const lastEnd = last && `${causeOf(last)}, ${shortTime(nowMs - last.at)} ago`
+    return { ...own, lastEnd, up: state === 'ready' ? shortTime(nowMs - since) : undefined }
+  })
   await printRows(context, output, rows, 'instance')
   if (output !== 'table' || service.revision === 0) return
   await hintIfRestored(context, scope, [service])
   await hintIfFull(context, scope)
-  const problem = problemOf(service, rows.length > 0 ? 0 : (await appsOf(scope, `${name}/`)).get(name)?.length)
+  await warnOfCrashes(context, service)
+  const problem = problemOf(service, nowMs, rows.length > 0 ? 0 : (await appsOf(scope, `${name}/`)).get(name)?.length)
   if (problem === undefined && rows.length === 0) await note(context, `${name} is ${conditionOf(service)}.`)
   const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines
   if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)

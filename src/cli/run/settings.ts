@@ -21,7 +21,7 @@ type Pairs = Readonly<Record<string, string>>
 /** The flags as commander parses them. */
 export interface SettingFlags extends Pick<
   Settings,
-  'name' | 'instances' | 'single' | 'kind' | 'sticky' | 'crossSite'
+  'name' | 'instances' | 'single' | 'kind' | 'sticky' | 'crossSite' | 'autoRollback' | 'restartHung'
 > {
   readonly env?: Pairs
   readonly installEnv?: Pairs
@@ -63,6 +63,10 @@ export function addSettingOptions(command: Command): Command {
       'restart it when this path stops answering 2xx; roll back a new release that keeps failing',
     )
     .option('--no-liveness', 'remove the liveness check')
+    .option('--auto-rollback', 'roll back a release that keeps crashing in its first ten minutes')
+    .option('--no-auto-rollback', 'only restart such a release')
+    .option('--restart-hung', 'restart an app whose event loop is blocked for about 30 s')
+    .option('--no-restart-hung', 'only show such an app as hung')
     .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
     .option('--no-domain', 'remove the domain')
     .option('--cross-site', 'let the pages of other sites send requests to its domain')
@@ -112,6 +116,8 @@ export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
     health: orNone(flags.health),
     liveness: orNone(flags.liveness),
     domain: orNone(flags.domain),
+    autoRollback: flags.autoRollback,
+    restartHung: flags.restartHung,
     sticky,
     crossSite: crossSite ?? (flags.domain === false ? false : undefined),
     on: flags.anywhere === true ? {} : flags.on,
@@ -165,6 +171,8 @@ const members: Readonly<Record<string, (value: unknown) => Settings>> = {
   memory: (value) => ({ memoryMb: memory(text(value)) }),
   health: (value) => ({ health: value === false ? '' : text(value) }),
   liveness: (value) => ({ liveness: value === false ? '' : text(value) }),
+  autoRollback: (value) => ({ autoRollback: truth(value) }),
+  restartHung: (value) => ({ restartHung: truth(value) }),
   domain: (value) => ({ domain: value === false ? '' : text(value) }),
   crossSite: (value) => ({ crossSite: truth(value) }),
   sticky: (value) => ({ sticky: truth(value) }),

@@ -56,7 +56,7 @@ export function filesOf({ settings, dependencies, sources }: Template, project: 
       dependencies,
       devDependencies: { '@types/node': project.language === 'ts' ? '^22.18.0' : '^20.19.0' },
     }),
-    'nitrostate.json': json({ ...settings, env: { NODE_ENV: 'production' } }),
+    'nitrostate.json': json({ ...settings, autoRollback: true, env: { NODE_ENV: 'production' } }),
     ...(project.language === 'ts'
       ? { 'tsconfig.json': json({ compilerOptions }) }
       : { 'jsconfig.json': json({ compilerOptions: { ...compilerOptions, ...javaScriptOptions } }) }),

@@ -47,7 +47,7 @@ export async function openAppContext(
   const user = identity?.user
   const [first = '', second] = user?.split('/') ?? []
   const namespace = settings.namespace ?? (second === undefined ? 'default' : first)
-  const cluster = state && clusterDiscovery(state.value)
+  const cluster = state && clusterDiscovery(state.value, settings.startId === undefined ? undefined : settings.drainMs)
   return {
     name: serviceName(settings.name ?? second ?? 'app'),
     namespace,

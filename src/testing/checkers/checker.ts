@@ -116,6 +116,8 @@ export const properties = [
   'single services run once',
   'strangers are left alone',
   'only the leader plans',
+  'replacements are ready first',
+  'crashing releases are rolled back',
   'what is wanted runs',
   'one value for a name',
   'draws are true',

@@ -8,7 +8,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { ExitStatus, ProcessIdentity, Processes, SpawnOptions } from '../../platform/runner/index.ts'
 import type { RunnerFact } from '../checkers/runners/facts.ts'
-import { codeVariable, isSound } from '../checkers/runners/desired-state.ts'
+import { codeVariable, crashesLate, isSound } from '../checkers/runners/desired-state.ts'
 import type { SeenMachine } from '../checkers/runners/desired-state.ts'
 import type { ClientProcess } from './client-process.ts'
 import type { Cluster } from './cluster.ts'
@@ -146,7 +146,8 @@ export class OperatingSystem {
       this.tell({ kind: 'single began', ...who })
       one.onEnd.push(() => this.tell({ kind: 'single ended', ...who }))
     } else if (random.chance(0.3)) this.spawn('helper', start, one.group)
-    if (isSound(code)) this.later(one, random.between(50, 1_000), () => (one.isReady = true))
+    if (crashesLate(code)) this.later(one, random.between(4_000, 8_000), () => this.end(one, { code: 1, signal: null }))
+    if (isSound(code) || crashesLate(code)) this.later(one, random.between(50, 1_000), () => (one.isReady = true))
     else if (code.startsWith('exits'))
       this.later(one, random.between(20, 500), () => this.end(one, { code: 1, signal: null }))
     return one

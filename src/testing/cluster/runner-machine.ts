@@ -167,6 +167,7 @@ export class RunnerMachine {
           while (taken.has(port) || system.answers(port)) port++
           return Promise.resolve(port)
         },
+        responds: () => Promise.resolve(true),
         answering: (port) => Promise.resolve(system.answers(port) ? `127.0.0.1:${port}` : undefined),
       },
       openLog: () => ({ say() {}, flush() {}, begin() {}, lastLines: () => [], close() {} }),

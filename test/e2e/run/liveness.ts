@@ -1,4 +1,5 @@
-/** Tests `--liveness` with a real process that hangs, and the rollback of a release that keeps failing. */
+/** Tests `--liveness` and `--restart-hung` with real processes that hang, and the rollback of a release that keeps failing. */
+import { systemProbes } from '../../../src/platform/runner/system/probes.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { signal, withFixture } from './fixture.ts'
@@ -32,5 +33,23 @@ export function liveness(report: Report, cluster: Cluster, directory: string): P
       const list = await fixture.ok('services')
       expect(/site +failed +1 of 1 +1 .*release 2 became ready, but/.test(list), list)
     })
+    await report.check(
+      'an app tells its runner its drainMs, is shown as hung, and --restart-hung restarts it',
+      async () => {
+        const app = "import { createApp } from 'nitrostate/service'\nawait createApp({ drainMs: 40_000 }).run()"
+        await runProgram(fixture, 'mailer', 'app', { code: app })
+        const { pid, address, drainMs } = (await fixture.ready('mailer'))[0]!
+        expect(drainMs === 40_000, `drainMs is ${drainMs}`)
+        expect(await systemProbes().responds(address), 'a healthy app fails the probe')
+        signal(pid, 'SIGSTOP')
+        await until('it hangs', async () => (await fixture.reports('mailer'))[0]?.isHung === true, {
+          timeoutMs: 90_000,
+        })
+        const list = await fixture.ok('services mailer')
+        expect(/m1 +hung/.test(list), list)
+        await fixture.ok('service update mailer --restart-hung')
+        expect((await fixture.ready('mailer'))[0]?.pid !== pid, 'it was not restarted')
+      },
+    )
   })
 }

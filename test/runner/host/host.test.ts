@@ -9,6 +9,7 @@ import * as run from '../../../src/platform/runner/index.ts'
 import type { Placement, Preparer, Release, Report } from '../../../src/platform/runner/index.ts'
 import { encodeEntry } from '../../../src/platform/service/discovery/entry.ts'
 import { SeededRandom, cluster } from '../../../src/testing/index.ts'
+import { wanted } from '../plan/values.ts'
 import { FakeMachine } from './machine.ts'
 import type { FakeProcess } from './machine.ts'
 
@@ -480,5 +481,92 @@ describe('liveness', () => {
     process.listens = false
     await one.run(30_000)
     expect([process.got, (await report())?.hasLiveness]).toEqual([[], undefined])
+  })
+})
+
+test('crashes are counted without exit code 0, failed first starts and outages, until a process runs ten minutes', async () => {
+  const { one, runner, assign, newest, report } = await stage()
+  const { name } = await runner()
+  await assign()
+  const after = async (code: number) => {
+    newest().end(code)
+    await one.run(12_000)
+    return (await report())?.crashes
+  }
+  expect([await after(1), await after(0), await after(1), await after(1)]).toEqual([0, 0, 1, 2])
+  one.isolate(name, 'cut')
+  await after(1)
+  one.heal()
+  await one.run(600_000)
+  expect([(await report())?.crashes, await after(1)]).toEqual([2, 1])
+})
+
+describe('apps', () => {
+  async function registered(restartHung: boolean, drainMs?: number) {
+    const staged = await stage({ kind: 'app' })
+    await staged.put(run.wantedKey(place), run.bytesOf(wanted({ restartHung })))
+    const first = await staged.runner()
+    await staged.assign()
+    const process = Object.assign(staged.newest(), { isDeaf: true })
+    const id = `${process.tag?.slice(-12)}-00`
+    const key = `\0ndefault/services/shop/${id}`
+    const instance = { id, service: 'shop', address: '10.0.0.5:2', user: undefined, version: '1', metadata: {} }
+    await staged.put(key, encodeEntry(instance, drainMs))
+    return { ...staged, ...first, process, lapse: () => staged.remove(key) }
+  }
+
+  test('one that hangs is not ready until it answers again, and is not restarted', async () => {
+    const { one, lapse, report, process } = await registered(false)
+    await lapse()
+    await one.run(150_000)
+    expect([await report(), process.got]).toMatchObject([{ state: 'starting', isHung: true }, []])
+    process.listens = true
+    await one.run(6_000)
+    expect(await report()).toMatchObject({ state: 'ready', address: '10.0.0.5:2' })
+  })
+
+  test('restartHung restarts an adopted one, and its successor if that hangs before it registers', async () => {
+    const { one, lapse, report, leave, runner, machine } = await registered(true)
+    await leave()
+    await lapse()
+    await runner()
+    await one.run(20_000)
+    expect(await report()).toMatchObject({ restarts: 1, crashes: 1, last: { failedLiveness: true } })
+    await one.run(110_000)
+    expect(machine.started).toHaveLength(2)
+    await one.run(15_000)
+    expect(machine.started).toHaveLength(3)
+  })
+
+  test('neither a silent port nor a lapsed registration is a hang by itself', async () => {
+    const { one, lapse, report, process } = await registered(true)
+    await one.run(30_000)
+    process.listens = true
+    await lapse()
+    await one.run(30_000)
+    expect([(await report())?.state, process.got]).toEqual(['ready', []])
+  })
+
+  test('one that waits for the cluster during an outage is not restarted', async () => {
+    const { one, process, machine } = await registered(true)
+    process.end(1)
+    await one.run(2_000)
+    one.crash('n1')
+    await one.run(300_000)
+    one.start('n1')
+    await one.run(30_000)
+    expect(machine.started).toHaveLength(2)
+  })
+
+  test('SIGKILL waits for drainMs, also under the next runner, when the app has left the registry', async () => {
+    const { one, process, leave, lapse, runner, remove } = await registered(true, 90_000)
+    await leave()
+    await lapse()
+    await remove()
+    await runner()
+    await one.run(94_000)
+    expect(process.got).toEqual(['SIGTERM'])
+    await one.run(2_000)
+    expect(process.got).toEqual(['SIGTERM', 'SIGKILL'])
   })
 })

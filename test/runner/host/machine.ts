@@ -78,6 +78,7 @@ export class FakeMachine implements Machine {
 
   readonly probes: Machine['probes'] = {
     freePort: async () => 20_000 + this.started.length,
+    responds: async (address) => address === '0.0.0.0:2' && this.started.at(-1)?.listens === true,
     answering: async (port) => {
       const isThere = [...this.running.values()].some(
         (one) => one.listens && one.start?.environment['PORT'] === `${port}`,

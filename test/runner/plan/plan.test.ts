@@ -98,7 +98,57 @@ describe('hosts that go', () => {
     world.leave('b')
     expect(world.plan().againAtMs).toBe(15_000)
     expect(world.wait(14_999)).toEqual(['a1:1 b2:1 c3:1'])
-    expect(world.wait(1)).toEqual(['a1:1 a2:1 c3:1'])
+    expect(world.wait(1)).toEqual(['a1:1 a4:1 b2:1 c3:1', 'a1:1 a4:1 c3:1'])
+  })
+
+  /** Host b had the only instance and is lost. Its replacement on c has not been reported yet. */
+  function replacing(): World {
+    const world = running({}, { b: {}, c: {} })
+    world.leave('b')
+    world.nowMs += 15_000
+    world.plan()
+    return world
+  }
+
+  test('a host that returns before the replacement is ready keeps its instance, also under another planner', () => {
+    const world = replacing()
+    world.report()
+    world.elect()
+    world.plan()
+    world.enter('b')
+    world.plan()
+    expect(world.placed()).toBe('b1:1 c2:1')
+    world.set(reportKey(world.instances()[0]!), reportOf())
+    world.plan()
+    expect(world.placed()).toBe('b1:1')
+  })
+
+  test('a host that returns with a crashing instance loses it to the replacement', () => {
+    const world = replacing()
+    world.enter('b')
+    world.set(reportKey(world.instances()[0]!), reportOf({ state: 'crashing' }))
+    world.plan()
+    world.set(reportKey(world.instances()[1]!), reportOf())
+    world.plan()
+    expect(world.placed()).toBe('c2:1')
+  })
+
+  test('a replacement that cannot be built never ends the instance of a lost host', () => {
+    const world = replacing()
+    world.fates.set(1, { state: 'unbuilt' })
+    expect(world.wait(3_600_000)).toEqual(['b1:1 c2:1'])
+  })
+
+  test('a host that has missed an update of a service for each host gets the new instance before the old one ends', () => {
+    const world = running({ instances: 'each host' }, { a: {}, b: {} })
+    const place = world.instances()[1]!
+    world.leave('b')
+    world.want({ release: 2 })
+    world.settle()
+    expect([world.wait(15_000), world.progress()?.state]).toEqual([['a3:2 b2:1'], 'done'])
+    world.enter('b')
+    world.set(reportKey(place), reportOf())
+    expect(world.settle()).toEqual(['a3:2 b1:2 b2:1', 'a3:2 b1:2'])
   })
 
   test('an instance that fits nowhere else stays with its lost host, which may come back', () => {
@@ -169,6 +219,23 @@ describe('updates', () => {
     expect(world.progress()).toMatchObject({ state: 'failed', good: 1, failure: { code: 'ReleaseFailed', ...failure } })
     world.elect()
     expect(world.wait(3_600_000)).toEqual(['a1:1'])
+  })
+
+  test('a stop waits for an app that drains for long', () => {
+    const world = running({})
+    world.set(reportKey(world.instances()[0]!), reportOf({ drainMs: 300_000 }))
+    world.want({ running: false })
+    expect([world.plan().againAtMs, world.progress()?.state]).toEqual([360_000, 'moving'])
+  })
+
+  test('an app that hangs fails its release after 30 minutes, not after one', () => {
+    const world = running({})
+    world.fates.set(1, { state: 'starting', isHung: true })
+    world.settle()
+    world.wait(1_799_999)
+    expect(world.progress()?.state).toBe('done')
+    world.wait(1)
+    expect(world.progress()?.failure?.message).toContain('hangs')
   })
 
   test('a release that is never installed fails after 30 minutes', () => {

@@ -90,7 +90,7 @@ test('the time in which the cluster is down counts neither against a host nor ag
   expect(await placed()).toEqual(['a/default/shop/1', 'b/default/shop/2'])
   expect(await progress()).toMatchObject({ state: 'moving' })
   await one.run(30_000)
-  expect(await placed()).toEqual(['a/default/shop/1', 'a/default/shop/2'])
+  expect(await placed()).toEqual(['a/default/shop/1', 'a/default/shop/3', 'b/default/shop/2'])
 })
 
 test('a namespace is planned from when it is added until it is removed', async () => {

@@ -1,7 +1,7 @@
-/** The rollback of a release with a liveness path that fails after it has become ready. */
+/** The rollback of a release that fails after it has become ready. */
 import { expect, test } from 'vitest'
 import { reportKey } from '../../../src/platform/runner/codec.ts'
-import type { DesiredState } from '../../../src/platform/runner/codec.ts'
+import type { DesiredState, Report } from '../../../src/platform/runner/codec.ts'
 import { reportOf } from './values.ts'
 import { World } from './world.ts'
 
@@ -18,10 +18,10 @@ function updated(wanted: Partial<DesiredState> = { instances: 2 }, hasLiveness =
 }
 
 /** Reports the restarts of one instance, and returns the releases that run in the end. */
-function afterRestarts(world: World, restarts: number): number[] {
+function afterRestarts(world: World, restarts: number, more: Partial<Report> = {}): number[] {
   const place = world.instances()[0]!
   const { release } = place
-  world.set(reportKey(place), reportOf({ ...world.fates.get(release), release, restarts, lines: ['hangs'] }))
+  world.set(reportKey(place), reportOf({ ...world.fates.get(release), release, restarts, lines: ['hangs'], ...more }))
   world.settle()
   return [...new Set(world.instances().map((one) => one.release))]
 }
@@ -69,4 +69,40 @@ test('a release that a user has gone back from does not return', () => {
   world.want({ release: 1 })
   world.settle()
   expect(afterRestarts(world, 9)).toEqual([1])
+})
+
+test.each([false, true])('autoRollback counts crashes, not restarts (liveness path: %s)', (hasLiveness) => {
+  const world = updated({ instances: 2, autoRollback: true }, hasLiveness)
+  expect(afterRestarts(world, 9, { crashes: 2 })).toEqual([2])
+  expect(afterRestarts(world, 10, { crashes: 3 })).toEqual([1])
+  expect(world.progress()?.failure?.message).toContain('has crashed 3 times')
+})
+
+test('the restarts that a runner of 0.3.0 reports are crashes unless the last exit code is 0', () => {
+  const world = updated({ autoRollback: true }, false)
+  expect(afterRestarts(world, 3, { last: { code: 0, signal: null, at: 0 } })).toEqual([2])
+  expect(afterRestarts(world, 4, { last: { code: 1, signal: null, at: 0 } })).toEqual([1])
+})
+
+test('removing autoRollback keeps a release that is on probation', () => {
+  const world = updated({ autoRollback: true }, false)
+  world.want({ autoRollback: undefined })
+  expect(afterRestarts(world, 3, { crashes: 3 })).toEqual([2])
+})
+
+test('a fix that does not build leaves the crashing release on probation', () => {
+  const world = updated({ autoRollback: true }, false)
+  world.fates.set(3, { state: 'unbuilt' })
+  world.want({ release: 3 })
+  world.settle()
+  expect([afterRestarts(world, 3, { crashes: 3 }), world.progress()?.failure?.code]).toEqual([[1], 'BuildFailed'])
+})
+
+test('fixes that crash as well lead back to the last release that passed its probation', () => {
+  const world = updated({ autoRollback: true }, false)
+  for (const release of [3, 4]) {
+    world.want({ release })
+    world.settle()
+  }
+  for (const release of [3, 1, 1]) expect(afterRestarts(world, 3, { crashes: 3 })).toEqual([release])
 })

@@ -36,4 +36,18 @@ export const runners: readonly Mutant[] = [
     ],
     breaks: ['single services run once'],
   },
+  {
+    name: 'gives-up-a-lost-instance-early',
+    why: 'an instance on a host that is cut off is removed before its replacement is ready, and ends when the link is back',
+    climate: 'runners',
+    patches: [{ file: 'src/platform/runner/plan/moves.ts', find: ' : isServed))', replace: ' : add.length >= gap))' }],
+    breaks: ['replacements are ready first'],
+  },
+  {
+    name: 'readiness-forgives-crashes',
+    why: 'the count of crashes begins anew whenever the process is ready, so a release that crashes after that stays',
+    climate: 'runners',
+    patches: [{ file: 'src/platform/runner/host/instance.ts', find: 'if (!this.wasReady) ', replace: '' }],
+    breaks: ['crashing releases are rolled back'],
+  },
 ]

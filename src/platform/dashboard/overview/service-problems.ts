@@ -1,5 +1,5 @@
 /** Detects problems with a namespace's services and their hosts, for the dashboard's Overview page. */
-import { causeOf } from '../../runner/deploy/index.ts'
+import { causeOf, crashLoopOf } from '../../runner/deploy/index.ts'
 import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
 import { counted, durationText } from '../components/format.ts'
 import { commandIn } from '../services/model.ts'
@@ -98,6 +98,38 @@ function lostHost({ name, placed }: HostState, stranded: readonly Service[]): Fi
 const isCrashing = ({ state, last }: Instance): boolean =>
   state === 'crashing' || state === 'unbuilt' || (state === 'starting' && last !== undefined)
 
+/** Describes an instance that hangs or crashes. `count` says how many are ready. */
+function troubleOfInstances(
+  run: ServiceState,
+  count: string,
+  now: number,
+): Pick<Finding, 'what' | 'follows' | 'helps'> | undefined {
+  const { name, wanted, instances } = run
+  const hung = instances.find(({ isHung }) => isHung)
+  if (hung !== undefined) {
+    return {
+      what: `${name} hangs`,
+      follows: `${count}: instance ${hung.instance} has left the registry, and does not answer.`,
+      helps:
+        wanted?.restartHung === true
+          ? 'The runner restarts it.'
+          : 'Restart it. With --restart-hung, the runner does that.',
+    }
+  }
+  const loop = crashLoopOf(run, now)
+  const what = `${name} is crashing`
+  const helps =
+    loop === undefined || wanted?.autoRollback === true
+      ? 'Its log says why. The runner starts it again by itself, after longer and longer pauses.'
+      : 'Its log says why. It is only restarted; with --auto-rollback, a new release that keeps crashing is rolled back.'
+  const crashing = instances.find(isCrashing)
+  if (crashing === undefined) return loop === undefined ? undefined : { what, follows: `${count}, but ${loop}.`, helps }
+  const { instance, last, restarts } = crashing
+  const end = last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${durationText(now - last.at)} ago`
+  const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
+  return { what, follows: `${count}: instance ${instance} ${end}${again}.`, helps }
+}
+
 function problemsOfService(
   { name, ready, wanted, condition }: Service,
   run: ServiceState,
@@ -129,17 +161,8 @@ function problemsOfService(
       },
     ]
   }
-  const crashing = instances.find(isCrashing)
-  const helps = 'Its log says why. The runner starts it again by itself, after longer and longer pauses.'
-  if (crashing !== undefined) {
-    const { instance, last, restarts } = crashing
-    const end =
-      last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${durationText(now - last.at)} ago`
-    const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
-    return [
-      { ...common, what: `${name} is crashing`, follows: `${count}: instance ${instance} ${end}${again}.`, helps },
-    ]
-  }
+  const trouble = troubleOfInstances(run, count, now)
+  if (trouble !== undefined) return [{ ...common, ...trouble }]
   if (condition === 'down' || condition === 'degraded') {
     const what = `${name} ${ready === 0 ? 'is down' : 'lacks instances'}`
     const follows = `${count}.`

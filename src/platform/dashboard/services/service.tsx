@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import type { DashboardStats } from '../../../api/index.ts'
 import { logsKey, readRelease, releasesPrefix } from '../../runner/codec.ts'
 import type { Release, Report } from '../../runner/codec.ts'
-import { causeOf, sourceText, valueOf } from '../../runner/deploy/index.ts'
+import { causeOf, sourceText, stateText, valueOf } from '../../runner/deploy/index.ts'
 import type { Instance, ServiceState } from '../../runner/deploy/index.ts'
 import { Age } from '../components/age.tsx'
 import { Card, PageHead, Tabs } from '../components/layout.tsx'
@@ -78,11 +78,16 @@ function Trouble({ run: { progress, revision, instances } }: { readonly run: Ser
   )
 }
 
-const tones: Partial<Record<Report['state'], Tone>> = { ready: 'good', crashing: 'bad', unbuilt: 'bad' }
+const tones: Partial<Record<Report['state'] | 'hung', Tone>> = {
+  ready: 'good',
+  hung: 'bad',
+  crashing: 'bad',
+  unbuilt: 'bad',
+}
 
 const runnerColumns: readonly Column<Instance>[] = [
   { title: 'Instance', cell: ({ instance }) => `#${instance}` },
-  { title: 'State', cell: ({ state }) => <Badge tone={tones[state]}>{state}</Badge> },
+  { title: 'State', cell: (one) => <Badge tone={tones[stateText(one)]}>{stateText(one)}</Badge> },
   { title: 'For', cell: ({ since }) => <Age at={since} bare /> },
   { title: 'Host', cell: ({ host }) => host },
   { title: 'Release', cell: ({ release }) => release },

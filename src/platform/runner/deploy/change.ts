@@ -18,6 +18,8 @@ export interface Change {
   readonly domain?: string | undefined
   readonly sticky?: boolean | undefined
   readonly crossSite?: boolean | undefined
+  readonly autoRollback?: boolean | undefined
+  readonly restartHung?: boolean | undefined
   /** A retained release to roll back to. Any other changes to the release are applied on top of it. */
   readonly to?: number | undefined
   /** Creates a new release even if nothing differs, so that all instances are replaced. */
@@ -132,7 +134,11 @@ export function wantedAfter(
   const { on = before?.on ?? {}, memoryMb = before?.memoryMb ?? 0 } = change
   const { instances = single ? 1 : (before?.instances ?? 1) } = change
   if (single && instances !== 1) refuse('a single service has one instance; --no-single allows more')
-  const wanted = { ...before, release, instances, running, single, on, memoryMb, ...routingAfter(before, change, kind) }
+  const autoRollback = (change.autoRollback ?? before?.autoRollback) || undefined
+  const restartHung = (change.restartHung ?? (kind === 'app' && before?.restartHung)) || undefined
+  if (restartHung && kind !== 'app') refuse('--restart-hung is for apps; a program that listens on PORT has --liveness')
+  const settings = { instances, running, single, on, memoryMb, autoRollback, restartHung }
+  const wanted = { ...before, release, ...settings, ...routingAfter(before, change, kind) }
   readWanted(bytesOf(wanted))
   return wanted
 }

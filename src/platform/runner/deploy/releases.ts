@@ -165,6 +165,7 @@ function isInUse({ wanted, progress, instances }: ServiceState, release: number)
     wanted?.release,
     progress?.good,
     progress?.previous?.release,
+    progress?.proven?.release,
     ...instances.map((one) => one.release),
   ].includes(release)
 }

@@ -1,5 +1,6 @@
 /** Summarizes a service's status, source and exit cause for display in the CLI and the dashboard. */
-import type { ExitStatus, Source } from '../state/model.ts'
+import { crashesOf, keepsCrashing, stableMs } from '../state/crashes.ts'
+import type { ExitStatus, Report, Source } from '../state/model.ts'
 import type { ServiceState } from './reading.ts'
 
 /** `waiting` means that the planner has not processed the last change yet. */
@@ -27,6 +28,18 @@ export function conditionOf(service: ServiceState): Condition {
   const ready = readyOf(service)
   if (ready === 0) return 'down'
   return ready < (wanted.instances === 'each host' ? instances.length : wanted.instances) ? 'degraded' : 'running'
+}
+
+export function stateText({ state, isHung }: Report): Report['state'] | 'hung' {
+  return isHung === true ? 'hung' : state
+}
+
+/** Describes an instance of the desired release that keeps crashing, even if it is ready at the moment. */
+export function crashLoopOf({ wanted, instances }: ServiceState, nowMs: number): string | undefined {
+  const found = instances.find(
+    (one) => one.release === wanted?.release && keepsCrashing(one) && nowMs - (one.last?.at ?? 0) < stableMs,
+  )
+  return found && `instance ${found.instance} of release ${found.release} has crashed ${crashesOf(found)} times`
 }
 
 export function sourceText(source: Source): string {

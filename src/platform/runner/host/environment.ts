@@ -59,3 +59,8 @@ export function environmentOf({
   }
   return variables
 }
+
+/** The address at which an app's own host reaches it. The advertised one may be that of a router. */
+export function localAddress({ listen, advertise }: AppHosts, address: string): string {
+  return address.startsWith(`${advertise}:`) ? listen + address.slice(advertise.length) : address
+}

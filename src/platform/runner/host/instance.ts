@@ -9,16 +9,19 @@
  */
 import { hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import { Wakeup, pause } from '../../../waiting/index.ts'
+import { isCrash, stableMs } from '../state/crashes.ts'
+import { placedKey } from '../state/keys.ts'
 import type { ExitStatus, InstanceId, Placement, Release, Report } from '../state/model.ts'
-import { tagOf, tagVariable } from './environment.ts'
+import { localAddress, tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
-import { ProcessGroup, endText, isRunning } from './process-group.ts'
+import { ProcessGroup, endText, graceMsOf, isRunning } from './process-group.ts'
 import { fetchRelease, launch } from './launch.ts'
-import { probeLiveness, startupMsMax } from './liveness.ts'
+import { probeApp, probeLiveness, startupMsMax } from './liveness.ts'
+import type { ProbedApp } from './liveness.ts'
 import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
 import type { PreparedRelease } from './preparing.ts'
 import { Readiness } from './readiness.ts'
-import type { Registry } from './registry.ts'
+import type { AppWatch, Registry } from './registry.ts'
 
 const pauseMsMin = 500
 const pauseMsMax = 60_000
@@ -32,6 +35,8 @@ const pollMs = 100
 const slowPollMs = 500
 /** If a start takes longer than this, the report includes the last log lines. */
 const slowMs = 30_000
+/** A crash counts only if the cluster answers within this time after it. */
+const clusterAnswerMs = 2_000
 const startIdBytes = 6
 
 type RestartCause = 'memory' | 'liveness'
@@ -44,7 +49,7 @@ export interface StopTimeouts {
   readonly graceMs: number
 }
 
-/** The grace period exceeds the 10 s for which an app drains its calls. */
+/** An app with a long `drainMs` gets a longer grace period. */
 export const gracefulStop: StopTimeouts = { noticeMs: 1_000, graceMs: 15_000 }
 /** Short, because a process that has exceeded its memory limit may keep growing, and a hung one ignores SIGTERM. */
 const forcedStop: StopTimeouts = { noticeMs: 0, graceMs: 2_000 }
@@ -87,6 +92,9 @@ export class Instance {
   /** Set while the runner ends the process in order to restart it. */
   private restartCause: RestartCause | undefined
   private restarts: number
+  private crashes: number
+  private wasReady: boolean
+  private isHung = false
   private last: ExitStatus | undefined
   /** The log lines of the last failure. They are reported until a process is ready. */
   private lines: readonly string[] | undefined
@@ -103,6 +111,8 @@ export class Instance {
     this.record = record
     this.release = record?.release
     this.restarts = record?.restarts ?? 0
+    this.crashes = record?.crashes ?? 0
+    this.wasReady = record?.ready !== undefined || this.crashes > 0
     this.last = record?.last
     this.log = ports.machine.openLog(place)
     this.bell = new Wakeup(ports.scheduler)
@@ -200,7 +210,8 @@ export class Instance {
       if (this.stop.signal.aborted || !this.context.mayStart()) return
       this.log.say(`starting release ${placed.release}`)
       const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
-      const record = { place, placed, release, mark, startId, port, restarts: this.restarts, last: this.last }
+      const { restarts, crashes, last } = this
+      const record = { place, placed, release, mark, startId, port, restarts, crashes, last }
       this.group = new ProcessGroup(ports, record, ended, this.bell.notify)
       this.saveRecord(record)
       ports.metrics.add('nitrostate_runner_starts_total')
@@ -247,72 +258,129 @@ export class Instance {
   private async supervise(group: ProcessGroup, record: InstanceRecord): Promise<void> {
     const { clock, metrics } = this.context.ports
     const sinceMs = clock.monotonicMs()
-    const isOn = (): boolean =>
-      !this.stop.signal.aborted && this.restartCause === undefined && group.end() === undefined
-    const ready = record.ready ?? (await this.untilReady(group, record, isOn))
-    const probing = new AbortController()
-    if (ready !== undefined && isOn()) {
-      this.lines = undefined
-      this.reportState('ready', ready.address, ready.at)
-      void probeLiveness(this.context.ports, record, probing.signal, (reason) => this.restart('liveness', reason))
-    }
-    try {
-      while (isOn()) await this.bell.sleep(group.isAdopted ? slowPollMs : undefined)
-    } finally {
-      probing.abort()
-    }
-    await this.finish(group, ready?.address ?? '')
+    await this.finish(group, await this.whileRunning(group, record))
     const end = group.end()
     if (this.isLeft || end === undefined) return
     this.group = undefined
     this.startId = undefined
     this.last = this.restartCause === 'liveness' ? { ...end, failedLiveness: true } : end
+    const hasCrashed = this.restartCause !== undefined || isCrash(end)
+    this.isHung = false
     this.restartCause = undefined
     this.log.flush()
     this.log.say(`process ${group.pid} ${endText(end)}`)
     if (this.isEnding) return
     this.restarts++
     metrics.add('nitrostate_runner_crashes_total')
-    if (clock.monotonicMs() - sinceMs >= goodMs) this.pauseMs = pauseMsMin
+    const livedMs = clock.monotonicMs() - sinceMs
+    if (livedMs >= goodMs) this.pauseMs = pauseMsMin
+    if (livedMs >= stableMs) this.crashes = 0
+    if (hasCrashed) void this.countCrash()
     await this.failed('crashing')
+  }
+
+  /** An outage of the cluster ends single services and may crash others, which says nothing about their release. */
+  private async countCrash(): Promise<void> {
+    const { signal } = this.stop
+    try {
+      await this.context.ports.client.store.get(placedKey(this.place), { signal, timeoutMs: clusterAnswerMs })
+    } catch {
+      return
+    }
+    this.crashes++
+    if (this.report !== undefined && !signal.aborted) this.reportState(this.report.state, this.report.address)
+  }
+
+  /** Probes a process until it has exited or must end. Returns its address, or an empty one if it was never ready. */
+  private async whileRunning(group: ProcessGroup, record: InstanceRecord): Promise<string> {
+    const isOn = (): boolean =>
+      !this.stop.signal.aborted && this.restartCause === undefined && group.end() === undefined
+    const probing = new AbortController()
+    const app = record.release.kind === 'app' ? this.watchApp(record, probing.signal) : undefined
+    try {
+      const ready = record.ready ?? (await this.untilReady(group, record, app, isOn))
+      this.recordDrain(app)
+      if (ready !== undefined && isOn()) {
+        this.lines = undefined
+        this.reportState('ready', ready.address, ready.at)
+        void probeLiveness(this.context.ports, record, probing.signal, (reason) => this.restart('liveness', reason))
+      }
+      while (isOn()) {
+        await this.bell.sleep(group.isAdopted ? slowPollMs : undefined)
+        this.recordDrain(app)
+      }
+      return ready?.address ?? ''
+    } finally {
+      probing.abort()
+      app?.close()
+    }
+  }
+
+  private watchApp({ place, startId }: InstanceRecord, signal: AbortSignal): AppWatch {
+    const { ports, registry, apps } = this.context
+    const watch = registry.watch(place.namespace, startId, this.bell.notify)
+    const app: ProbedApp = {
+      service: place,
+      watch,
+      address: () => this.record?.ready && localAddress(apps, this.record.ready.address),
+      waitsForLock: () => this.report?.state === 'waiting',
+      setHung: (isHung) => this.setHung(isHung),
+      restart: (reason) => this.restart('liveness', reason),
+    }
+    void probeApp(ports, app, signal)
+    return watch
+  }
+
+  private setHung(isHung: boolean): void {
+    if (isHung === this.isHung) return
+    this.isHung = isHung
+    this.log.say(isHung ? 'the app hangs: it has left the registry, and does not answer' : 'the app answers again')
+    this.lines = isHung ? this.log.lastLines() : undefined
+    this.reportState(isHung ? 'starting' : 'ready', this.record?.ready?.address)
+  }
+
+  /** The record keeps `drainMs`, because an app leaves the registry when it begins to drain. */
+  private recordDrain(app: AppWatch | undefined): void {
+    const { record } = this
+    const drainMs = Math.max(0, ...(app?.entries() ?? []).map((entry) => entry.drainMs))
+    if (record !== undefined && drainMs > (record.drainMs ?? 0)) this.saveRecord({ ...record, drainMs })
   }
 
   private async untilReady(
     group: ProcessGroup,
     record: InstanceRecord,
+    app: AppWatch | undefined,
     isOn: () => boolean,
   ): Promise<InstanceRecord['ready']> {
-    const { ports, registry } = this.context
-    const readiness = new Readiness(ports, registry, record, group, this.bell.notify)
+    const { ports } = this.context
+    const readiness = new Readiness(ports, record, group, app)
     let slowAtMs = ports.clock.monotonicMs() + slowMs
-    try {
-      while (isOn()) {
-        const status = await readiness.check()
-        if (status.state === 'ready') {
-          const ready = { at: ports.clock.wallMs(), address: status.address }
-          this.saveRecord({ ...record, ready })
-          return ready
-        }
-        if (readiness.isOverdue) this.restart('liveness', `the process is not ready after ${startupMsMax / 1_000} s`)
-        const isSlow = status.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
-        if (isSlow) {
-          this.log.say(readiness.awaited())
-          this.lines = this.log.lastLines()
-          slowAtMs = Infinity
-        }
-        if (isSlow || this.report?.state !== status.state) this.reportState(status.state)
-        await this.bell.sleep(status.state === 'waiting' ? slowPollMs : pollMs)
+    while (isOn()) {
+      const status = await readiness.check()
+      if (status.state === 'ready') {
+        const ready = { at: ports.clock.wallMs(), address: status.address }
+        // An instance may well fail a few times at first, for example until its database is up.
+        if (!this.wasReady) this.crashes = 0
+        this.wasReady = true
+        this.saveRecord({ ...record, ready, crashes: this.crashes })
+        return ready
       }
-      return undefined
-    } finally {
-      readiness.close()
+      if (readiness.isOverdue) this.restart('liveness', `the process is not ready after ${startupMsMax / 1_000} s`)
+      const isSlow = status.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
+      if (isSlow) {
+        this.log.say(readiness.awaited())
+        this.lines = this.log.lastLines()
+        slowAtMs = Infinity
+      }
+      if (isSlow || this.report?.state !== status.state) this.reportState(status.state)
+      await this.bell.sleep(status.state === 'waiting' ? slowPollMs : pollMs)
     }
+    return undefined
   }
 
   /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
   private async finish(group: ProcessGroup, address: string): Promise<void> {
     const { clock } = this.context.ports
-    const how = (): StopTimeouts => (this.restartCause === undefined ? (this.ending ?? gracefulStop) : forcedStop)
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
       const sinceMs = clock.monotonicMs()
       while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(pollMs)
@@ -320,11 +388,11 @@ export class Instance {
     const hasEnded = (): boolean => group.end() !== undefined
     if (!this.isLeft && !hasEnded()) {
       this.reportState(this.isEnding ? 'ending' : 'crashing', address)
-      if (this.port !== 0 && address !== '') await until(hasEnded, () => how().noticeMs)
+      if (this.port !== 0 && address !== '') await until(hasEnded, () => this.stopTimeouts().noticeMs)
       if (!this.isLeft) group.askToEnd()
       await until(
         () => group.isGone(),
-        () => how().graceMs,
+        () => this.stopTimeouts().graceMs,
       )
     }
     while (!this.isLeft) {
@@ -332,6 +400,13 @@ export class Instance {
       if (group.isGone()) return
       await this.bell.sleep(pollMs)
     }
+  }
+
+  private stopTimeouts(): StopTimeouts {
+    if (this.restartCause !== undefined) return forcedStop
+    const { ending = gracefulStop, record } = this
+    if (ending !== gracefulStop || record === undefined || this.isHung) return ending
+    return { ...ending, graceMs: graceMsOf(record, ending.graceMs) }
   }
 
   private saveRecord(record: InstanceRecord): void {
@@ -365,6 +440,9 @@ export class Instance {
       pid: group?.pid ?? 0,
       address,
       restarts,
+      crashes: this.crashes,
+      isHung: (this.isHung && state === 'starting') || undefined,
+      drainMs: this.record?.drainMs,
       adopted: group?.isAdopted ?? false,
       last,
       lines,

@@ -53,7 +53,7 @@ export interface Processes {
   tagged(): readonly TaggedProcess[]
   /** Whether a leader that waits for a lock has started its command. */
   holdsLock(group: number): boolean
-  /** Sends SIGTERM to a group. A lock is held until its command has exited. */
+  /** Sends SIGTERM to a group. A lock is held until the rest of the group has exited. */
   askToEnd(group: number, isUnderLock: boolean): void
   killGroup(group: number): void
   kill(pid: number): void
@@ -74,6 +74,9 @@ export interface InstanceRecord {
   /** Undefined until the process was ready. */
   readonly ready?: { readonly at: number; readonly address: string } | undefined
   readonly restarts: number
+  readonly crashes?: number | undefined
+  /** The longest `drainMs` that an app of the process has registered. */
+  readonly drainMs?: number | undefined
   readonly last?: ExitStatus | undefined
 }
 
@@ -93,6 +96,8 @@ export interface Probes {
    * there is none.
    */
   answering(port: number, health: string | undefined): Promise<string | undefined>
+  /** Whether the event loop of the app at this address runs. */
+  responds(address: string): Promise<boolean>
 }
 
 /** The log of one instance, into which the output of its processes is copied while it is open. Nothing here throws. */

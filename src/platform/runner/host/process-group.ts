@@ -15,6 +15,14 @@ export function isRunning(processes: Pick<Processes, 'markOf'>, mark: ProcessIde
   return now !== undefined && now.start === mark.start && now.boot === mark.boot
 }
 
+/** How long an app may take to close its connections after it has drained. */
+const closeMs = 5_000
+
+/** The time from SIGTERM to SIGKILL: `usualMs`, or more for an app that drains for longer. */
+export function graceMsOf({ drainMs }: InstanceRecord, usualMs: number): number {
+  return drainMs === undefined ? usualMs : Math.max(usualMs, drainMs + closeMs)
+}
+
 export class ProcessGroup {
   readonly pid: number
   readonly isAdopted: boolean

@@ -6,7 +6,7 @@ import { isRunning } from './process-group.ts'
 import { startupMsMax } from './liveness.ts'
 import type { ProcessGroup } from './process-group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
-import type { Registry } from './registry.ts'
+import type { AppWatch } from './registry.ts'
 
 const workerMs = 3_000
 
@@ -19,22 +19,17 @@ export class Readiness {
   private readonly ports: HostPorts
   private readonly record: InstanceRecord
   private readonly group: ProcessGroup
-  private readonly stopLooking: (() => void) | undefined
-  private registered: string | undefined
+  private readonly app: AppWatch | undefined
   /** The path that was asked last, if any. */
   private path: string | undefined
   /** Since when the command runs; undefined while it waits for its lock. */
   private runsSinceMs: number | undefined
 
-  constructor(ports: HostPorts, registry: Registry, record: InstanceRecord, group: ProcessGroup, changed: () => void) {
+  constructor(ports: HostPorts, record: InstanceRecord, group: ProcessGroup, app: AppWatch | undefined) {
     this.ports = ports
     this.record = record
     this.group = group
-    if (record.release.kind !== 'app') return
-    this.stopLooking = registry.waitFor(record.place.namespace, record.startId, group.isAdopted, (address) => {
-      this.registered = address
-      changed()
-    })
+    this.app = app
   }
 
   async check(): Promise<ReadinessState> {
@@ -49,7 +44,7 @@ export class Readiness {
   private async address(livedMs: number): Promise<string | undefined> {
     const { release } = this.record
     if (release.kind === 'port') return this.answering()
-    if (release.kind === 'app') return this.registered
+    if (release.kind === 'app') return this.app?.entries()?.[0]?.address
     // Check the process itself: a runner that was suspended gets here before it receives the exit event.
     return livedMs >= workerMs && isRunning(this.ports.machine.processes, this.record.mark) ? '' : undefined
   }
@@ -80,9 +75,5 @@ export class Readiness {
       return `not ready: no app has registered; one that listens on PORT needs --kind port, ${otherwise}`
     if (this.path !== undefined) return `not ready: ${this.path} does not answer 2xx on PORT, which is ${port}`
     return `not ready: nothing listens on the port of the variable PORT, which is ${port}; ${otherwise}`
-  }
-
-  close(): void {
-    this.stopLooking?.()
   }
 }

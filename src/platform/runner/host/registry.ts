@@ -1,20 +1,32 @@
 /**
- * Watches the service registry so that the runner learns when a starting app has registered. An entry's id begins with
- * the start id, which the app reads from its environment.
+ * Watches the service registry so that the runner learns when an app has registered, and when its entries have lapsed.
+ * An entry's id begins with the start id, which the app reads from its environment.
  */
-import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
+import { decodeEntry, drainMsOfEntry, servicesPrefix } from '../../service/codec.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './follow-keys.ts'
 
-type OnRegistered = (address: string) => void
+interface AppEntry {
+  readonly address: string
+  readonly drainMs: number
+}
+
+/** The registrations of one process, which may have several apps. */
+export interface AppWatch {
+  /** Undefined until the registry has been read. While the cluster is unreachable, the last known entries. */
+  entries(): readonly AppEntry[] | undefined
+  close(): void
+}
 
 interface NamespaceWatch {
-  /** The callbacks by start id. */
-  readonly awaited: Map<string, OnRegistered>
+  /** By start id. */
+  readonly listeners: Map<string, () => void>
+  /** By start id and key. */
+  entries: Map<string, Map<string, AppEntry>> | undefined
   readonly stop: AbortController
 }
 
-/** A namespace is followed only while an app of it starts. */
+/** A namespace is followed only while an app of it runs on this host. */
 export class Registry {
   private readonly ports: HostPorts
   private readonly namespaces = new Map<string, NamespaceWatch>()
@@ -23,32 +35,45 @@ export class Registry {
     this.ports = ports
   }
 
-  /** Calls `found` when an entry with this start id exists. Returns a function that stops waiting. */
-  waitFor(namespace: string, startId: string, isAdopted: boolean, found: OnRegistered): () => void {
-    const before = this.namespaces.get(namespace)
-    const awaited = before?.awaited ?? new Map<string, OnRegistered>()
-    awaited.set(startId, found)
-    // An adopted app may have registered before this call, so read the whole range again.
-    if (before === undefined || isAdopted) {
-      before?.stop.abort()
-      this.follow(namespace, awaited)
-    }
-    return () => {
-      if (!awaited.delete(startId) || awaited.size > 0) return
-      this.namespaces.get(namespace)?.stop.abort()
-      this.namespaces.delete(namespace)
+  /** Calls `registered` whenever an entry with this start id is written. */
+  watch(namespace: string, startId: string, registered: () => void): AppWatch {
+    const watch = this.namespaces.get(namespace) ?? this.follow(namespace)
+    watch.listeners.set(startId, registered)
+    return {
+      entries: () => watch.entries && [...(watch.entries.get(startId)?.values() ?? [])],
+      close: () => {
+        if (!watch.listeners.delete(startId) || watch.listeners.size > 0) return
+        watch.stop.abort()
+        this.namespaces.delete(namespace)
+      },
     }
   }
 
-  private follow(namespace: string, awaited: Map<string, OnRegistered>): void {
-    const stop = new AbortController()
-    this.namespaces.set(namespace, { awaited, stop })
-    void followKeys(this.ports, { prefix: servicesPrefix(namespace) }, stop.signal, ({ changes }) => {
+  private follow(namespace: string): NamespaceWatch {
+    const watch: NamespaceWatch = { listeners: new Map(), entries: undefined, stop: new AbortController() }
+    this.namespaces.set(namespace, watch)
+    void followKeys(this.ports, { prefix: servicesPrefix(namespace) }, watch.stop.signal, ({ changes, isAll }) => {
+      if (isAll || watch.entries === undefined) watch.entries = new Map()
       for (const [key, entry] of changes) {
-        const [, service = '', id = '', startId = ''] = /\/([^/]+)\/(([^/-]+)-[^/]*)$/.exec(key) ?? []
-        const found = awaited.get(startId)
-        if (found !== undefined && entry !== undefined) found(decodeEntry({ service, id }, entry.value).address)
+        const [, startId] = /\/([^/-]+)-[^/]*$/.exec(key) ?? []
+        if (startId === undefined) continue
+        const own = watch.entries.get(startId) ?? new Map<string, AppEntry>()
+        const app = entry && appEntryOf(entry.value)
+        if (app !== undefined) {
+          watch.entries.set(startId, own.set(key, app))
+          watch.listeners.get(startId)?.()
+        } else if (own.delete(key) && own.size === 0) watch.entries.delete(startId)
       }
     })
+    return watch
+  }
+}
+
+/** A malformed entry counts as missing. */
+function appEntryOf(value: Uint8Array): AppEntry | undefined {
+  try {
+    return { address: decodeEntry({ service: '', id: '' }, value).address, drainMs: drainMsOfEntry(value) }
+  } catch {
+    return undefined
   }
 }

@@ -131,7 +131,8 @@ export class ClusterView {
     edit(known)
     const { placed, report } = known
     const state = stateOf(known)
-    if (state === 'starting' || state === 'crashing') known.startedMs ??= nowMs
+    // An app that seems to hang may be busy with one long computation, so the time limit of a start does not apply.
+    if ((state === 'starting' && report?.isHung !== true) || state === 'crashing') known.startedMs ??= nowMs
     if (placed === undefined && report === undefined) instances.delete(id)
     else instances.set(id, known)
   }

@@ -1,4 +1,5 @@
 /** The planner's rules for deciding that an instance has failed, and the failure messages that users see. */
+import { crashesOf, keepsCrashing } from '../state/crashes.ts'
 import type { ExitStatus, Failure, Report } from '../state/model.ts'
 import type { PlacedInstance } from './roster.ts'
 import { plannerLimits } from './model.ts'
@@ -34,14 +35,21 @@ export function failureOf(member: PlacedInstance, isNew: boolean, waits: Waits):
   }
   if (!waits.isOver(Math.max(member.sinceMs, hostLoad.sinceMs), plannerLimits.startMs)) return undefined
   const within = `within ${plannerLimits.startMs / 60_000} minutes ${where}`
+  if (report?.isHung === true) return failed('ReleaseFailed', `hangs, and has not answered ${within}`)
   if (state === 'installing') return failed('BuildFailed', `was not installed ${within}`)
   return failed('ReleaseFailed', `${state === 'waiting' ? 'did not get its lock' : 'was not started'} ${within}`)
 }
 
-/** The failure of a release on probation, if this report of one of its instances shows too many restarts. */
-export function probationFailureOf(host: string, { release, restarts, last, lines = [] }: Report): Failure | undefined {
-  if (restarts < plannerLimits.restarts) return undefined
-  const message = `release ${release} became ready, but has hung or ended ${restarts} times on ${host}${exitText(last)}`
+/**
+ * The failure of a release on probation, if this report of one of its instances shows too many crashes. With only a
+ * liveness path, every restart counts.
+ */
+export function probationFailureOf(host: string, report: Report, hasAutoRollback: boolean): Failure | undefined {
+  const { release, restarts, hasLiveness = false, last, lines = [] } = report
+  const hasFailed = hasAutoRollback ? keepsCrashing(report) : hasLiveness && restarts >= plannerLimits.restarts
+  if (!hasFailed) return undefined
+  const what = hasAutoRollback ? `crashed ${crashesOf(report)}` : `hung or ended ${restarts}`
+  const message = `release ${release} became ready, but has ${what} times on ${host}${exitText(last)}`
   return { code: 'ReleaseFailed', message, lines: lastOf(lines) }
 }
 

@@ -15,11 +15,11 @@ export const plannerLimits = {
   readyMs: 60_000,
   /** From the placement until the first start: for the lock, or for git, npm and a build, which may take 10 minutes each. */
   startMs: 1_800_000,
-  /** How long to wait for an instance to stop before taking the next step anyway. */
+  /** How long to wait for an instance to stop, beyond its `drainMs`, before taking the next step anyway. */
   endMs: 60_000,
   /** A new instance has failed if it crashes again after this many restarts. */
   restarts: 3,
-  /** How long after it became good a release with a liveness path can still be rolled back. */
+  /** How long after it became good a release can still be rolled back. */
   probationMs: 600_000,
 } as const
 

@@ -4,7 +4,7 @@
  */
 import { hasMemory, suits } from './placement.ts'
 import type { Hosts, HostLoad } from './placement.ts'
-import { countByHost, isReady, isSameSpec, inRemovalOrder } from './roster.ts'
+import { countByHost, isReady, inRemovalOrder } from './roster.ts'
 import type { PlacedInstance, Roster, Target } from './roster.ts'
 import type { KnownInstance } from './model.ts'
 
@@ -41,13 +41,17 @@ export function movesOf(facts: MoveInput): Moves {
 /**
  * Rolling update: adds all missing instances at once, and then runs one extra instance at a time until no old one is
  * left.
+ *
+ * An instance without a report may be serving on a host that is cut off, or may not exist. So it never displaces
+ * another instance, and stays until enough others are ready.
  */
 function newBeforeOld({ roster, target, hosts }: MoveInput, count: number): Moves {
-  const [surplus, current] = split(roster.current, count)
+  const [surplus, current] = trim(roster.current, count)
   const ready = current.filter(isReady).length
-  const [replaced, old] = split(roster.old, count - ready, current)
+  const [replaced, old] = trim(roster.old, count - ready, current)
   const gap = Math.max(0, count - current.length - old.length)
-  const isQuiet = ready === current.length && replaced.length + roster.useless.length + roster.leaving.length === 0
+  const isEnding = replaced.length + roster.useless.length + roster.leaving.length > 0
+  const isQuiet = ready === current.length && ready + old.length <= count && !isEnding
   const due = gap === 0 && old.length > 0 && isQuiet ? 1 : gap
   const countsByHost = countByHost(current)
   const add: HostLoad[] = []
@@ -58,7 +62,8 @@ function newBeforeOld({ roster, target, hosts }: MoveInput, count: number): Move
     countsByHost.set(hostLoad.name, (countsByHost.get(hostLoad.name) ?? 0) + 1)
     add.push(hostLoad)
   }
-  const [givenUp] = split(roster.lost, Math.max(0, gap - add.length))
+  const isServed = ready + old.filter(isReady).length >= count
+  const givenUp = roster.lost.filter(({ placed }) => (placed.single ? current.length + add.length > 0 : isServed))
   const what = gap === 0 ? 'a new instance beside the old ones' : `${gap - add.length} of ${count} instances`
   const noRoom = add.length < due ? `no room for ${what}: ${hosts.whyNot(target)}` : undefined
   return { remove: [...surplus, ...replaced, ...givenUp], add, noRoom }
@@ -89,21 +94,22 @@ function oldBeforeNew({ roster, target, hosts }: MoveInput): Moves {
 
 /**
  * For `each host`: hosts without an instance get one at once. The others, one at a time, get a new instance alongside
- * the old one.
+ * the old one. A host that is not present keeps its instance, which can be replaced only there.
  */
 function onEach({ roster, target, hosts }: MoveInput): Moves {
   const current = new Map<string, PlacedInstance>()
-  const remove: KnownInstance[] = roster.lost.filter(({ placed }) => !isSameSpec(placed, target))
+  const remove: KnownInstance[] = roster.lost.filter(({ placed }) => placed.single)
   for (const member of inRemovalOrder(roster.current).toReversed()) {
-    if (!current.has(member.host)) current.set(member.host, member)
-    // Only on present hosts: a new planner sees a lost host as merely away, and must make the same decision as its
-    // predecessor.
-    else if (member.hostLoad.presence === 'present') remove.push(member)
+    const kept = current.get(member.host)
+    if (kept === undefined) current.set(member.host, member)
+    else if (isReady(kept) || isReported(member)) remove.push(member)
   }
   const suited = hosts.all.filter((hostLoad) => hostLoad.presence === 'present' && suits(hostLoad, target))
   const isServed = ({ name }: HostLoad): boolean => current.get(name)?.state === 'ready'
   const areAllServed = suited.length > 0 && suited.every(isServed)
-  const replaced = roster.old.filter(({ hostLoad }) => hostLoad.drained || isServed(hostLoad) || areAllServed)
+  const replaced = roster.old.filter(
+    ({ hostLoad }) => hostLoad.drained || isServed(hostLoad) || (areAllServed && !suits(hostLoad, target)),
+  )
   const withOld = countByHost(roster.old)
   let mayReplace =
     [...current.values()].every(isReady) && replaced.length + roster.useless.length + roster.leaving.length === 0
@@ -122,6 +128,19 @@ function onEach({ roster, target, hosts }: MoveInput): Moves {
   const why = suited.length === 0 ? hosts.whyNot(target) : tooSmall.length > 0 && hosts.whyNot(target, tooSmall)
   const noRoom = why === false ? undefined : `no room for an instance on each host: ${why}`
   return { remove: [...remove, ...replaced], add, noRoom }
+}
+
+const isReported = ({ state }: PlacedInstance): boolean => state !== undefined
+
+/** Like {@link split}, but keeps the instances without a report as well, until `count` others are ready. */
+function trim(
+  members: readonly PlacedInstance[],
+  count: number,
+  others?: readonly PlacedInstance[],
+): ReturnType<typeof split> {
+  if (members.length <= count || members.filter(isReady).length >= count) return split(members, count, others)
+  const [removed, kept] = split(members.filter(isReported), count, others)
+  return [removed, [...kept, ...members.filter((one) => !isReported(one))]]
 }
 
 /** Returns the instances to remove, and at most `count` instances to keep. */

@@ -34,7 +34,7 @@ import type { InstanceSpec, Roster, Target } from './roster.ts'
 import { Waits } from './model.ts'
 import type { KnownInstance, KnownService, KnownDesiredState, Now, Plan, PlanInput, Step } from './model.ts'
 import { failureOf } from './failure.ts'
-import { failedProbation, previousAfter, previousOf } from './probation.ts'
+import { failedProbation, probationAfter, probationOf } from './probation.ts'
 
 interface Round {
   readonly hosts: Hosts
@@ -81,7 +81,7 @@ function stepOf(service: KnownService, round: Round): Step {
   const before = (service.progress?.revision ?? 0) >= wanted.createRevision ? service.progress : undefined
   const own = { ...service, progress: before }
   const { remove = [], add = [], state, failure, good } = decide(own, wanted, round)
-  const previous = previousAfter(own, goodOf(before), good, round.waits)
+  const { previous, proven } = probationAfter(own, goodOf(before), good, round.waits)
   const goodAs = good && { single: good.single, memoryMb: good.memoryMb }
   const isAsBefore = before?.revision === revision && before.state === state
   const since = isAsBefore ? before.since : round.wallMs
@@ -92,7 +92,7 @@ function stepOf(service: KnownService, round: Round): Step {
     previous === before.previous
   const progress = isUnchanged
     ? undefined
-    : { revision, state, good: good?.release ?? 0, goodAs, previous, since, failure }
+    : { revision, state, good: good?.release ?? 0, goodAs, previous, proven, since, failure }
   return { namespace, name, revision, progress, remove: places(remove), add }
 }
 
@@ -114,10 +114,14 @@ function decide(service: KnownService, wanted: KnownDesiredState, round: Round):
   const findFailure = (roster: Roster, isNew: boolean): Failure | undefined =>
     roster.current.map((one) => failureOf(one, isNew || one.revision > wanted.revision, round.waits)).find(Boolean)
   const roster = rosterOf(service.instances, { ...facts, target: desired })
-  const previous = isProvisional ? undefined : previousOf(service, round.waits)
-  const lateFailure = previous && failedProbation(roster)
-  // The next plan finds a provisional spec that has failed, and rolls it back.
-  if (lateFailure !== undefined) return { state: 'failed', failure: lateFailure, good: previous }
+  const { previous } = probationOf(service, round.waits)
+  const lateFailure = previous && failedProbation(service, good)
+  if (lateFailure !== undefined) {
+    // A later change goes on, and only gets another release to fall back on.
+    if (isProvisional) return { state: answer?.state ?? 'moving', failure: answer?.failure, good: previous }
+    // The next plan finds a provisional spec that has failed, and rolls it back.
+    return { state: 'failed', failure: lateFailure, good: previous }
+  }
   const earlier = answer?.failure?.code === 'NoRoom' ? undefined : answer?.failure
   const fresh = findFailure(roster, isProvisional)
   const failure = earlier ?? fresh

@@ -32,7 +32,7 @@ export interface Roster {
   readonly current: readonly PlacedInstance[]
   /** To be replaced. */
   readonly old: readonly PlacedInstance[]
-  /** Instances on lost hosts. They may still be running, so they stay placed until they are replaced. */
+  /** Instances on lost hosts. They may still be running, so they stay placed until their replacements are ready. */
   readonly lost: readonly PlacedInstance[]
   /** To be removed at once. */
   readonly useless: readonly KnownInstance[]
@@ -57,7 +57,8 @@ export function rosterOf(instances: readonly KnownInstance[], facts: RosterInput
     const { placed } = known
     const hostLoad = hosts.get(known.host)
     if (placed === undefined) {
-      if (hostLoad?.presence === 'present' && !waits.isOver(known.sinceMs, plannerLimits.endMs)) leaving.push(known)
+      const endMs = plannerLimits.endMs + (known.report?.drainMs ?? 0)
+      if (hostLoad?.presence === 'present' && !waits.isOver(known.sinceMs, endMs)) leaving.push(known)
     } else if (hostLoad === undefined) homeless.push(known)
     else {
       const member = { ...known, placed, hostLoad, state: stateOf(known) }

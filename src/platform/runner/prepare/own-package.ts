@@ -61,10 +61,14 @@ function pnpmDocumentWithoutOwn(lock: JsonObject): JsonObject {
  * may have moved.
  */
 export async function linkOwnPackage(directory: string): Promise<void> {
-  const target = dirname(createRequire(import.meta.url).resolve(`${own}/package.json`))
+  const target = ownPackageDirectory()
   const path = join(directory, modules, own)
   if ((await readlink(path).catch(() => '')) === target) return
   await mkdir(dirname(path), { recursive: true })
   await rm(path, { recursive: true, force: true })
   await symlink(target, path)
+}
+
+export function ownPackageDirectory(): string {
+  return dirname(createRequire(import.meta.url).resolve(`${own}/package.json`))
 }

@@ -9,6 +9,7 @@ import { build } from './build.ts'
 import type { BuildRequest } from './build.ts'
 import { commandIn } from './command.ts'
 import { DirectoryCache } from './directory-cache.ts'
+import { ownPackageDirectory } from './own-package.ts'
 import { toolVariables } from './variables.ts'
 
 export interface StandaloneBuild extends Pick<BuildRequest, 'installEnv' | 'signal' | 'say'> {
@@ -41,7 +42,7 @@ export async function buildStandalone(target: string, request: StandaloneBuild):
       `cd ${shellWord(directory)} || exit`,
       `export PATH=${shellWord(programs)}:"$PATH"`,
       ...Object.entries(toolVariables(release)).map(([name, value]) => `export ${name}=${shellWord(value)}`),
-      `exec ${command.map(shellWord).join(' ')}`,
+      `exec ${[...initFor(command), ...command.map(shellWord)].join(' ')}`,
     ]
     await writeFile(start, `${lines.join('\n')}\n`, { mode: 0o755 })
     return start
@@ -51,6 +52,13 @@ export async function buildStandalone(target: string, request: StandaloneBuild):
   } finally {
     await rm(packages, { recursive: true, force: true })
   }
+}
+
+/** The words before a command that may not pass SIGTERM on to the program. */
+function initFor([program, ...args]: readonly string[]): readonly string[] {
+  if (program === process.execPath && !args.some((word) => /^--run(?:=|$)/.test(word))) return []
+  const init = join(ownPackageDirectory(), 'dist/src/platform/runner/system/init.js')
+  return ['env', 'NODE_OPTIONS=', shellWord(process.execPath), shellWord(init), '"$NODE_OPTIONS"']
 }
 
 async function copy({ root, entries }: Listing, directory: string): Promise<void> {

@@ -35,6 +35,10 @@ export interface DesiredState {
   readonly sticky?: boolean | undefined
   /** Whether the gateway passes on the requests that other sites' pages send to the domain. */
   readonly crossSite?: boolean | undefined
+  /** Whether a release that keeps crashing in its first ten minutes is rolled back. */
+  readonly autoRollback?: boolean | undefined
+  /** Whether an app that hangs is restarted. */
+  readonly restartHung?: boolean | undefined
 }
 
 /**
@@ -100,7 +104,7 @@ export interface ExitStatus {
   readonly code: number | null
   readonly signal: string | null
   readonly at: number
-  /** Set if the runner ended the process because its liveness path did not answer. */
+  /** Set if the runner ended the process because it did not answer. */
   readonly failedLiveness?: boolean | undefined
 }
 
@@ -123,6 +127,12 @@ export interface Report {
   /** Where the program listens, as its own host reaches it; empty for workers. */
   readonly address: string
   readonly restarts: number
+  /** The length of the current series of crashes. Read it with `crashesOf`. */
+  readonly crashes?: number | undefined
+  /** Set while an app hangs. The state is then `starting`, because version 0.3.0 discards a report with an unknown one. */
+  readonly isHung?: boolean | undefined
+  /** How long an app may take to finish its work when it is stopped. */
+  readonly drainMs?: number | undefined
   readonly adopted: boolean
   readonly last?: ExitStatus | undefined
   /** While something keeps the instance from being ready: the last lines of output, 2 KiB at most. */
@@ -146,6 +156,8 @@ export interface Progress {
   readonly goodAs?: Pick<Placement, 'single' | 'memoryMb'> | undefined
   /** While the good release is on probation: the release that was good before it, with its settings. */
   readonly previous?: Omit<Placement, 'at'> | undefined
+  /** If `previous` was itself replaced while on probation: the last release that was not. */
+  readonly proven?: Omit<Placement, 'at'> | undefined
   readonly since: number
   /** In the state `failed`, the error that waiting clients receive. */
   readonly failure?: Failure | undefined

@@ -79,6 +79,8 @@ export const readWanted = reader<DesiredState>('what is wanted', {
   domain: optional(text),
   sticky: optional(truth),
   crossSite: optional(truth),
+  autoRollback: optional(truth),
+  restartHung: optional(truth),
   instances: either(oneOf('each host'), (value) => count(value) && (value as number) <= runLimits.instancesMax),
 })
 
@@ -122,6 +124,9 @@ export const readReport = reader<Report>('the report', {
   pid: count,
   address: text,
   restarts: count,
+  crashes: optional(count),
+  isHung: optional(truth),
+  drainMs: optional(count),
   adopted: truth,
   last: optional(
     shaped({
@@ -144,6 +149,7 @@ export const readProgress = reader<Progress>('the progress', {
   since: time,
   goodAs: optional(shaped({ single: truth, memoryMb: count })),
   previous: optional(shaped({ release: count, single: truth, memoryMb: count })),
+  proven: optional(shaped({ release: count, single: truth, memoryMb: count })),
   failure: optional(shaped({ code: oneOf('BuildFailed', 'ReleaseFailed', 'NoRoom'), message: text, lines: texts })),
 })
 

@@ -12,6 +12,18 @@ import type { SpawnOptions } from '../host/ports.ts'
 /** Carries the service's NODE_OPTIONS, which must not apply to the `lock` process. */
 const heldOptions = 'NITROSTATE_HELD_OPTIONS'
 
+/** Tells the guard that an orderly stop begins. The guards of version 0.3.0 ignore this signal. */
+export const stopNotice = 'SIGURG'
+
+/** SIGTERM ends the shell of a start script at once. The lock must last until the program behind it has ended too. */
+const waitForGroup = [
+  'runs() { read -r line <"$1/stat" && set -- ${line##*) } && [ "$1" != Z ] && [ "$3" = "$PPID" ]; } 2>/dev/null',
+  'for other in /proc/[0-9]*; do',
+  '  case ${other#/proc/} in $$ | $PPID) continue ;; esac',
+  '  while runs "$other"; do sleep 0.1 & wait $!; done',
+  'done',
+]
+
 /** Whether `setpriv --pdeathsig` works, which signals a process when its parent dies. */
 export function hasParentSignal(): boolean {
   return spawnSync('setpriv', ['--pdeathsig', 'KILL', 'true'], { stdio: 'ignore' }).status === 0
@@ -23,7 +35,12 @@ function guard(hasSignal: boolean): string {
     // No signal comes if the parent died before it was requested. So check that the parent is still the group leader.
     ...(hasSignal ? ['read -r _ _ _ _ group _ </proc/$$/stat; [ "$group" = "$PPID" ] || exit 1'] : []),
     `[ -z "$${heldOptions}" ] || export NODE_OPTIONS="$${heldOptions}"; unset ${heldOptions}`,
+    `trap 'nitrostate_stops=1' URG`,
     `${hasSignal ? 'setpriv --pdeathsig KILL -- ' : ''}"$@" & wait $!`,
+    'code=$? command=$!; [ -n "$nitrostate_stops" ] || exit $code',
+    ...waitForGroup,
+    // Each notice interrupts `wait`.
+    'while wait $command; code=$?; kill -0 $command 2>/dev/null; do :; done; exit $code',
   ].join('\n')
 }
 

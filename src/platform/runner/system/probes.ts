@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../../base/index.ts'
 import { nodeHttp } from '../../../../net/sockets/node-http.ts'
-import { formatAddress } from '../../../../net/index.ts'
+import { formatAddress, parseAddress } from '../../../../net/index.ts'
 import type { Probes } from '../host/ports.ts'
 
 /** Below the ephemeral range, where an outgoing connection could take the port before the program listens. */
@@ -35,6 +35,7 @@ export function systemProbes(): Probes {
       }
       return undefined
     },
+    responds: (address) => responds(address).catch(() => false),
   }
 }
 
@@ -51,6 +52,21 @@ function accepts(host: string, port: number): Promise<boolean> {
     const socket = connect({ host, port, timeout: probeMs }, () => resolve(true))
     socket.once('close', () => resolve(false))
     for (const event of ['connect', 'timeout', 'error']) socket.on(event, () => socket.destroy())
+  })
+}
+
+/**
+ * The kernel accepts connections for a process that hangs, but only the process closes them. This needs no protocol and
+ * no certificate. Rejects if the address is malformed.
+ */
+function responds(address: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const [, path] = /^unix:(.*)/.exec(address) ?? []
+    const target = path === undefined ? parseAddress(address.replace(/^tcp:/, '')) : { path }
+    const socket = connect({ ...target, timeout: probeMs }, () => socket.end())
+    for (const event of ['data', 'end']) socket.once(event, () => resolve(true))
+    socket.once('close', () => resolve(false))
+    for (const event of ['data', 'timeout', 'error']) socket.on(event, () => socket.destroy())
   })
 }
 

@@ -13,6 +13,8 @@ export interface ProcessRow {
   readonly start: string
   readonly cpuMs: number
   memoryMb(): number
+  /** The program and its arguments, or the title that the process has given itself. */
+  words(): readonly string[]
 }
 
 export interface ProcessTable {
@@ -62,6 +64,7 @@ function procRow(pid: number): ProcessRow | undefined {
     isZombie: /^[ZX]/.test(field(3)),
     start: field(22),
     cpuMs: (Number(field(14)) + Number(field(15))) * tickMs,
+    words: () => (procFile(pid, 'cmdline') ?? '').split('\0'),
     // Excludes file-backed pages, such as the Node binary, which are shared and reclaimable.
     memoryMb() {
       const sizes = (procFile(pid, 'status') ?? '').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s*(\d+) kB/gm)
@@ -111,6 +114,7 @@ function psRow(line: string): ProcessRow {
     start: start.join(' '),
     cpuMs: Math.round(1000 * (seconds + 60 * (minutes + 60 * (hours + 24 * days)))),
     memoryMb: () => Number(kb) / 1024,
+    words: () => ps('-ww', '-p', String(pid), '-o', 'command=').join(' ').split(' '),
   }
 }
 

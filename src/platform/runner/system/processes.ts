@@ -7,8 +7,9 @@ import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import type { ProcessIdentity, Processes, SpawnOptions, StartedProcess, TaggedProcess, Usage } from '../host/ports.ts'
 import type { Layout } from './layout.ts'
-import { hasParentSignal, underLock } from './locking.ts'
+import { hasParentSignal, stopNotice, underLock } from './locking.ts'
 import type { ProcessRow, ProcessTable } from './process-table.ts'
+import { send, withoutForwarders } from './signals.ts'
 
 export interface ProcessesOptions {
   readonly table: ProcessTable
@@ -81,9 +82,11 @@ export class SystemProcesses implements Processes {
   }
 
   askToEnd(group: number, isUnderLock: boolean): void {
-    if (!isUnderLock) return send(-group, 'SIGTERM')
-    const served = this.table.rows().filter((row) => row.group === group && !isOfLock(row))
-    for (const pid of served.length === 0 ? [group] : served.map((row) => row.pid)) send(pid, 'SIGTERM')
+    const all = this.table.rows().filter((row) => row.group === group && !row.isZombie)
+    const asked = withoutForwarders(isUnderLock ? all.filter((row) => !isOfLock(row)) : all)
+    if (asked.length === all.length) return send(-group, 'SIGTERM')
+    if (isUnderLock) for (const { pid, parent } of all) if (parent === group) send(pid, stopNotice)
+    for (const pid of asked.length === 0 ? [group] : asked.map((row) => row.pid)) send(pid, 'SIGTERM')
   }
 
   killGroup(group: number): void {
@@ -109,13 +112,3 @@ export class SystemProcesses implements Processes {
 
 /** Whether this is the group's lock process or its guard shell. */
 const isOfLock = ({ pid, parent, group }: ProcessRow): boolean => pid === group || parent === group
-
-function send(target: number, signal: NodeJS.Signals): void {
-  // To the system, 0 is the runner's own group and -1 is every process.
-  if (Math.abs(target) <= 1) return
-  try {
-    process.kill(target, signal)
-  } catch (error) {
-    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-  }
-}

@@ -4,12 +4,12 @@
  */
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import { isRunning } from '../host/process-group.ts'
+import { graceMsOf, isRunning } from '../host/process-group.ts'
 import type { InstanceRecord, Machine } from '../host/ports.ts'
 
 const pollMs = 100
 
-/** Sends SIGTERM, and after `graceMs` SIGKILL. Resolves with the instances that ran, when they have ended. */
+/** Sends SIGTERM, and SIGKILL after `graceMs` or an app's longer drain. Resolves with the instances that ran, when they have ended. */
 export async function endServices(
   { id, processes, records }: Machine,
   scheduler: Scheduler,
@@ -20,14 +20,14 @@ export async function endServices(
   // Also finds processes that have left their group or have no record.
   const tagged = (): readonly number[] =>
     processes.tagged().flatMap(({ pid, tag }) => (tag.startsWith(`${id}/`) ? pid : []))
-  const ended = async (): Promise<void> => {
-    for (let ms = 0; ms < graceMs && leaders().length + tagged().length > 0; ms += pollMs)
+  const ended = async (limitMs: number): Promise<void> => {
+    for (let ms = 0; ms < limitMs && leaders().length + tagged().length > 0; ms += pollMs)
       await pause(scheduler, pollMs)
   }
   for (const { mark, placed } of ran) processes.askToEnd(mark.pid, placed.single)
-  await ended()
+  await ended(ran.reduce((ms, record) => graceMsOf(record, ms), graceMs))
   for (const pid of leaders()) processes.killGroup(pid)
   for (const pid of tagged()) processes.kill(pid)
-  await ended()
+  await ended(graceMs)
   return ran
 }

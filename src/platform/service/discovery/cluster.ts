@@ -20,18 +20,20 @@ export interface ClusterState {
 }
 
 /** Discovers and registers services in the cluster. Does not close the node or client. */
-export function clusterDiscovery(state: ClusterState): Discovery {
-  return { open: (ports) => new ClusterSource(state, ports) }
+export function clusterDiscovery(state: ClusterState, drainMs?: number): Discovery {
+  return { open: (ports) => new ClusterSource(state, ports, drainMs) }
 }
 
 class ClusterSource implements Source {
   private readonly state: ClusterState
   private readonly ports: SourcePorts
+  private readonly drainMs: number | undefined
   private readonly probe: ClusterProbe
   private readonly followed = new Set<RegistryWatch>()
   private readonly registered = new Set<ClusterRegistration>()
 
-  constructor(state: ClusterState, ports: SourcePorts) {
+  constructor(state: ClusterState, ports: SourcePorts, drainMs: number | undefined) {
+    this.drainMs = drainMs
     this.state = state
     this.ports = ports
     this.probe = new ClusterProbe(state, ports)
@@ -76,7 +78,7 @@ class ClusterSource implements Source {
 
   async register(instances: readonly Instance[]): Promise<Registration> {
     const { store, session } = this.state
-    const registered = new ClusterRegistration({ ...this.ports, store, session }, instances)
+    const registered = new ClusterRegistration({ ...this.ports, store, session, drainMs: this.drainMs }, instances)
     this.registered.add(registered)
     try {
       await registered.begin()

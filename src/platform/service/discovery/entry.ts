@@ -9,7 +9,7 @@ import { ByteReader, ByteWriter, NitroError, utf8 } from '../../../../base/index
 import type { Instance } from './discovery.ts'
 
 const formatVersion = 1
-const fields = { address: 1, user: 2, version: 3, metadata: 4 } as const
+const fields = { address: 1, user: 2, version: 3, metadata: 4, drainMs: 5 } as const
 
 /** The key prefix of all services in a namespace. */
 export function servicesPrefix(namespace: string): string {
@@ -30,8 +30,8 @@ export function parseEntryKey(
   return service === '' || id === '' || more.length > 0 ? undefined : { service, id }
 }
 
-/** The value of an instance's entry. */
-export function encodeEntry({ address, user, version, metadata }: Instance): Uint8Array {
+/** The value of an instance's entry. `drainMs` is for the runner that has started the app. */
+export function encodeEntry({ address, user, version, metadata }: Instance, drainMs?: number): Uint8Array {
   const writer = new ByteWriter()
   writer.u8(formatVersion)
   const add = (field: number, value: Uint8Array): void => {
@@ -47,6 +47,7 @@ export function encodeEntry({ address, user, version, metadata }: Instance): Uin
     pair.string(value)
     add(fields.metadata, pair.view())
   }
+  if (drainMs !== undefined) add(fields.drainMs, utf8(String(Math.ceil(drainMs))))
   return writer.take()
 }
 
@@ -73,4 +74,15 @@ export function decodeEntry(place: Pick<Instance, 'service' | 'id'>, value: Uint
   const address = texts.get(fields.address)
   if (address === undefined || address === '') throw new NitroError('MalformedFrame', 'the entry has no address')
   return { ...place, address, user: texts.get(fields.user), version: texts.get(fields.version) ?? '', metadata }
+}
+
+/** The `drainMs` of an entry that {@link decodeEntry} accepts; 0 if it has none. */
+export function drainMsOfEntry(value: Uint8Array): number {
+  const reader = new ByteReader(value)
+  reader.u8()
+  while (reader.remaining > 0) {
+    if (reader.uint() === fields.drainMs) return Number(/^\d{1,15}$/.exec(reader.string())?.[0] ?? 0)
+    reader.blob()
+  }
+  return 0
 }

@@ -18,6 +18,7 @@ const closeMs = 2_000
 interface RegistrationPorts extends SourcePorts {
   readonly store: Store
   readonly session: OpenSession
+  readonly drainMs?: number | undefined
 }
 
 export class ClusterRegistration implements Registration {
@@ -86,7 +87,7 @@ export class ClusterRegistration implements Registration {
 
   /** Opens a session, and writes all entries on it. */
   private async write(): Promise<Session> {
-    const { store, session: open, namespace } = this.ports
+    const { store, session: open, namespace, drainMs } = this.ports
     const { signal } = this.stop
     const session = await open({ ttl: ttlMs })
     this.session = session
@@ -94,13 +95,15 @@ export class ClusterRegistration implements Registration {
     const put = async (instance: Instance): Promise<void> => {
       const { service, id } = instance
       const prefix = servicePrefix(namespace, service)
-      await store.put(`${prefix}${id}`, encodeEntry(instance), { lease: session.lease }).catch((error: unknown) => {
-        throw explainRegistryError(
-          error,
-          `offer ${service} in ${namespace}`,
-          `invite --service ${namespace}/${service}`,
-        )
-      })
+      await store
+        .put(`${prefix}${id}`, encodeEntry(instance, drainMs), { lease: session.lease })
+        .catch((error: unknown) => {
+          throw explainRegistryError(
+            error,
+            `offer ${service} in ${namespace}`,
+            `invite --service ${namespace}/${service}`,
+          )
+        })
     }
     await Promise.all(this.instances.map(put))
     return session

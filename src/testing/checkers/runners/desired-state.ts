@@ -1,6 +1,6 @@
 /**
  * Checks "what is wanted runs": once all faults have healed, the processes on the runners' machines match the desired
- * state in the log.
+ * state in the log. Also checks "crashing releases are rolled back".
  */
 import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../platform/runner/codec.ts'
 import type { Progress, Release, ServiceId, DesiredState } from '../../../platform/runner/codec.ts'
@@ -67,6 +67,16 @@ export function isGivenUp(keys: Keys, service: ServiceId): boolean {
   const isAnswer = progress.revision === keys.get(wantedKey(service), keys.revision)?.modRevision
   return isAnswer && isSound(codeOf(keys, service, wanted.release))
 }
+
+/** Describes a good release that keeps crashing, if the service runs one. */
+export function missedRollback(keys: Keys, service: ServiceId): string | undefined {
+  const code = codeOf(keys, service, valueOf<Progress>(keys, progressKey(service))?.good ?? 0)
+  const isRunning = valueOf<DesiredState>(keys, wantedKey(service))?.running === true
+  return isRunning && crashesLate(code) ? `${service.name} stays with ${code}` : undefined
+}
+
+/** Such a release becomes ready, and crashes a few seconds later. */
+export const crashesLate = (code: string): boolean => code.startsWith('unstable')
 
 export const isSound = (code: string): boolean => code.startsWith('sound')
 

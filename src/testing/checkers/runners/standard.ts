@@ -3,6 +3,7 @@ import type { Checkers } from '../checker.ts'
 import type { OneHistory } from '../store/one-history.ts'
 import type { SyncLog } from '../sync/log.ts'
 import { OnlyLeaderPlans } from './leader-plans.ts'
+import { ReplacementsReadyFirst } from './replacement-first.ts'
 import { SingleRunsOnce } from './single-once.ts'
 import { UnrelatedProcessesUntouched } from './unrelated-processes.ts'
 
@@ -11,4 +12,5 @@ export function addRunnerCheckers(checkers: Checkers, history: OneHistory, log: 
   checkers.add(new SingleRunsOnce(report('single services run once')))
   checkers.add(new UnrelatedProcessesUntouched(report('strangers are left alone')))
   checkers.add(new OnlyLeaderPlans(history, log, report('only the leader plans')))
+  checkers.add(new ReplacementsReadyFirst(history, report('replacements are ready first')))
 }

@@ -201,6 +201,6 @@ export class Namespace {
 function reportedOf(key: string, value: Uint8Array): InstanceReport {
   const place = reportedAt(key)
   if (place === undefined) throw new NitroError('InvalidArgument', 'the key names no instance')
-  const { state, since, release, pid, address, restarts, adopted, last } = readReport(value)
-  return { ...place, state, since, release, pid, address, restarts, adopted, last }
+  const { state, since, release, pid, address, restarts, adopted, isHung, last } = readReport(value)
+  return { ...place, state, since, release, pid, address, restarts, adopted, isHung, last }
 }

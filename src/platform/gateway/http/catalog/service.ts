@@ -58,6 +58,7 @@ function reasonOf(kind: Release['kind'], reports: readonly InstanceReport[], wal
   if (report === undefined) return 'no host runs it'
   const { state, last, since, release } = report
   if (state === 'ready') return kind === 'port' ? 'none can be reached' : 'none offers a service of this name'
+  if (report.isHung === true) return `hung for ${timeText(wallMs - since)}`
   if (state === 'unbuilt') return `release ${release} could not be installed`
   if (last !== undefined && (state === 'crashing' || state === 'starting')) {
     return `${endText(last)}, ${timeText(wallMs - last.at)} ago`

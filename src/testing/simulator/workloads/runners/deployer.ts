@@ -13,9 +13,10 @@ import {
   wantedKey,
 } from '../../../../platform/runner/codec.ts'
 import type { Release, ServiceId, DesiredState } from '../../../../platform/runner/codec.ts'
+import { readService } from '../../../../platform/runner/deploy/index.ts'
 import { del, key, put } from '../../../../store/index.ts'
 import { machineName } from '../../../checkers/runners/leader-plans.ts'
-import { codeVariable } from '../../../checkers/runners/desired-state.ts'
+import { codeVariable, crashesLate } from '../../../checkers/runners/desired-state.ts'
 import type { ClientProcess } from '../../../cluster/client-process.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
@@ -26,7 +27,15 @@ interface DeployedService extends ServiceId {
   readonly first: DesiredState
 }
 
-const usual: DesiredState = { release: 0, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
+const usual: DesiredState = {
+  release: 0,
+  instances: 1,
+  running: true,
+  single: false,
+  on: {},
+  memoryMb: 0,
+  autoRollback: true,
+}
 
 export const deployedServices: readonly DeployedService[] = [
   { namespace: 'default', name: singleName, kind: 'worker', first: { ...usual, single: true } },
@@ -34,7 +43,7 @@ export const deployedServices: readonly DeployedService[] = [
   { namespace: 'team', name: 'agent', kind: 'port', first: { ...usual, instances: 'each host' } },
 ]
 
-const codes = ['sound', 'sound', 'sound', 'sound', 'sound', 'exits', 'exits', 'unbuildable']
+const codes = ['sound', 'sound', 'sound', 'sound', 'sound', 'exits', 'exits', 'unstable', 'unstable', 'unbuildable']
 /** The other machine of its zone is never drained, so there is always room. */
 const drainable = drainedPrefix + machineName(1)
 
@@ -97,6 +106,8 @@ export class Deployer {
   ): Promise<void> {
     const found = await store.get(wantedKey(service))
     if (found === undefined && sort === undefined) return
+    // The first good release must work, or there would be nothing to roll back to.
+    if (crashesLate(sort ?? '') && ((await readService(store, service)).progress?.good ?? 0) === 0) return
     const before = found?.json<DesiredState>() ?? service.first
     const wanted = { ...before, ...changes, release: before.release + (sort === undefined ? 0 : 1) }
     const code = sort && `${sort} ${++this.releases}`

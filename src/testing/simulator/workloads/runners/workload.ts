@@ -4,7 +4,7 @@
  */
 import { hostsPrefix, placedAt, progressKey } from '../../../../platform/runner/codec.ts'
 import type { Progress } from '../../../../platform/runner/codec.ts'
-import { isGivenUp, desiredStateMismatch } from '../../../checkers/runners/desired-state.ts'
+import { isGivenUp, desiredStateMismatch, missedRollback } from '../../../checkers/runners/desired-state.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'
@@ -50,6 +50,7 @@ export class RunnerWorkload {
     const untilMs = Math.max(cluster.time.nowMs, cluster.certifiedMs) + settleMs
     const askedAgain = new Set<object>()
     let wrong: string[] = []
+    let crashing: string[] = []
     for (let looks = 0; looks < steadyLooks && history.whole && cluster.time.nowMs < untilMs;) {
       await cluster.run(lookEveryMs)
       for (const service of deployedServices.filter((one) => !askedAgain.has(one) && isGivenUp(history, one))) {
@@ -62,8 +63,10 @@ export class RunnerWorkload {
         starts: system.starts(),
       }))
       wrong = deployedServices.flatMap((service) => desiredStateMismatch(history, service, machines) ?? [])
-      looks = wrong.length === 0 ? looks + 1 : 0
+      crashing = deployedServices.flatMap((service) => missedRollback(history, service) ?? [])
+      looks = wrong.length + crashing.length === 0 ? looks + 1 : 0
     }
+    for (const what of crashing) cluster.violations.add('crashing releases are rolled back', what)
     for (const what of wrong) cluster.violations.add('what is wanted runs', what)
     this.count()
     for (const machine of cluster.guests.machines) machine.powerOff()
