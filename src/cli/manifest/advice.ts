@@ -14,7 +14,7 @@ export async function warningsOf(
   hasImage: boolean,
   invitation: Invitation | undefined,
 ): Promise<readonly string[]> {
-  const { image, spec, wanted, listing, manifest, rules } = service
+  const { image, wanted, listing, manifest, rules } = service
   const warnings = [...(await folderWarnings({ ...listing, envFiles: [] })), ...workspaceWarnings(manifest, rules)]
   if (!hasImage)
     warnings.push(

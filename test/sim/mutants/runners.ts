@@ -39,7 +39,7 @@ export const runners: readonly Mutant[] = [
   {
     name: 'gives-up-a-lost-instance-early',
     why: 'an instance on a host that is cut off is removed before its replacement is ready, and ends when the link is back',
-    climate: 'runners',
+    climate: 'lost hosts',
     patches: [{ file: 'src/platform/runner/plan/moves.ts', find: ' : isServed))', replace: ' : add.length >= gap))' }],
     breaks: ['replacements are ready first'],
   },
