@@ -46,6 +46,8 @@ export const deployedServices: readonly DeployedService[] = [
 const codes = ['sound', 'sound', 'sound', 'sound', 'sound', 'exits', 'exits', 'unstable', 'unstable', 'unbuildable']
 /** The other machine of its zone is never drained, so there is always room. */
 const drainable = drainedPrefix + machineName(1)
+/** How often a long pause looks whether the workload is over. */
+const lookMs = 10_000
 
 export class Deployer {
   private readonly cluster: Cluster
@@ -65,7 +67,8 @@ export class Deployer {
     await this.retry((store) => store.put(`${namespacesPrefix}team`, ''))
     for (const service of deployedServices) await this.retry((store) => this.change(store, service, {}, 'sound'))
     for (;;) {
-      await this.pause(this.random.between(0, 2 * everyMs))
+      for (let leftMs = this.random.between(0, 2 * everyMs); leftMs > 0 && !isOver(); leftMs -= lookMs)
+        await this.pause(Math.min(leftMs, lookMs))
       if (isOver()) return
       await this.attempt((store) => this.randomChange(store))
     }
