@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Invitation } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
-import { folderWarnings, lockfileWarnings, scriptOf, workspaceWarnings } from '../../platform/runner/sources/index.ts'
+import { folderWarnings, lockfileWarnings, workspaceWarnings } from '../../platform/runner/sources/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { inviteSecretOf, settingsSecretOf } from './container.ts'
 import type { Deployable } from './container.ts'
@@ -14,7 +14,7 @@ export async function warningsOf(
   hasImage: boolean,
   invitation: Invitation | undefined,
 ): Promise<readonly string[]> {
-  const { image, spec, wanted, listing, manifest, rules } = service
+  const { image, wanted, listing, manifest, rules } = service
   const warnings = [
     ...(await folderWarnings({ ...listing, envFiles: [] })),
     ...lockfileWarnings(listing, rules),
@@ -30,9 +30,6 @@ export async function warningsOf(
     )
   if (wanted.domain !== undefined)
     warnings.push(`the gateway serves websites only from runners; lead ${wanted.domain} to the Service with an Ingress`)
-  const script = spec.command === undefined ? (scriptOf(manifest, 'start') ?? '') : ''
-  if (/[;&|]/.test(script) && !/\bexec /.test(script))
-    warnings.push('the "start" script has several commands; put "exec" before the last one, or it will not get SIGTERM')
   if (invitation?.endpoints.every((one) => isLoopback(parseAddress(one).host)) === true)
     warnings.push('the invite has only loopback addresses, at which no pod reaches the cluster')
   return warnings
