@@ -9,6 +9,7 @@ export const natsParameters: readonly string[] = [
   'creds',
   'nkey',
   'prefix',
+  'inbox-prefix',
   'replicas',
   'split-lists',
 ]

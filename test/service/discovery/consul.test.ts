@@ -84,6 +84,32 @@ describe('services in Consul', () => {
     expect([asked, http.time.monotonicMs()]).toEqual([[undefined, '1', '50', '0', '7'], 400])
   })
 
+  test("a fourth service is polled in the agent's cache, and read when that changes or after ten seconds", async () => {
+    const { http, source } = await setUp()
+    const watches = ['a', 'b', 'c', 'd'].map((name) => source.follow(name, () => {}))
+    const reads = []
+    while (reads.length < 3) {
+      const query = await http.next()
+      const [nowMs, isFourth] = [http.time.monotonicMs(), query.request.path.includes('/d?')]
+      if (isFourth && !('cached' in query.query)) reads.push(nowMs)
+      if ('index' in query.query) continue
+      query.reply(nowMs < 2_000 ? [] : [entryOf({ Port: 2 })], 200, { 'x-consul-index': nowMs < 2_000 ? '5' : '6' })
+    }
+    expect([reads, await http.addressesOf(watches[3])]).toEqual([[0, 2_000, 12_000], ['10.9.9.9:2']])
+  })
+
+  test.each([
+    ['http_max_conns_per_client', (query) => query.fail('ECONNRESET')],
+    ['http_max_conns_per_client', (query) => query.reply('Your IP is issuing too many concurrent connections', 429)],
+    ['rpc_rate', (query) => query.reply('RPC rate limit exceeded', 429)],
+  ])('one refusal names %s to all reads that wait', async (limit, refuse) => {
+    const { http, source } = await setUp()
+    const watches = ['a', 'b'].map((name) => source.follow(name, () => {}))
+    refuse(await http.next())
+    await http.time.pass(0)
+    for (const { failure } of watches) expect(failure.message).toContain(limit)
+  })
+
   test('a list that ACLs have emptied is a refusal', async () => {
     const { http, source } = await setUp()
     const { first } = source.follow('greeter', () => {})

@@ -76,6 +76,18 @@ describe('services in etcd', () => {
     await expect(services).rejects.toMatchObject({ code: 'InvalidAuthToken' })
   })
 
+  test('a new login reads the password and the certificate again', async () => {
+    const http = new ScriptedHttp()
+    http.files.set('f', 'old')
+    ;(await http.open(etcdDiscovery, 'etcd://ada@a?password-file=f&cert=f&key=f')).follow('greeter', () => {})
+    ;(await http.next()).reply({ header, token: 'first' })
+    const read = await http.next()
+    http.files.set('f', 'new')
+    read.reply({ message: 'etcdserver: invalid auth token' }, 401)
+    const { json, request } = await http.next()
+    expect([json.password, request.tls]).toEqual(['new', { cert: 'new', key: 'new' }])
+  })
+
   test('an app logs in when authentication is enabled while it runs', async () => {
     const http = new ScriptedHttp()
     const services = (await http.open(etcdDiscovery, 'etcd://ada:sesame@a')).services()

@@ -1,17 +1,20 @@
-/**
- * A connection to NATS that lasts until it is closed. The client reconnects by itself, but ends for good after some
- * errors, such as a login that is refused twice. It is then replaced, and its subscriptions are made again.
- */
+/** A connection to NATS that lasts until it is closed. A client that ends is replaced, and its subscriptions are made again. */
 import type { Msg, NatsConnection, ServerInfo, Subscription } from '@nats-io/transport-node'
-import { NitroError, hex, isNitroError, messageOf, plainBytes, untraced } from '../../../../base/index.ts'
+import { NitroError, fraction, hex, isNitroError, messageOf, plainBytes, untraced } from '../../../../base/index.ts'
 import { inTime, nextTurn, pause } from '../../../waiting/index.ts'
 import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
-import { dial } from './dial.ts'
+import { Dialer } from './dial.ts'
 import type { NatsModule } from './dial.ts'
 import type { HeaderList } from './headers.ts'
+import { inboxPrefixOf } from './names.ts'
 import { ClientSockets } from './sockets.ts'
 
-const redialMs = 1_000
+const redialMs = 250
+const refusedRedialMs = 1_000
+/** Requests wait through so many refusals, because a certificate and its key are not replaced at the same moment. */
+const passingRefusals = 2
+/** The size of a block of headers without any. */
+export const emptyHeaderBytes = 12
 /** A server that is not the leader does not answer at all, so requests are repeated after this time. */
 const answerMs = 2_500
 const unreadableHeaders = -1
@@ -51,26 +54,35 @@ export class Connection {
   private readonly exchanges = new Map<string, Exchange>()
   private readonly closing = new AbortController()
   private readonly sockets = new ClientSockets()
+  private readonly dialer: Dialer
   private client: NatsConnection | undefined
-  private dialing: Promise<void> | undefined
-  private isConnected = false
+  /** The first connection. */
+  private opened: Promise<void> | undefined
+  /** What requests fail with until the connection is back. */
+  private outage: NitroError | undefined
+  /** Subscriptions are made one at a time, because the server does not say which one has exceeded its limit. */
+  private subscribing: Promise<unknown> = Promise.resolve()
+  /** The subject of that one. */
+  private unconfirmed: string | undefined
   private count = 0
 
   constructor(nats: NatsModule, address: AdapterAddress, context: AdapterContext) {
     this.nats = nats
     this.address = address
     this.context = context
-    this.inbox = `_INBOX.${hex(context.random.bytes(11))}`
+    this.inbox = `${inboxPrefixOf(address)}.${hex(context.random.bytes(11))}`
+    this.dialer = new Dialer(nats, address, context, this.sockets)
   }
 
   /** Connects if that has not happened yet, and returns what the server says of itself. Fails at once while it is away. */
   async server(): Promise<ServerInfo> {
     this.closing.signal.throwIfAborted()
-    if (this.client === undefined)
-      this.dialing ??= untraced(() => this.open()).finally(() => (this.dialing = undefined))
-    if (this.dialing !== undefined) await this.dialing
-    if (this.isConnected && this.client?.info !== undefined) return this.client.info
-    throw new NitroError('Unavailable', `the connection to ${this.address.shown} is lost, and not back yet`)
+    await (this.opened ??= untraced(() => this.open()).catch((error: unknown) => {
+      this.opened = undefined
+      throw error
+    }))
+    if (this.outage === undefined && this.client?.info !== undefined) return this.client.info
+    throw this.outage ?? this.notBack()
   }
 
   /** Sends a request, and collects replies until `isLast` is true of one. */
@@ -110,20 +122,10 @@ export class Connection {
   ): Promise<() => Promise<void>> {
     await this.server()
     const subscriber: Subscriber = { subject, queue, receive }
-    this.subscribers.add(subscriber)
-    const end = async (): Promise<void> => {
-      this.subscribers.delete(subscriber)
-      // Both fail if the subscription has ended already.
-      if (this.isConnected) await subscriber.subscription?.drain().catch(() => undefined)
-      subscriber.subscription?.unsubscribe()
-    }
-    try {
-      await this.confirmed(subject, () => this.attach(subscriber))
-    } catch (error) {
-      void end()
-      throw error
-    }
-    return end
+    const added = this.subscribing.then(() => this.add(subscriber))
+    this.subscribing = added.catch(() => undefined)
+    await added
+    return () => this.remove(subscriber)
   }
 
   async close(): Promise<void> {
@@ -131,6 +133,29 @@ export class Connection {
     this.failAll(new NitroError('Closed', 'the app was closed', { executed: 'maybe' }))
     this.sockets.close()
     await this.client?.close()
+  }
+
+  private async add(subscriber: Subscriber): Promise<void> {
+    await this.server()
+    this.unconfirmed = subscriber.subject
+    try {
+      await this.confirmed(subscriber.subject, () => this.attach(subscriber))
+      this.subscribers.add(subscriber)
+    } catch (error) {
+      subscriber.subscription?.unsubscribe()
+      throw error
+    } finally {
+      this.unconfirmed = undefined
+    }
+  }
+
+  private async remove(subscriber: Subscriber): Promise<void> {
+    const { subject, subscription } = subscriber
+    this.subscribers.delete(subscriber)
+    if (subscription === undefined || subscription.isClosed()) return
+    // Draining alone would never end if the connection were lost meanwhile.
+    await this.confirmed(subject, () => void subscription.drain().catch(() => undefined)).catch(() => undefined)
+    subscription.unsubscribe()
   }
 
   /** Does something, and waits for a round trip. The server sends a refusal, or a 503, before it answers that. */
@@ -169,8 +194,11 @@ export class Connection {
     if (client?.info === undefined) throw new NitroError('Unavailable', `the connection to ${address.shown} is lost`)
     const record = Object.fromEntries(list.map(([name, value]) => [name, [value]]))
     const headers = list.length === 0 ? undefined : this.nats.MsgHdrsImpl.fromRecord(record)
-    // Escaped headers are ASCII. Each has a colon, a space and a line break, and the block has 12 more bytes.
-    const bytes = list.reduce((sum, [name, value]) => sum + name.length + value.length + 4, data.length + 12)
+    // Escaped headers are ASCII. Each has a colon, a space and a line break.
+    const bytes = list.reduce(
+      (sum, [name, value]) => sum + name.length + value.length + 4,
+      data.length + emptyHeaderBytes,
+    )
     const limit = client.info.max_payload
     if (bytes > limit) {
       const message = `the message has ${bytes} bytes, and ${address.shown} takes at most ${limit}: send less, or raise its max_payload`
@@ -184,77 +212,92 @@ export class Connection {
     // Refusals also come as the client's status.
     const callback = (error: unknown, message: Msg): void =>
       error === null ? this.sockets.apart(() => receive(receivedOf(message))) : undefined
-    if (this.client !== undefined)
+    if (this.client?.isClosed() === false)
       subscriber.subscription = this.client.subscribe(subject, { callback, ...(queue !== undefined && { queue }) })
   }
 
   private async open(): Promise<void> {
-    const client = await this.sockets.during(() => dial(this.nats, this.address, this.context))
-    if (this.closing.signal.aborted) return client.close()
+    const { signal } = this.closing
+    const client = await this.dialer.dial(signal)
     this.client = client
-    this.isConnected = true
-    void this.follow(client)
+    const ended = this.follow(client)
     const receive = (message: Received): void => this.exchanges.get(message.subject)?.reply(message)
     const replies: Subscriber = { subject: `${this.inbox}.*`, queue: undefined, receive }
     try {
+      signal.throwIfAborted()
       await this.confirmed(replies.subject, () => this.attach(replies))
     } catch (error) {
-      this.client = undefined
       await client.close()
+      await ended
       throw error
     }
+    this.dialer.learnFrom(client)
     for (const subscriber of this.subscribers) this.attach(subscriber)
+    this.outage = undefined
+    void ended.then((reason) => this.redial(reason))
   }
 
-  private async follow(client: NatsConnection): Promise<void> {
-    const { logger } = this.context
-    const address = this.address.shown
+  /** Resolves when the client has ended, with the reason if there is one. */
+  private async follow(client: NatsConnection): Promise<string | undefined> {
+    // The client reports each of its pings, so a server that has joined the cluster is known within seconds.
     for await (const status of client.status()) {
+      this.dialer.learnFrom(client)
       if (status.type === 'error') this.refused(status.error)
-      if (status.type === 'disconnect' && this.isConnected) this.disconnected()
-      if (status.type === 'reconnect') {
-        this.isConnected = true
-        logger.info({ address }, 'the connection to NATS is back')
+    }
+    const error = await client.closed()
+    const reason = error instanceof Error ? error.message : undefined
+    this.client = undefined
+    const message = `the connection to ${this.address.shown} was lost${reason === undefined ? '' : ` (${reason})`}`
+    this.failAll(new NitroError('ConnectionClosed', message))
+    return reason
+  }
+
+  private async redial(lossReason: string | undefined): Promise<void> {
+    const { logger, random, scheduler } = this.context
+    const { signal } = this.closing
+    const address = this.address.shown
+    if (signal.aborted) return
+    this.outage = this.notBack(lossReason)
+    logger.warn({ address, reason: lossReason }, 'the connection to NATS is lost')
+    const logged = new Set<string>()
+    for (let refusals = 0, pauseMs = 0; ; pauseMs = refusals === 0 ? redialMs : refusedRedialMs) {
+      // The apps that have lost one server must not all come back at the same moment.
+      await pause(scheduler, pauseMs + (fraction(random) * redialMs) / 2, signal)
+      try {
+        await this.open()
+        return logger.info({ address }, 'the connection to NATS is back')
+      } catch (error) {
+        if (this.closing.signal.aborted) return
+        const reason = messageOf(error)
+        const refusal = isNitroError(error) && !error.retryable ? error : undefined
+        refusals = refusal === undefined ? 0 : refusals + 1
+        this.outage = refusals > passingRefusals ? refusal : this.notBack(reason)
+        if (!logged.has(reason)) logger.warn({ reason }, 'connecting to NATS has failed, and is tried again')
+        logged.add(reason)
       }
     }
-    if (this.client !== client) return
-    if (this.isConnected) this.disconnected()
-    this.client = undefined
-    await this.redial()
   }
 
-  private disconnected(): void {
-    const address = this.address.shown
-    this.isConnected = false
-    this.failAll(new NitroError('ConnectionClosed', `the connection to ${address} was lost`))
-    if (!this.closing.signal.aborted) this.context.logger.warn({ address }, 'the connection to NATS is lost')
-  }
-
-  /** An app that only subscribes makes no request that would connect it again. */
-  private async redial(): Promise<void> {
-    const { signal } = this.closing
-    for (let logged = ''; !signal.aborted && this.client === undefined;) {
-      const failure: unknown = await this.server().then(
-        () => undefined,
-        (error: unknown) => error,
-      )
-      if (failure === undefined || isNitroError(failure, 'Closed')) return
-      const reason = messageOf(failure)
-      if (reason !== logged) this.context.logger.warn({ reason }, 'connecting to NATS has failed, and is tried again')
-      logged = reason
-      await pause(this.context.scheduler, redialMs, signal)
-    }
+  private notBack(reason?: string): NitroError {
+    const message = `the connection to ${this.address.shown} is lost, and not back yet`
+    return new NitroError('Unavailable', reason === undefined ? message : `${message}: ${reason}`)
   }
 
   private refused(error: Error): void {
-    if (!(error instanceof this.nats.PermissionViolationError)) return
-    const { operation, subject } = error
     const { shown, setting } = this.address
-    const verb = operation === 'publish' ? 'publish' : 'subscribe'
-    const refusal = new NitroError(
-      'PermissionDenied',
-      `${shown} does not let the user of ${setting} ${verb} to ${subject}: allow that in NATS`,
-    )
+    if (error instanceof this.nats.PermissionViolationError) {
+      const { operation, subject } = error
+      const verb = operation === 'publish' ? 'publish' : 'subscribe'
+      const advice = `allow that in NATS${subject.startsWith(this.inbox) ? ', or set ?inbox-prefix=' : ''}`
+      const message = `${shown} does not let the user of ${setting} ${verb} to ${subject}: ${advice}`
+      this.failSubject(subject, new NitroError('PermissionDenied', message))
+    } else if (/maximum subscriptions/i.test(error.message)) {
+      const message = `${shown} has refused a subscription (${error.message}): raise max_subscriptions in NATS`
+      this.failSubject(this.unconfirmed, new NitroError('LimitExceeded', message))
+    }
+  }
+
+  private failSubject(subject: string | undefined, refusal: NitroError): void {
     const concerned = [...this.exchanges.values()].filter((one) => one.subject === subject)
     for (const { fail } of concerned) fail(refusal)
     if (concerned.length === 0) this.context.logger.error({ reason: refusal.message }, 'NATS has refused a subject')

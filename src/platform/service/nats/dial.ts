@@ -3,11 +3,13 @@ import { isIP } from 'node:net'
 import { checkServerIdentity } from 'node:tls'
 import type { ConnectionOptions } from 'node:tls'
 import type * as Nats from '@nats-io/transport-node'
-import { NitroError, messageOf, utf8 } from '../../../../base/index.ts'
+import { NitroError, isNitroError, messageOf, utf8 } from '../../../../base/index.ts'
 import { hostAndPort, wrongAddress } from '../adapters/address.ts'
 import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { importPackage } from '../adapters/packages.ts'
 import { fileOf, secretOf, tlsOf } from '../adapters/parameters.ts'
+import type { TlsFiles } from '../adapters/parameters.ts'
+import type { ClientSockets } from './sockets.ts'
 
 export type NatsModule = typeof Nats
 
@@ -18,37 +20,114 @@ export async function loadClient(address: AdapterAddress, context: AdapterContex
   if (address.hosts.length === 0) throw wrongAddress(address, 'it needs a host, as in nats://127.0.0.1:4222')
   if (address.path !== '') throw wrongAddress(address, 'it takes no path; to keep apps apart, use ?prefix=NAME')
   const nats = await importPackage<NatsModule>('@nats-io/transport-node', `nats:// in ${address.setting}`)
-  await Promise.all([authenticatorOf(nats, address, context), tlsOf(address, context)])
+  await credentialsOf(nats, address, context)
   return nats
 }
 
-/** Reads the files again, so that a rotated secret is found. Throws `Unavailable`, `AuthFailed`, `CertificateInvalid`. */
-export async function dial(
-  nats: NatsModule,
-  address: AdapterAddress,
-  context: AdapterContext,
-): Promise<Nats.NatsConnection> {
-  const [authenticator, tls] = await Promise.all([authenticatorOf(nats, address, context), tlsOf(address, context)])
-  try {
-    return await nats.connect({
-      servers: address.hosts.map((host) => hostAndPort(host, defaultPort)),
-      name: 'nitrostate',
-      authenticator,
-      ...(tls && { tls: { ...(tls.servername === undefined && identityCheckOf(address)), ...tls } }),
-      timeout: 5_000,
-      // By default the client gives up after ten attempts, and takes minutes to notice a silent server.
-      maxReconnectAttempts: -1,
-      reconnectTimeWait: 250,
-      pingInterval: 3_000,
-    })
-  } catch (error) {
-    throw dialError(address, error)
+interface Credentials {
+  readonly authenticator: Nats.Authenticator[]
+  readonly tls: TlsFiles | undefined
+}
+
+/** Makes clients that don't reconnect. They would do so with the old files, and without telling why they are refused. */
+export class Dialer {
+  private readonly nats: NatsModule
+  private readonly address: AdapterAddress
+  private readonly context: AdapterContext
+  private readonly sockets: ClientSockets
+  private readonly named: readonly string[]
+  /** What the last server has said of itself and its cluster. */
+  private known: Nats.ServerInfo | undefined
+  private lastServer: string | undefined
+  private credentials: Credentials | undefined
+
+  constructor(nats: NatsModule, address: AdapterAddress, context: AdapterContext, sockets: ClientSockets) {
+    this.nats = nats
+    this.address = address
+    this.context = context
+    this.sockets = sockets
+    this.named = address.hosts.map((host) => hostAndPort(host, defaultPort))
   }
+
+  /** Remembers the other servers of the client's cluster. */
+  learnFrom({ info }: Nats.NatsConnection): void {
+    this.known = info ?? this.known
+  }
+
+  /** Reads the files again, and tries each server once. Throws `Unavailable`, `AuthFailed`, `CertificateInvalid`. */
+  async dial(signal: AbortSignal): Promise<Nats.NatsConnection> {
+    let unreadable: unknown
+    // A file may be missing while it is replaced, and what it had may still be valid.
+    const credentials = await credentialsOf(this.nats, this.address, this.context).catch((error: unknown) => {
+      unreadable = error
+      return this.credentials ?? Promise.reject(error)
+    })
+    this.credentials = credentials
+    const failures: NitroError[] = []
+    for (const server of this.servers()) {
+      signal.throwIfAborted()
+      try {
+        return await this.connect(server, credentials)
+      } catch (error) {
+        this.sockets.discard()
+        if (this.named.includes(server)) failures.push(dialError(this.address, error))
+      }
+    }
+    const refusal = failures.find(({ retryable }) => !retryable)
+    if (refusal !== undefined) throw isNitroError(unreadable) ? unreadable : refusal
+    throw failures.find(({ details }) => 'name' in details) ?? failures[0]
+  }
+
+  /** In random order, but the one that was lost comes last, since it may hang. */
+  private servers(): string[] {
+    return [...new Set([...this.named, ...(this.known?.connect_urls ?? [])])]
+      .map((server) => ({ server, rank: server === this.lastServer ? Infinity : this.context.random.u32() }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ server }) => server)
+  }
+
+  private async connect(server: string, { authenticator, tls: files }: Credentials): Promise<Nats.NatsConnection> {
+    const tls = this.tlsFor(server, files)
+    const client = await this.sockets.during(() =>
+      this.nats.connect({
+        servers: [server],
+        name: 'nitrostate',
+        authenticator,
+        ...(tls && { tls }),
+        timeout: 5_000,
+        reconnect: false,
+        // Otherwise a client that is refused goes on to the servers that the greeting names.
+        ignoreClusterUpdates: true,
+        // By default the client takes minutes to notice a silent server.
+        pingInterval: 3_000,
+      }),
+    )
+    if (client.isClosed()) throw await client.closed()
+    this.lastServer = server
+    return client
+  }
+
+  /** A cluster announces its servers by IP address, and their certificates have a name of the app's address. */
+  private tlsFor(server: string, files: TlsFiles | undefined): TlsFiles | undefined {
+    const { address, known } = this
+    if (files?.servername !== undefined) return files
+    const servername = address.hosts.find(({ host }) => isIP(host) === 0)?.host
+    const isAnnouncedIp = !this.named.includes(server) && /^(?:\[|[\d.]+:)/.test(server)
+    const isEncrypted = files !== undefined || known?.tls_required === true || known?.tls_available === true
+    if (isAnnouncedIp && isEncrypted)
+      return { ...files, ...identityCheckOf(address), ...(servername && { servername }) }
+    const hasIp = address.hosts.some(({ host }) => isIP(host) !== 0)
+    return files && { ...files, ...(hasIp && identityCheckOf(address)) }
+  }
+}
+
+async function credentialsOf(nats: NatsModule, address: AdapterAddress, context: AdapterContext): Promise<Credentials> {
+  const [authenticator, tls] = await Promise.all([authenticatorOf(nats, address, context), tlsOf(address, context)])
+  return { authenticator, tls }
 }
 
 /** The client checks the certificate of a server that it knows only by its IP address against `localhost`. */
 function identityCheckOf({ hosts }: AdapterAddress): Pick<ConnectionOptions, 'checkServerIdentity'> {
-  if (hosts.every(({ host }) => isIP(host) === 0)) return {}
   return {
     checkServerIdentity(_, certificate) {
       const failures = hosts.map(({ host }) => checkServerIdentity(host, certificate))
@@ -106,6 +185,13 @@ function dialError({ shown, setting }: AdapterAddress, error: unknown): NitroErr
       'InvalidArgument',
       `${shown} does not offer TLS: turn it on there, or leave it out of ${setting}`,
     )
+  // A full server may close the connection before its reason is read, or give it in plain text where TLS is expected.
+  if (/maximum.*connections/i.test(reason) || /^(?:ECONNRESET|EPIPE)$|WRONG_VERSION|PACKET_LENGTH/.test(String(code))) {
+    const advice =
+      'check max_connections of the server and the account; broadcasts and streams take one connection each'
+    const options = { cause: error, details: { name: 'max_connections' } }
+    return new NitroError('Unavailable', `${shown} has ended the new connection (${reason}): ${advice}`, options)
+  }
   if (/CERT|SIGNATURE|^ERR_(TLS|SSL|OSSL)/.test(String(code))) {
     const advice = `check ca, server-name, cert and key in ${setting}`
     return new NitroError('CertificateInvalid', `TLS with ${shown} has failed (${reason}): ${advice}`, { cause: error })

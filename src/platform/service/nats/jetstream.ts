@@ -7,6 +7,8 @@ import { parseHeaders } from './headers.ts'
 export const apiErrors = {
   noPeers: [10005],
   noSpace: [10002, 10023, 10028, 10047],
+  tooManyStreams: [10027],
+  noTier: [10120],
   noMessage: [10037],
   notDeleted: [10043, 10057],
   notEnabled: [10039, 10076],
@@ -20,6 +22,9 @@ export const apiErrors = {
 export interface StreamConfig {
   readonly name: string
   readonly max_bytes: number
+  readonly max_msgs: number
+  readonly discard: 'old' | 'new'
+  readonly num_replicas: number
   /** In nanoseconds, like `duplicate_window`. */
   readonly max_age: number
   readonly duplicate_window: number
@@ -33,8 +38,10 @@ export interface StreamInfo {
     readonly bytes: number
     readonly first_seq: number
     readonly last_seq: number
+    /** Those that match the request's `subjects_filter`. */
+    readonly subjects?: Readonly<Record<string, number>>
   }
-  readonly cluster?: { readonly leader?: string }
+  readonly cluster?: { readonly name?: string; readonly leader?: string }
 }
 
 export interface StoredMessage extends Message {
@@ -153,9 +160,19 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
   const message = `${what}: ${description}`
   const details = { natsCode }
   if (is(apiErrors.noSpace) || /insufficient storage|no space left/.test(description))
-    return new NitroError('NoSpace', `${message}; give JetStream more storage, or purge a stream in NATS`, { details })
-  if (/maximum (bytes|messages) exceeded/.test(description))
-    return new NitroError('NoSpace', `${message}; let its groups catch up, or raise its limit in NATS`, { details })
+    return storageFull(message, details)
+  if (/maximum (bytes|messages) exceeded/.test(description)) {
+    const advice = 'let its groups catch up, lower its retainBytes, or raise its limit in NATS'
+    return new NitroError('NoSpace', `${message}; ${advice}`, { details })
+  }
+  if (is(apiErrors.tooManyStreams)) {
+    const advice = "raise the account's max_streams: offsets, delayed events and dead letters take streams too"
+    return new NitroError('InvalidArgument', `${message}; ${advice}`, { details })
+  }
+  if (is(apiErrors.noTier))
+    return new NitroError('InvalidArgument', `${message}; choose a number that the account allows with ?replicas=`, {
+      details,
+    })
   if (is(apiErrors.noStream)) return new NitroError('NotFound', message, { details })
   if (is(apiErrors.noPeers) || description.includes('replicas'))
     return new NitroError('Unavailable', `${message}; start the missing servers, or ask for fewer with ?replicas=1`, {
@@ -163,6 +180,16 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
     })
   if (code >= 500 || is(apiErrors.busy)) return new NitroError('Unavailable', message, { details, executed: 'maybe' })
   return new NitroError('InvalidArgument', message, { details })
+}
+
+/** The error for a server or an account that is full, as opposed to one stream. */
+export function storageFull(what: string, details: { readonly natsCode?: number } = {}): NitroError {
+  const advice = 'let the groups catch up, lower retainBytes, or give JetStream more storage'
+  return new NitroError('NoSpace', `${what}; ${advice}`, { details: { ...details, resource: 'storage' } })
+}
+
+export function isStorageFull(error: unknown): error is NitroError & { readonly code: 'NoSpace' } {
+  return isNitroError(error, 'NoSpace') && error.details['resource'] === 'storage'
 }
 
 export function isApiError(error: unknown, codes: readonly number[]): boolean {

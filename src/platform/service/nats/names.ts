@@ -5,6 +5,7 @@
  *   stream orders            nitrostate_shop_orders, with nitrostate.events.shop.orders.PARTITIONS.PARTITION
  *     its notices            nitrostate.stored.shop.orders.PARTITIONS.PARTITION
  *   values of all streams    nitrostate_shop, with nitrostate.values.shop.orders.ID.KEY
+ *     the reserve            nitrostate.values.shop.+reserve.NUMBER
  */
 import { hex, portableSha256, utf8 } from '../../../../base/index.ts'
 import { wrongAddress } from '../adapters/address.ts'
@@ -52,9 +53,20 @@ export class Names {
     return { stream: `${this.prefix}_${namespace}`, subjects: `${this.prefix}.values.${namespace}.>` }
   }
 
+  reserve(name: string): string {
+    return `${this.prefix}.values.${partsOf(name)[0]}.+reserve`
+  }
+
   value({ name, id }: StoredStream, key: string): string {
     return [this.prefix, 'values', ...partsOf(name), id, key].join('.')
   }
+}
+
+/** What the subjects of replies begin with. Throws `InvalidArgument`. */
+export function inboxPrefixOf(address: AdapterAddress): string {
+  const prefix = address.parameters.get('inbox-prefix') ?? '_INBOX'
+  if (/^[\w-]+(?:\.[\w-]+)*$/.test(prefix)) return prefix
+  throw wrongAddress(address, 'inbox-prefix must be a subject without wildcards, such as _INBOX_shop')
 }
 
 /** Returns the namespace, and the rest as one token. Capitals are marked for file systems that ignore case. */

@@ -5,7 +5,7 @@
  * nothing. Only the leader's answer lets a reader skip ahead.
  */
 import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
-import type { Clock, Scheduler } from '../../../../base/index.ts'
+import type { Clock, Logger, Scheduler } from '../../../../base/index.ts'
 import { newDate } from '../codecs/dates.ts'
 import type { StoredEvent, StoredPage, StoredRange, StoredStream } from '../streams/adapter.ts'
 import type { Connection, Received } from './connection.ts'
@@ -17,8 +17,6 @@ import { readSingly } from './single-reads.ts'
 import { windowsByName } from './window.ts'
 import type { Window } from './window.ts'
 
-/** A waiting read looks again after this time, in case a notice was lost. */
-const lookEveryMs = 2_000
 const batchMax = 1_000
 /** A frozen replica gets its share of direct gets for minutes, so after one timeout only the leader is asked for a while. */
 const avoidReplicasMs = 30_000
@@ -29,6 +27,7 @@ type Found = StoredEvent | StoredEvent[]
 export interface ReaderPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly logger: Logger
   readonly connection: Connection
   readonly jetStream: JetStream
   readonly names: Names
@@ -56,15 +55,19 @@ export class Reader {
     const { clock, names } = this.ports
     const { from, partition, waitMs, signal } = range
     const untilMs = clock.monotonicMs() + waitMs
-    return this.notices.watching(stream.id, names.notices(stream, partition ?? '*'), async ({ highest, wakeup }) => {
-      for (;;) {
-        const events = await this.fetch(stream, range)
-        const restMs = untilMs - clock.monotonicMs()
-        if (events.length > 0 || highest() >= from || restMs <= 0) return events
-        await wakeup.sleep(Math.min(lookEveryMs, restMs), signal)
-        signal.throwIfAborted()
-      }
-    })
+    return this.notices.watching(
+      stream.id,
+      names.notices(stream, partition ?? '*'),
+      async ({ highest, wakeup, lookEveryMs }) => {
+        for (;;) {
+          const events = await this.fetch(stream, range)
+          const restMs = untilMs - clock.monotonicMs()
+          if (events.length > 0 || highest() >= from || restMs <= 0) return events
+          await wakeup.sleep(Math.min(lookEveryMs, restMs), signal)
+          signal.throwIfAborted()
+        }
+      },
+    )
   }
 
   /** Reads a batch, or else several single events. */

@@ -17,7 +17,7 @@ export class ClientSockets {
   private latest: Socket | undefined
   private isClosed = false
 
-  /** Takes the sockets that `connect` opens, also later when the client reconnects. */
+  /** Takes the sockets that `connect` opens. */
   during<T>(connect: () => T): T {
     return owner.run(this, connect)
   }
@@ -28,10 +28,16 @@ export class ClientSockets {
   }
 
   add(socket: Socket): void {
-    this.abandon()
+    this.discard()
     this.latest = socket
     // Node announces a socket before it connects it, which would undo its end.
     if (this.isClosed) void Promise.resolve().then(() => this.abandon())
+  }
+
+  /** Ends the socket of a client that has failed. */
+  discard(): void {
+    this.latest?.destroy()
+    this.latest = undefined
   }
 
   close(): void {

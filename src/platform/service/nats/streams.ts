@@ -3,7 +3,7 @@
  * are in one more stream, which keeps the last message of each subject; its sequence is the value's version.
  */
 import { NitroError, hex } from '../../../../base/index.ts'
-import type { Random } from '../../../../base/index.ts'
+import type { Clock, Logger, Random } from '../../../../base/index.ts'
 import type { StreamSettings } from '../../../api/index.ts'
 import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { numberOf, switchOf } from '../adapters/parameters.ts'
@@ -15,13 +15,15 @@ import type {
   StoredValue,
   StreamAdapter,
 } from '../streams/adapter.ts'
-import { Connection } from './connection.ts'
+import { accountOf, maxBytesFor } from './account.ts'
+import { Connection, emptyHeaderBytes } from './connection.ts'
 import { loadClient } from './dial.ts'
 import { escapeHeader, escapeHeaders } from './headers.ts'
-import { JetStream, apiErrors, isApiError, unless } from './jetstream.ts'
+import { JetStream, apiErrors, isApiError, isStorageFull, unless } from './jetstream.ts'
 import type { StreamConfig } from './jetstream.ts'
 import { Names, digestOf } from './names.ts'
 import { Reader } from './reader.ts'
+import { Reserve } from './reserve.ts'
 import { windowsByName } from './window.ts'
 import type { Window } from './window.ts'
 
@@ -29,6 +31,9 @@ import type { Window } from './window.ts'
 const headerBytesMax = 32 * 1024
 const idLengthMax = 256
 const retainBytesKey = 'nitrostate.retain-bytes'
+/** The `max_bytes` that an app has chosen. Any other is an operator's, and stays as it is. */
+const maxBytesKey = 'nitrostate.max-bytes'
+const maxBytesMin = 256 << 10
 const nsPerMs = 1e6
 /** How long ids are remembered. This is the default of NATS, which keeps them in memory. */
 const duplicateWindowNs = 120_000 * nsPerMs
@@ -51,17 +56,23 @@ class NatsStreams implements StreamAdapter {
   private readonly names: Names
   private readonly reader: Reader
   private readonly random: Random
+  private readonly clock: Clock
+  private readonly logger: Logger
+  /** By the names of their streams in NATS. */
+  private readonly reserves = new Map<string, Reserve>()
   private readonly windowOf: (name: string) => Window
 
-  constructor(connection: Connection, { clock, scheduler, random }: AdapterContext) {
+  constructor(connection: Connection, { clock, scheduler, random, logger }: AdapterContext) {
     const { address } = connection
     this.splitsLists = switchOf(address, 'split-lists')
     this.replicas = numberOf(address, 'replicas', 1, 5)
     this.connection = connection
     this.jetStream = new JetStream(connection)
     this.names = new Names(address)
-    this.reader = new Reader({ clock, scheduler, connection, jetStream: this.jetStream, names: this.names })
+    this.reader = new Reader({ clock, scheduler, logger, connection, jetStream: this.jetStream, names: this.names })
     this.random = random
+    this.clock = clock
+    this.logger = logger
     this.windowOf = windowsByName(clock)
   }
 
@@ -112,7 +123,7 @@ class NatsStreams implements StreamAdapter {
     const subjects = names.events({ name, partitions }, '*')
     const metadata = { 'nitrostate.id': hex(this.random.bytes(8)), 'nitrostate.partitions': String(partitions) }
     await this.createValues(name)
-    await this.createStream({
+    await this.createStream(limits.retainBytes, {
       name: names.stream(name),
       subjects: [subjects],
       ...retentionOf(limits, { metadata, max_age: 0, duplicate_window: duplicateWindowNs }),
@@ -132,7 +143,15 @@ class NatsStreams implements StreamAdapter {
     const wanted = retentionOf(limits, config)
     if (wanted.metadata[retainBytesKey] === config.metadata?.[retainBytesKey] && wanted.max_age === config.max_age)
       return
-    await this.jetStream.api(`STREAM.UPDATE.${config.name}`, { ...config, ...wanted })
+    const update = (changed: NewConfig): Promise<unknown> => this.jetStream.api(`STREAM.UPDATE.${config.name}`, changed)
+    const { retainBytes } = limits
+    if (retainBytes === undefined || config.metadata?.[maxBytesKey] !== String(config.max_bytes)) {
+      await update({ ...config, ...wanted })
+      return
+    }
+    const most = maxBytesFor(retainBytes, await accountOf(this.jetStream, config.num_replicas))
+    // NATS would drop the events beyond a lower limit.
+    await this.sendSized({ ...config, ...wanted }, { retainBytes, most, least: config.max_bytes }, update)
   }
 
   async trim(stream: StoredStream, before: number): Promise<void> {
@@ -142,12 +161,15 @@ class NatsStreams implements StreamAdapter {
     await this.jetStream.api(`STREAM.PURGE.${this.names.stream(stream.name)}`, { seq: before })
   }
 
-  append(stream: StoredStream, { partition, id, value, headers }: EventToStore): Promise<number> {
+  append(stream: StoredStream, { partition, id, value, headers, isMoved }: EventToStore): Promise<number> {
     const escaped = escapeHeader(id)
     const messageId = escaped.length > idLengthMax ? `sha256:${digestOf(id)}` : escaped
     const all = [['Nats-Msg-Id', messageId] as const, ...escapeHeaders(headers)]
+    const reserve = this.reserveOf(stream.name)
+    const publish = (): Promise<number> =>
+      this.jetStream.publish(this.names.events(stream, partition), { data: value, headers: all })
     return this.windowOf(stream.name).write(value.length, () =>
-      this.jetStream.publish(this.names.events(stream, partition), { data: value, headers: all }),
+      isMoved === true ? reserve.using('event', publish) : reserve.sparing(value.length, publish),
     )
   }
 
@@ -181,38 +203,72 @@ class NatsStreams implements StreamAdapter {
 
   save(stream: StoredStream, key: string, value: Uint8Array, version: number): Promise<number | undefined> {
     const headers = [['Nats-Expected-Last-Subject-Sequence', String(version)] as const]
-    return unless(
-      apiErrors.wrongSequence,
-      this.jetStream.publish(this.names.value(stream, key), { data: value, headers }),
-    )
+    const publish = (): Promise<number> =>
+      this.jetStream.publish(this.names.value(stream, key), { data: value, headers })
+    return unless(apiErrors.wrongSequence, this.reserveOf(stream.name).using('value', publish))
+  }
+
+  private reserveOf(name: string): Reserve {
+    const { clock, connection, jetStream, names, reserves } = this
+    const { stream } = names.values(name)
+    let reserve = reserves.get(stream)
+    if (reserve === undefined) {
+      const payloadBytesMax = async (): Promise<number> => (await connection.server()).max_payload - emptyHeaderBytes
+      reserve = new Reserve({ clock, jetStream, stream, subject: names.reserve(name), payloadBytesMax })
+      reserves.set(stream, reserve)
+    }
+    return reserve
   }
 
   private async createValues(name: string): Promise<void> {
     const { stream, subjects } = this.names.values(name)
     if ((await this.jetStream.info(stream)) !== undefined) return
-    await this.createStream({ name: stream, subjects: [subjects], max_msgs_per_subject: 1, discard: 'new' })
+    await this.createStream(0, { name: stream, subjects: [subjects], max_msgs_per_subject: 1, discard: 'new' })
   }
 
-  private async createStream(config: { readonly name: string; readonly [setting: string]: unknown }): Promise<void> {
+  private async createStream(retainBytes: number, given: NewConfig): Promise<void> {
     const { cluster } = await this.connection.server()
     const replicas = this.replicas ?? (cluster === undefined ? 1 : 3)
-    await unless(
-      apiErrors.nameInUse,
-      this.jetStream.api(`STREAM.CREATE.${config.name}`, { ...config, storage: 'file', num_replicas: replicas }),
-    )
+    const config = { ...given, storage: 'file', num_replicas: replicas }
+    const create = (sent: NewConfig): Promise<unknown> =>
+      unless(apiErrors.nameInUse, this.jetStream.api(`STREAM.CREATE.${config.name}`, sent))
+    const account = await accountOf(this.jetStream, replicas)
+    const sizes = { retainBytes, most: maxBytesFor(retainBytes, account), least: maxBytesMin }
+    // At its limit, a stream must refuse new events, and not drop those that groups still need.
+    await (account.requiresMaxBytes ? this.sendSized({ ...config, discard: 'new' }, sizes, create) : create(config))
+  }
+
+  /** Sends a configuration with ever lower `max_bytes` until it fits, because servers don't tell how much they can reserve. */
+  private async sendSized(
+    config: NewConfig,
+    { retainBytes, most, least }: Readonly<Record<'retainBytes' | 'most' | 'least', number>>,
+    send: (config: NewConfig) => Promise<unknown>,
+  ): Promise<void> {
+    const maxBytes = Math.max(most, least)
+    try {
+      await send({ ...config, max_bytes: maxBytes, metadata: { ...config.metadata, [maxBytesKey]: String(maxBytes) } })
+    } catch (error) {
+      if (!isStorageFull(error) || maxBytes === least) throw error
+      return this.sendSized(config, { retainBytes, most: Math.floor(maxBytes / 4), least }, send)
+    }
+    if (retainBytes === Infinity || maxBytes > 2 * retainBytes) return
+    const reason = 'appends can fail with NoSpace: lower retainBytes to a third of maxBytes, or raise max_bytes in NATS'
+    this.logger.warn({ stream: config.name, retainBytes, maxBytes, reason }, 'NATS has too little storage for a stream')
   }
 }
 
+type NewConfig = Pick<StreamConfig, 'name' | 'metadata'> & Readonly<Record<string, unknown>>
 type Retention = Pick<StreamConfig, 'metadata' | 'max_age' | 'duplicate_window'>
 
 /** NATS takes no age below 100 ms, and no window for duplicates that is longer than the age. */
 function retentionOf({ retainBytes, retainMs }: Partial<StreamSettings>, before: Retention): Required<Retention> {
   const maxAge = retainMs === undefined ? before.max_age : retainMs > ageMsMax ? 0 : Math.max(100, retainMs) * nsPerMs
-  const window =
-    before.duplicate_window === before.max_age ? Math.max(duplicateWindowNs, before.max_age) : before.duplicate_window
+  const window = before.duplicate_window
+  const isDefault = window === Math.min(duplicateWindowNs, before.max_age || Infinity)
   return {
     metadata: { ...before.metadata, ...(retainBytes !== undefined && { [retainBytesKey]: String(retainBytes) }) },
     max_age: maxAge,
-    duplicate_window: Math.min(window, maxAge || Infinity),
+    // For 0, the server takes its default, within the age and its own limit.
+    duplicate_window: isDefault ? 0 : Math.min(window, maxAge || Infinity),
   }
 }

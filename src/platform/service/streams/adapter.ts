@@ -35,10 +35,12 @@ export interface EventToStore {
   readonly value: Uint8Array
   /** The names are lowercase words, and the values any text. */
   readonly headers: ReadonlyMap<string, string>
+  /** True for a dead letter, and for a delayed event that is due. Backlogs wait for these, so a system that is almost full should still take them. */
+  readonly isMoved?: boolean | undefined
 }
 
 /** An event as it is read. */
-export interface StoredEvent extends Omit<EventToStore, 'id'> {
+export interface StoredEvent extends Omit<EventToStore, 'id' | 'isMoved'> {
   readonly sequence: number
   /** When it was stored, in milliseconds since 1970. */
   readonly atMs: number

@@ -14,6 +14,7 @@ import {
   makeCertificate,
   withOtherServer,
 } from './checks.ts'
+import { checkLimits } from './consul-limits.ts'
 
 async function startConsul(directory: string) {
   const { cert, key, parameters } = await makeCertificate(directory)
@@ -23,7 +24,7 @@ async function startConsul(directory: string) {
     const [http, https, serf_lan, server] = await freePorts(4)
     agents.push({ name, ports: { http, https, serf_lan, server, serf_wan: -1, dns: -1 }, data: join(directory, name) })
   }
-  const launch = ({ name, ports, data }) => {
+  const launch = ({ name, ports, data }, limits: object) => {
     const config = {
       node_name: name,
       data_dir: data,
@@ -38,7 +39,7 @@ async function startConsul(directory: string) {
       acl: { enabled: true, default_policy: 'deny', tokens: { master, agent: master } },
       ...(name === 'server'
         ? { server: true, bootstrap: true, performance: { raft_multiplier: 1 } }
-        : { retry_join: [`127.0.0.1:${agents[1].ports.serf_lan}`], retry_interval: '1s' }),
+        : { retry_join: [`127.0.0.1:${agents[1].ports.serf_lan}`], retry_interval: '1s', limits }),
     }
     writeFileSync(`${data}.json`, JSON.stringify(config))
     return background('consul', ['agent', `-config-file=${data}.json`], `${data}.log`)
@@ -63,10 +64,11 @@ async function startConsul(directory: string) {
     },
     killFirst: () => agents[0].process.kill(),
     kill: async () => void (await Promise.all(agents.map(({ process }) => process.kill()))),
-    async start() {
+    /** `limits` are those of the client agent. */
+    async start(limits = {}) {
       // A client agent of Consul 1.7 sometimes panics as it starts, so each look launches those that don't run.
       const isReady = () => {
-        for (const agent of agents) if (agent.process?.isRunning() !== true) agent.process = launch(agent)
+        for (const agent of agents) if (agent.process?.isRunning() !== true) agent.process = launch(agent, limits)
         return Promise.all(agents.map((agent) => put('kv/ready', {}, agent)))
       }
       await until('Consul has a leader', isReady, { why: () => agents.map(({ process }) => process.tail()).join('\n') })
@@ -122,6 +124,7 @@ export const consul: Part = {
       const fixture = { discovery: await discoveryAt(servers.address), stop: servers.kill, start: servers.start }
       await checkConformance(report, () => fixture, {})
       await checkUnderLoad(context, servers)
+      await checkLimits(context, servers)
     } finally {
       await servers.kill()
     }

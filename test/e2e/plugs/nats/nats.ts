@@ -11,6 +11,7 @@ import { natsStreams } from '../../../../src/platform/service/nats/streams.ts'
 import { until } from '../../harness/index.ts'
 import type { Report } from '../../harness/index.ts'
 import type { Part, PartContext } from '../part.ts'
+import { checkLimits } from './limits.ts'
 import { NatsServers, natsVersion } from './servers.ts'
 import { checkSetups } from './setups.ts'
 
@@ -41,6 +42,7 @@ export const nats: Part = {
       await servers.kill()
     }
     await checkSetups(context)
+    await checkLimits(context)
     await using fresh = await NatsServers.startCluster(join(directory, 'under-load'))
     await checkUnderLoad(context, fresh)
   },

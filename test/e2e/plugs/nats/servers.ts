@@ -22,11 +22,11 @@ export class NatsServers {
     this.hosts = ports.slice(0, ports.length / 2).map((port) => `127.0.0.1:${port}`)
   }
 
-  /** `config` is added to each server's file. */
-  static async start(directory: string, count: number, config = '', hasJetStream = true) {
+  /** `config` is added to each server's file, and `jetStream` to that block of it. False turns JetStream off. */
+  static async start(directory: string, count: number, config = '', jetStream?: string | false) {
     mkdirSync(directory)
     const servers = new NatsServers(directory, await freePorts(2 * count))
-    servers.configure(config, hasJetStream)
+    servers.configure(config, jetStream)
     await servers.start()
     return servers
   }
@@ -35,9 +35,9 @@ export class NatsServers {
    * Starts three servers that all belong to JetStream. When they first start together, NATS 2.10 sometimes forms its
    * metadata group of two, and then refuses every stream with three replicas. Such a cluster is made anew.
    */
-  static async startCluster(directory: string) {
+  static async startCluster(directory: string, config?: string, jetStream?: string) {
     for (let attempt = 1; ; attempt++) {
-      const servers = await NatsServers.start(directory, 3)
+      const servers = await NatsServers.start(directory, 3, config, jetStream)
       const create = async () =>
         assert.equal((await servers.api('STREAM.CREATE.probe', { name: 'probe', num_replicas: 3 })).error, undefined)
       try {
@@ -58,14 +58,14 @@ export class NatsServers {
     return `nats://${this.hosts.join()}`
   }
 
-  configure(config: string, hasJetStream = true) {
+  configure(config: string, jetStream: string | false = 'max_file_store: 8GB') {
     const routes = this.ports.slice(this.hosts.length).map((port) => `127.0.0.1:${port}`)
     for (const [at, host] of this.hosts.entries()) {
       const cluster = `cluster { name: test, listen: "${routes[at]}", routes: ${JSON.stringify(routes.map((one) => `nats://${one}`))} }`
       const lines = [
         `server_name: s${at}`,
         `listen: "${host}"`,
-        hasJetStream ? `jetstream { store_dir: "${join(this.directory, `s${at}`)}", max_file_store: 8GB }` : '',
+        jetStream ? `jetstream { store_dir: "${join(this.directory, `s${at}`)}", ${jetStream} }` : '',
         routes.length > 1 ? cluster : '',
         config,
       ]

@@ -55,10 +55,10 @@ export async function checkSetups({ report, directory }: PartContext) {
     name: string,
     config: string,
     run: (host: string, server: NatsServers) => Promise<unknown>,
-    hasJetStream = true,
+    jetStream?: false,
   ) =>
     report.check(name, async () => {
-      await using server = await NatsServers.start(join(directory, `single-${++count}`), 1, config, hasJetStream)
+      await using server = await NatsServers.start(join(directory, `single-${++count}`), 1, config, jetStream)
       await run(server.hosts[0], server)
     })
   const file = (name: string, content: string | Uint8Array) => {

@@ -1,6 +1,9 @@
 /**
  * Service discovery through Consul. An app registers its services with an agent, each with a TTL check, and follows
  * others with blocking queries. See https://developer.hashicorp.com/consul/api-docs/features/blocking.
+ *
+ * Each blocking query holds a connection, and an agent takes only 200 from all programs of a machine. So an app has a
+ * few of them, and follows further services by polling the agent's cache.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
 import { pause } from '../../../../waiting/index.ts'
@@ -18,6 +21,7 @@ import type { Registry, RegistryLease } from '../registry/registry.ts'
 import { registryDiscovery } from '../registry/source.ts'
 import { decodeService, encodeService, isHealthy, namespaceTag } from './entries.ts'
 import type { HealthEntry } from './entries.ts'
+import { ReadQueue } from './read-queue.ts'
 
 const defaultPort = 8500
 const defaultTlsPort = 8501
@@ -25,9 +29,14 @@ const defaultTlsPort = 8501
 const waitSeconds = 10
 /** The pause between blocking queries, so that a service that changes all the time causes no busy loop. */
 const queryPauseMs = 100
+const blockingQueriesMax = 3
+const pollMs = 500
+const connectionAdvice = "raise the agent's limits.http_max_conns_per_client"
 /** The least that Consul accepts. */
 const deregisterAfter = '1m'
 const rights = 'service:write for its own services, service:read for those that it calls, and node:read'
+
+type Health = JsonAnswer<readonly HealthEntry[]>
 
 /** Makes the adapter for a `consul://` address. */
 export async function consulDiscovery(
@@ -51,6 +60,8 @@ class ConsulRegistry implements Registry {
   private readonly namespace: string
   private readonly client: JsonClient
   private readonly ignore: Ignore
+  private readonly reads = new ReadQueue()
+  private blockingQueries = 0
 
   constructor(address: AdapterAddress, context: AdapterContext, namespace: string, hosts: string[], http: Http) {
     this.address = address
@@ -65,22 +76,25 @@ class ConsulRegistry implements Registry {
       scheduler: context.scheduler,
       tls: () => tlsOf(address, context),
       explain: (status, said) => this.explain(status, said),
+      resetAdvice: `if this machine has too many connections to it, ${connectionAdvice}`,
     })
   }
 
   async *watch(service: string, signal: AbortSignal): AsyncGenerator<readonly Instance[]> {
     let answer = await this.health(service, signal)
+    const cache = { index: indexOf(answer) }
     for (let index = 0; ;) {
       const instances = this.instancesIn(service, answer.value)
       if (answer.value.length === 0 && answer.headers['x-consul-results-filtered-by-acls'] === 'true')
         throw this.denied(`it hides the instances of ${service}`)
-      const given = Number(answer.headers['x-consul-index'])
+      const given = indexOf(answer)
       if (Number.isNaN(given)) throw this.client.foreign(answer.host, 'its answer has no X-Consul-Index')
       yield instances
       // An index that goes back, as after a restore, must be reset. An index of 0 would never block.
       index = given < index ? 0 : Math.max(given, 1)
-      await pause(this.context.scheduler, queryPauseMs, signal)
-      answer = await this.health(service, signal, { host: answer.host, index })
+      answer = await (this.blockingQueries < blockingQueriesMax
+        ? this.block(service, answer.host, index, signal)
+        : this.poll(service, cache, signal))
     }
   }
 
@@ -91,7 +105,6 @@ class ConsulRegistry implements Registry {
       (found) => typeof found === 'object' && found !== null,
     )
     const instances: Instance[] = []
-    // One at a time, because an agent limits the connections of each client.
     for (const [service, tags] of Object.entries(value)) {
       if (!Array.isArray(tags) || !tags.includes(namespaceTag(this.namespace))) continue
       instances.push(...this.instancesIn(service, (await this.health(service, signal)).value))
@@ -134,18 +147,38 @@ class ConsulRegistry implements Registry {
     this.client.close()
   }
 
-  private health(
-    service: string,
-    signal: AbortSignal,
-    after?: { readonly host: string; readonly index: number },
-  ): Promise<JsonAnswer<readonly HealthEntry[]>> {
-    const path = `/v1/health/service/${encodeURIComponent(service)}?tag=${namespaceTag(this.namespace)}`
-    const blocking = after && {
-      path: `${path}&index=${after.index}&wait=${waitSeconds}s`,
-      host: after.host,
-      waitMs: waitSeconds * 1000,
+  private async block(service: string, host: string, index: number, signal: AbortSignal): Promise<Health> {
+    this.blockingQueries++
+    try {
+      await pause(this.context.scheduler, queryPauseMs, signal)
+      const path = `${this.healthPath(service)}&index=${index}&wait=${waitSeconds}s`
+      return await this.request({ method: 'GET', path, host, waitMs: waitSeconds * 1000 }, signal, Array.isArray)
+    } finally {
+      this.blockingQueries--
     }
-    return this.request({ method: 'GET', path, ...blocking }, signal, Array.isArray)
+  }
+
+  /**
+   * Answers when a blocking query would. Reading the cache costs the servers nothing, and does not count against the
+   * agent's rate limit. It may be out of date, so it only tells when to ask the servers.
+   */
+  private async poll(service: string, cache: { index: number }, signal: AbortSignal): Promise<Health> {
+    const { clock, scheduler } = this.context
+    const [before, untilMs] = [cache.index, clock.monotonicMs() + waitSeconds * 1000]
+    while (Object.is(cache.index, before) && clock.monotonicMs() < untilMs) {
+      await pause(scheduler, pollMs, signal)
+      cache.index = indexOf(await this.health(service, signal, '&cached'))
+    }
+    return this.health(service, signal)
+  }
+
+  private health(service: string, signal: AbortSignal, query = ''): Promise<Health> {
+    const path = this.healthPath(service) + query
+    return this.reads.add(signal, () => this.request({ method: 'GET', path }, signal, Array.isArray))
+  }
+
+  private healthPath(service: string): string {
+    return `/v1/health/service/${encodeURIComponent(service)}?tag=${namespaceTag(this.namespace)}`
   }
 
   private instancesIn(service: string, entries: readonly HealthEntry[]): readonly Instance[] {
@@ -170,6 +203,12 @@ class ConsulRegistry implements Registry {
     // Depending on its version, an agent that has lost a check answers with 404 or 500.
     if (/unknown check|does not have associated TTL/i.test(said))
       return new NitroError('Unavailable', `Consul has lost a service of this app (${said})`)
+    if (/too many concurrent connections/i.test(said))
+      return new NitroError('Unavailable', `Consul takes no more connections (${said}): ${connectionAdvice}`)
+    if (/rate limit exceeded/i.test(said)) {
+      const advice = "raise the agent's limits.rpc_rate, or the servers' limits.request_limits"
+      return new NitroError('Unavailable', `Consul takes no more requests (${said}): ${advice}`)
+    }
     if (status !== 401 && status !== 403) return undefined
     if (!said.includes('ACL not found')) return this.denied(said)
     const message = `Consul does not know the token: correct token or token-file in ${this.address.setting}`
@@ -180,4 +219,8 @@ class ConsulRegistry implements Registry {
     const message = `Consul refuses this app (${said}): give it a token with ${rights}, as token or token-file in ${this.address.setting}`
     return new NitroError('PermissionDenied', message)
   }
+}
+
+function indexOf({ headers }: Health): number {
+  return Number(headers['x-consul-index'])
 }

@@ -29,9 +29,12 @@ export interface Http {
   close(): void
 }
 
+/** A connection that was made with an earlier certificate is never used again, but counts against the server's limit. */
+const agentOptions = { keepAlive: true, timeout: 30_000 }
+
 /** Keeps connections open between requests. */
 export function systemHttp(): Http {
-  const [plain, encrypted] = [new Agent({ keepAlive: true }), new TlsAgent({ keepAlive: true })]
+  const [plain, encrypted] = [new Agent(agentOptions), new TlsAgent(agentOptions)]
   const open = (request: HttpRequest): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
       const { host, tls, method, path, headers, body, signal } = request

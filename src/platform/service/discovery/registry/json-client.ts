@@ -30,6 +30,8 @@ export interface JsonClientOptions {
   readonly tls: () => Promise<TlsFiles | undefined>
   /** Explains the failures that are particular to the system. `said` is safe to show. */
   readonly explain: (status: number, said: string) => NitroError | undefined
+  /** Another cause to name when the server closes a connection without an answer. */
+  readonly resetAdvice?: string
 }
 
 export interface JsonRequest {
@@ -186,7 +188,7 @@ export class JsonClient {
 
   private unreachable(host: string, cause: unknown): NitroError {
     if (isNitroError(cause)) return cause
-    const { system, setting } = this.options
+    const { system, setting, resetAdvice } = this.options
     const { code = '' } = Object(cause) as { readonly code?: string }
     // The error for a name with several addresses has no message.
     const why = escapeText(messageOf(cause).trim() || code)
@@ -198,7 +200,8 @@ export class JsonClient {
       return new NitroError('CertificateInvalid', message, { cause })
     }
     const message = `${system} at ${host} does not answer (${why}): check that it runs, and the host, the port and tls in ${setting}`
-    return new NitroError('Unavailable', message, { cause })
+    const isAdvised = resetAdvice !== undefined && (code === 'ECONNRESET' || code === 'EPIPE')
+    return new NitroError('Unavailable', isAdvised ? `${message}; ${resetAdvice}` : message, { cause })
   }
 }
 

@@ -249,7 +249,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
             await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs),
             current,
           )
-          return this.store(deadName, id, deadLetterOf(current, event, burial))
+          return this.store(deadName, id, { ...deadLetterOf(current, event, burial), isMoved: true })
         })
       },
     })

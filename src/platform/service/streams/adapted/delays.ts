@@ -171,7 +171,7 @@ export class Delays {
       const { key, traceContext } = fieldsOf(event)
       const enter = async (): Promise<void> => {
         const ownId = id === undefined ? `delayed/${stream.id}/${sequence}` : givenId(id)
-        await this.persist(signal, () => append(ownId, { value: event.value, key, traceContext }))
+        await this.persist(signal, () => append(ownId, { value: event.value, key, traceContext, isMoved: true }))
         await this.remove(stream, sequence, signal)
       }
       latest.set(key ?? sequence, latest.get(key ?? sequence)?.then(enter) ?? enter())

@@ -14,6 +14,7 @@ export const recentMs = 200
 
 export interface LoggedEvent extends EventFields {
   readonly value: Uint8Array
+  readonly isMoved?: boolean
 }
 
 export class Logs {
@@ -81,10 +82,10 @@ export class Logs {
 
   async append(name: string, settings: Partial<StreamSettings>, id: string, event: LoggedEvent): Promise<number> {
     const stream = await this.ensure(name, settings, 5 * recentMs)
-    const { value, key } = event
+    const { value, key, isMoved } = event
     checkSize(stream, value)
     const partition = partitionOf(key === undefined ? key : utf8(key), this.rotation++, stream.partitions)
-    return this.adapter.append(stream, { partition, id, value, headers: headersOf(event) })
+    return this.adapter.append(stream, { partition, id, value, headers: headersOf(event), ...(isMoved && { isMoved }) })
   }
 
   /** Reads as the cluster does. A stream that does not exist is empty, unless `number` is given. */
