@@ -6,6 +6,7 @@ import { parseHeaders } from './headers.ts'
 /** The values of `err_code` that we tell apart. */
 export const apiErrors = {
   noPeers: [10005],
+  noLeader: [10008],
   noSpace: [10002, 10023, 10028, 10047],
   tooManyStreams: [10027],
   noTier: [10120],
@@ -18,6 +19,9 @@ export const apiErrors = {
   /** The same id, or another write to the subject, is being replicated; too many requests. */
   busy: [10158, 10163, 10167],
 } as const
+
+/** Servers of a cluster that are over their own limit stop replicating, and tell clients nothing of it. */
+const leaderAdvice = 'if that lasts, check that its servers run and are below their max_file_store'
 
 export interface StreamConfig {
   readonly name: string
@@ -94,7 +98,10 @@ export class JetStream {
     const info = await unless(apiErrors.noStream, this.api<StreamInfo>(`STREAM.INFO.${stream}`))
     // Without a leader, a replica answers with what it has.
     if (info?.cluster !== undefined && !info.cluster.leader)
-      throw new NitroError('Unavailable', `the stream ${stream} at ${this.connection.address.shown} has no leader`)
+      throw new NitroError(
+        'Unavailable',
+        `the stream ${stream} at ${this.connection.address.shown} has no leader; ${leaderAdvice}`,
+      )
     return info
   }
 
@@ -142,12 +149,14 @@ export class JetStream {
   }
 
   private async request<T>(subject: string, message: Message): Promise<T> {
-    const [reply] = await this.connection.request(subject, message)
+    const [reply] = await this.connection.request(subject, message).catch((error: unknown) => {
+      throw isNitroError(error, 'Timeout') ? new NitroError('Timeout', `${error.message}; ${leaderAdvice}`) : error
+    })
     const { shown } = this.connection.address
     if (reply === undefined || reply.status !== 0)
       throw new NitroError(
         'Unavailable',
-        `no JetStream server of ${shown} takes ${subject}; it may be electing a leader`,
+        `no JetStream server of ${shown} takes ${subject}; it may be electing a leader; ${leaderAdvice}`,
       )
     const answer = JSON.parse(text(reply.data)) as T & { readonly error?: ApiError }
     if (answer.error !== undefined) throw errorOf(answer.error, `${shown} has refused ${subject}`)
@@ -178,7 +187,11 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
     return new NitroError('Unavailable', `${message}; start the missing servers, or ask for fewer with ?replicas=1`, {
       details,
     })
-  if (code >= 500 || is(apiErrors.busy)) return new NitroError('Unavailable', message, { details, executed: 'maybe' })
+  if (code >= 500 || is(apiErrors.busy))
+    return new NitroError('Unavailable', is(apiErrors.noLeader) ? `${message}; ${leaderAdvice}` : message, {
+      details,
+      executed: 'maybe',
+    })
   return new NitroError('InvalidArgument', message, { details })
 }
 

@@ -44,7 +44,8 @@ async function drain(app, waiting: Set<number>, failEvery = Infinity, jobs = job
   jobs.consume('working', handle, { from: 'earliest', order: 'key', attempts: 1 })
   const isDone = async () => {
     if (failEvery < Infinity)
-      for await (const { value } of app.stream('jobs.dead.working').read({ from: 'earliest' })) waiting.delete(value.number)
+      for await (const { value } of app.stream('jobs.dead.working').read({ from: 'earliest' }))
+        waiting.delete(value.number)
     return waiting.size === 0
   }
   await until('every job is handled', isDone, { timeoutMs: 90_000, everyMs: 200, why: () => `${waiting.size} wait` })
@@ -210,7 +211,7 @@ async function checkFullStorage(check) {
     ['server with large jobs', smallServer, 500_000],
     ['account', { config: account('max_file: 1MB') }, 100],
     ['stream with a required max_bytes', { config: account('max_file: 16MB, max_bytes_required: true') }, 20_000],
-    ['cluster', { ...smallServer, isCluster: true }, 20_000],
+    ['stream in a cluster', { config: account('max_file: 48MB, max_bytes_required: true'), isCluster: true }, 20_000],
     ['account in a cluster', { config: account('max_file: 120MB'), isCluster: true }, 20_000],
   ] as const) {
     await check(`a full ${what} is drained while producers keep trying`, setup, async ({ address }) => {
@@ -231,6 +232,21 @@ async function checkFullStorage(check) {
       await Promise.all([keepTrying(producer), keepTrying(neighbour), drain(worker, waiting, 50)])
     })
   }
+
+  await check(
+    'a cluster whose full servers stop replicating is explained, and loses no job',
+    { ...smallServer, isCluster: true },
+    async (servers) => {
+      await using app = appWith({ streams: servers.address })
+      const waiting = await fill(jobsOf(app), 20_000)
+      await using hasty = appWith({ streams: servers.address, timeoutMs: 4_000 })
+      await assert.rejects(jobsOf(hasty).append({}), { message: /max_file_store|more storage/ })
+      await servers.kill()
+      servers.configure('')
+      await servers.start()
+      await drain(app, waiting)
+    },
+  )
 
   await check('a server that is full of delayed jobs is drained', smallServer, async ({ address }) => {
     await using producer = appWith({ streams: address })

@@ -42,9 +42,9 @@ export const nats: Part = {
       await servers.kill()
     }
     await checkSetups(context)
-    await checkLimits(context)
     await using fresh = await NatsServers.startCluster(join(directory, 'under-load'))
-    await checkUnderLoad(context, fresh)
+    // Both mostly wait, for servers of their own.
+    await Promise.all([checkUnderLoad(context, fresh), checkLimits(context)])
   },
 }
 
