@@ -101,7 +101,7 @@ describe('services in Consul', () => {
   test.each([
     ['http_max_conns_per_client', (query) => query.fail('ECONNRESET')],
     ['http_max_conns_per_client', (query) => query.reply('Your IP is issuing too many concurrent connections', 429)],
-    ['rpc_rate', (query) => query.reply('RPC rate limit exceeded', 429)],
+    ['rpc_rate', (query) => query.reply('', 429)],
   ])('one refusal names %s to all reads that wait', async (limit, refuse) => {
     const { http, source } = await setUp()
     const watches = ['a', 'b'].map((name) => source.follow(name, () => {}))

@@ -17,7 +17,9 @@ export async function checkLimits({ report, directory }: PartContext, servers) {
   const [host, otherHost] = servers.hosts.split(',')
   const tokenFile = join(directory, 'token')
   const discovery = servers.address.replace(`,${otherHost}`, '').replace(/token=.*/, `token-file=${tokenFile}`)
-  const open = () => createApp({ discovery, namespace: 'limits', logger: silentLogger, timeoutMs: 60_000 })
+  const warnings = []
+  const logger = { ...silentLogger, warn: ({ reason }) => void warnings.push(reason), child: () => logger }
+  const open = () => createApp({ discovery, namespace: 'limits', logger, timeoutMs: 60_000 })
   const register = (Name: string, Port: number) =>
     servers.put('agent/service/register', { Name, Port, Tags: ['nitrostate-limits'] })
   const finds = (app, name: string, port: number) =>
@@ -61,8 +63,8 @@ export async function checkLimits({ report, directory }: PartContext, servers) {
   await report.check("the agent's rate limit is named, and services are found within it", async () => {
     await restart({ rpc_rate: 10, rpc_max_burst: 10 })
     await using app = open()
-    const isNamed = ({ message }) => message.includes('limits.rpc_rate')
-    await until('a long list exceeds it', () => app.services().then(() => false, isNamed))
-    await Promise.all(names.slice(0, 15).map((name) => finds(app, name, 2)))
+    await until('all are listed', async () => (await app.services()).length >= names.length)
+    await Promise.all(names.slice(0, 25).map((name) => finds(app, name, 2)))
+    assert.match(warnings.join(), /limits\.rpc_rate/)
   })
 }

@@ -31,6 +31,7 @@ const waitSeconds = 10
 const queryPauseMs = 100
 const blockingQueriesMax = 3
 const pollMs = 500
+const rateAttemptsMax = 10
 const connectionAdvice = "raise the agent's limits.http_max_conns_per_client"
 /** The least that Consul accepts. */
 const deregisterAfter = '1m'
@@ -107,7 +108,7 @@ class ConsulRegistry implements Registry {
     const instances: Instance[] = []
     for (const [service, tags] of Object.entries(value)) {
       if (!Array.isArray(tags) || !tags.includes(namespaceTag(this.namespace))) continue
-      instances.push(...this.instancesIn(service, (await this.health(service, signal)).value))
+      instances.push(...this.instancesIn(service, (await this.healthWithinRate(service, signal)).value))
     }
     return instances
   }
@@ -172,6 +173,18 @@ class ConsulRegistry implements Registry {
     return this.health(service, signal)
   }
 
+  /** A list with more services than the agent allows in a burst would otherwise fail every time. */
+  private async healthWithinRate(service: string, signal: AbortSignal): Promise<Health> {
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return await this.health(service, signal)
+      } catch (error) {
+        if (!isNitroError(error) || error.details['name'] !== 'rate' || attempts === rateAttemptsMax) throw error
+        await pause(this.context.scheduler, pollMs, signal)
+      }
+    }
+  }
+
   private health(service: string, signal: AbortSignal, query = ''): Promise<Health> {
     const path = this.healthPath(service) + query
     return this.reads.add(signal, () => this.request({ method: 'GET', path }, signal, Array.isArray))
@@ -205,9 +218,11 @@ class ConsulRegistry implements Registry {
       return new NitroError('Unavailable', `Consul has lost a service of this app (${said})`)
     if (/too many concurrent connections/i.test(said))
       return new NitroError('Unavailable', `Consul takes no more connections (${said}): ${connectionAdvice}`)
-    if (/rate limit exceeded/i.test(said)) {
+    // An agent gives no reason with this status.
+    if (status === 429 || /rate limit exceeded/i.test(said)) {
       const advice = "raise the agent's limits.rpc_rate, or the servers' limits.request_limits"
-      return new NitroError('Unavailable', `Consul takes no more requests (${said}): ${advice}`)
+      const message = `Consul takes no more requests (${said || `status ${status}`}): ${advice}`
+      return new NitroError('Unavailable', message, { details: { name: 'rate' } })
     }
     if (status !== 401 && status !== 403) return undefined
     if (!said.includes('ACL not found')) return this.denied(said)
