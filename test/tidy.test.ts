@@ -56,6 +56,7 @@ const matchesMessages = [
   'src/cli/commands/copy-to-etcd.ts',
   'src/cli/unreachable.ts',
   'src/platform/gateway/etcd/services/lease.ts',
+  'src/platform/service/nats/connection.ts',
   'src/platform/service/adapters/packages.ts',
   'src/platform/service/config/validate.ts',
   'src/platform/service/nats/dial.ts',

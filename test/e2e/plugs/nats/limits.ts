@@ -54,7 +54,7 @@ async function drain(app, waiting: Set<number>, failEvery = Infinity, jobs = job
 
 export async function checkLimits({ report, directory }: PartContext) {
   let count = 0
-  const check = (name: string, { config = '', jetStream = undefined, isCluster = false }, steps) =>
+  const check = (name: string, { config = '', jetStream, isCluster = false }, steps) =>
     report.check(name, async () => {
       const folder = join(directory, `limited-${++count}`)
       await using servers = await (isCluster

@@ -39,7 +39,10 @@ export class NatsServers {
     for (let attempt = 1; ; attempt++) {
       const servers = await NatsServers.start(directory, 3, config, jetStream)
       const create = async () =>
-        assert.equal((await servers.api('STREAM.CREATE.probe', { name: 'probe', num_replicas: 3, max_bytes: 1024 })).error, undefined)
+        assert.equal(
+          (await servers.api('STREAM.CREATE.probe', { name: 'probe', num_replicas: 3, max_bytes: 1024 })).error,
+          undefined,
+        )
       try {
         await until('a stream gets three replicas', () => create().then(() => true), {
           timeoutMs: 30_000,

@@ -10,7 +10,7 @@ export class ReadQueue {
   /** An outage also fails the reads that wait, or each of them would wait for a silent agent in turn. */
   add<T>(signal: AbortSignal, read: () => Promise<T>): Promise<T> {
     const known = this.outage
-    const result = this.last.then(() => (this.outage === known ? read() : Promise.reject(this.outage)))
+    const result = this.last.then(() => (this.outage === known ? read() : Promise.reject(this.outage as Error)))
     this.last = result.catch((error: unknown) => {
       if (isNitroError(error, 'Unavailable')) this.outage = error
     })
