@@ -51,6 +51,22 @@ test.each([
   expect(contentOf(docOf(parts))).toEqual(contentOf(docOf([update])))
 })
 
+test('deletions are split too, and take effect with the last part', () => {
+  const source = new Y.Doc()
+  const text = source.getText('text')
+  text.insert(0, 'old')
+  const doc = docOf([Y.encodeStateAsUpdate(source)])
+  text.insert(3, 'ab'.repeat(1_000))
+  for (let at = text.length - 1; at >= 0; at -= 2) text.delete(at, 1)
+  const update = Y.encodeStateAsUpdate(source, Y.encodeStateVector(doc))
+  for (const part of splitUpdate(update, 1_000)) {
+    expect(doc.getText('text').toJSON()).toBe('old')
+    expect(Y.decodeUpdate(part).ds.clients.get(source.clientID)?.length ?? 0).toBeLessThan(600)
+    Y.applyUpdate(doc, part)
+  }
+  expect(contentOf(doc)).toEqual(contentOf(source))
+})
+
 describe('a gateway', () => {
   const world = new YjsWorld()
   beforeEach(() => world.open())

@@ -13,6 +13,7 @@ import type { GatewayContext } from './context.ts'
 import type { Editor } from './editor.ts'
 import { Hocuspocus } from './hocuspocus.ts'
 import type { Logins } from './login.ts'
+import { LongMessages } from './long-messages.ts'
 import { hasPath } from './requests.ts'
 import { YWebsocket } from './y-websocket.ts'
 
@@ -29,8 +30,8 @@ const firstMessageTicks = 2
 const reasonBytesMax = 123
 /** Longer messages are not copied to put a prefix before them. */
 const copiedBytesMax = 16 << 10
-/** A ping follows each longer message. Those of the ticks wait behind all messages, which can take minutes. */
-const unpingedBytesMax = 64 << 10
+/** Longer messages go through `LongMessages`. */
+const shortBytesMax = 64 << 10
 
 export interface Protocol {
   /** A message without effect. Web pages do not see pings, and providers disconnect after 30 s without a message. */
@@ -55,6 +56,7 @@ export class EditorSocket extends WebSocket {
 export class Connection {
   readonly editors = new Set<Editor>()
   readonly answers: AnswerQueue
+  readonly long: LongMessages
   private readonly context: GatewayContext
   private readonly logins: Logins
   private readonly socket: EditorSocket
@@ -77,6 +79,7 @@ export class Connection {
     this.socket = socket
     this.request = request
     this.answers = new AnswerQueue(request.socket)
+    this.long = new LongMessages(context, socket, request)
     socket.onTooLong = () => this.refuseLongMessage()
     // After a malformed frame, `ws` closes the WebSocket by itself.
     socket.on('error', () => undefined)
@@ -171,19 +174,17 @@ export class Connection {
     const { socket } = this
     if (socket.readyState !== socket.OPEN) return
     if (this.isTooFarBehind) return this.terminate()
-    if (prefix === undefined) socket.send(message)
-    else if (message.length <= copiedBytesMax) socket.send(Buffer.concat([prefix, message]))
-    else {
-      socket.send(prefix, { fin: false })
-      socket.send(message)
-    }
-    if (message.length > unpingedBytesMax) socket.ping()
+    if (prefix !== undefined && message.length <= copiedBytesMax) return socket.send(Buffer.concat([prefix, message]))
+    if (prefix !== undefined) socket.send(prefix, { fin: false })
+    if (message.length > shortBytesMax) this.long.send(message)
+    else socket.send(message)
   }
 
   /** The gateway calls this every few seconds. */
   tick(): void {
     const { context, logins, request } = this
     this.ticks++
+    this.long.tick()
     if (this.ticks === firstMessageTicks && request !== undefined && hasPath(request)) {
       const protocol = new YWebsocket(context, logins, this, request)
       this.protocol = protocol
@@ -201,7 +202,7 @@ export class Connection {
       this.close({ code: closeCodes.tryAgainLater, reason: 'no document is open; Hocuspocus opens one with a token' })
     } else if (this.ticks % ticksPerPing === 0) {
       if (this.protocol !== undefined) this.send(this.protocol.keepAlive)
-      this.socket.ping()
+      this.long.ping()
     }
   }
 

@@ -75,9 +75,9 @@ export class Content {
     return Y.encodeStateAsUpdate(this.doc, stateVector)
   }
 
-  /** Returns what an editor lacks, as updates that it must get in this order. */
-  missingInParts(stateVector: Uint8Array, partBytes: number): Uint8Array[] {
-    return splitUpdate(this.missing(stateVector), partBytes)
+  /** Returns what an editor lacks, as updates that it must get in this order. For `theirs` see `splitUpdate`. */
+  missingInParts(stateVector: Uint8Array, partBytes: number, theirs?: Uint8Array): Uint8Array[] {
+    return splitUpdate(this.missing(stateVector), partBytes, theirs && checkedAndMerged([theirs]))
   }
 
   /** Returns the writers whose insertions the updates have. Throws `MalformedFrame`. */

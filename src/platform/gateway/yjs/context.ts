@@ -33,6 +33,8 @@ export interface GatewayContext {
   readonly editorRate: Rate | undefined
   /** The open documents, by name. */
   readonly copies: Map<string, Copy>
+  /** By caller, the last message that took longer than a provider waits; see `long-messages.ts`. */
+  readonly overdue: Map<number, { readonly bytes: number; readonly untilMs: number }>
   /** Folds have threads of their own, so that a document takes edits while it is folded. */
   readonly threads: { readonly documents: Threads; readonly folds: Threads }
   readonly limits: Limits

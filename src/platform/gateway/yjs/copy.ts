@@ -88,8 +88,8 @@ export class Copy {
   }
 
   /** Resolves with what an editor with this state vector lacks, as one update or more. */
-  missing(stateVector: Uint8Array): Promise<Uint8Array[]> {
-    return this.content.call('missingInParts', stateVector, this.context.limits.partBytes)
+  missing(stateVector: Uint8Array, theirs?: Uint8Array): Promise<Uint8Array[]> {
+    return this.content.call('missingInParts', stateVector, this.context.limits.partBytes, theirs)
   }
 
   writersIn({ updates }: Offer): Promise<number[]> {

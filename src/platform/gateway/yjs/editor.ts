@@ -56,6 +56,8 @@ export class Editor {
   private awaitsAnswer = false
   /** Messages that precede the editor's first answer were sent before it received any cursor. */
   private hasAnswered = false
+  /** The state vector of a request that waits for the editor's answer. */
+  private deferred: Uint8Array | undefined
   /** Whether the log has all that the editor had at its last handled message. */
   private isSaved = false
   /** After a write was refused, updates are dropped until the next answer. If any was dropped, the next tick asks for that answer. */
@@ -168,10 +170,24 @@ export class Editor {
   }
 
   private async answer(stateVector: Uint8Array, writers: Iterable<number>): Promise<void> {
-    await this.deleted.check([...writers])
+    const known = [...writers]
+    await this.deleted.check(known)
+    // A state vector says nothing of deletions. The editor's answer has them, so a slow link is spared those.
+    const isSlow = this.connection.long.overdueBytes !== undefined
+    if (isSlow && this.awaitsAnswer && known.length > 0) this.deferred = stateVector
+    else await this.sendMissing(stateVector)
+  }
+
+  private async sendMissing(stateVector: Uint8Array, theirs?: Uint8Array): Promise<void> {
+    this.deferred = undefined
     if (this.isFinishing || !this.hasBegun) return
     await this.connection.answers.add(this, async () => {
-      const parts = await this.room.copy.missing(stateVector)
+      const parts = await this.room.copy.missing(stateVector, theirs)
+      const warning = this.connection.long.warningFor(parts)
+      if (warning !== undefined) {
+        this.report('link', warning)
+        this.link.deny(warning)
+      }
       // With the answer, a provider reports that it is in sync.
       for (const part of parts) this.send(encodeMessage(part === parts.at(-1) ? 'answer' : 'update', part))
     })
@@ -183,6 +199,7 @@ export class Editor {
   }
 
   private async storeAnswer(answer: Uint8Array): Promise<void> {
+    if (this.deferred !== undefined) await this.sendMissing(this.deferred, answer)
     this.awaitsAnswer = false
     this.hasAnswered = true
     this.writes = 'accepted'
@@ -237,7 +254,7 @@ export class Editor {
     this.link.deny(new NitroError(error.code, `the edit is not saved: ${error.message}`))
   }
 
-  private report(kind: 'edit' | 'editor', { code, message }: NitroError): void {
+  private report(kind: 'edit' | 'editor' | 'link', { code, message }: NitroError): void {
     const { name, user } = this.room
     this.context.refusals.report(kind, { document: name, user, code, reason: message })
   }

@@ -125,6 +125,7 @@ function contextOf(options: YjsGatewayOptions): GatewayContext {
     gc: options.gc ?? true,
     editorRate,
     copies: new Map(),
+    overdue: new Map(),
     threads: {
       documents: new Threads(startThread, documentThreadsMax),
       folds: new Threads(startThread, foldThreadsMax),

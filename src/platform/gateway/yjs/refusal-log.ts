@@ -10,6 +10,7 @@ const messages = {
   page: 'a web page was refused; each origin is logged at most once a minute',
   editor: 'an editor was refused; the same refusal is logged at most once a minute',
   edit: 'an edit was refused; the same refusal is logged at most once a minute',
+  link: 'a document is too large for the link of an editor; this is logged at most once a minute',
 } as const
 
 type Kind = keyof typeof messages

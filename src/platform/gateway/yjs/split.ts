@@ -3,21 +3,28 @@
  *
  * An editor must not show half a document: y-prosemirror deletes, for everybody, the nodes that do not fit its schema.
  * Yjs sets a writer's structs aside while an earlier one is missing. So the first struct of each writer comes in the last
- * update, with the deletions, and that update applies all the others in one transaction.
+ * update, which applies all the others in one transaction. Deletions of missing structs are set aside too, so only those
+ * of content that the editor has must be in the last update.
  */
 import * as Y from 'yjs'
 import { ByteWriter } from '../../../../base/index.ts'
 
 type Decoded = ReturnType<typeof Y.decodeUpdate>
 type Struct = Decoded['structs'][number]
+type Deletions = Decoded['ds']['clients']
 
 /** Yjs encodes all that it has set aside again for each further update, so a longer update gets longer parts. */
 const partsAimedAt = 12
 /** A first struct of this length always waits for the last update. */
 const shortBytes = 256
+/** The usual length of a deleted range: a clock and a count. */
+const rangeBytes = 5
 
-/** Returns updates of about `leastPartBytes` or more. A single value is never split. */
-export function splitUpdate(update: Uint8Array, leastPartBytes: number): Uint8Array[] {
+/**
+ * Returns updates of about `leastPartBytes` or more. A single value is never split. `theirs` is an update of the editor,
+ * whose deletions need not be sent.
+ */
+export function splitUpdate(update: Uint8Array, leastPartBytes: number, theirs?: Uint8Array): Uint8Array[] {
   if (update.length <= leastPartBytes) return [update]
   const partBytes = Math.max(leastPartBytes, update.length / partsAimedAt)
   const { structs, ds } = Y.decodeUpdate(update)
@@ -35,7 +42,46 @@ export function splitUpdate(update: Uint8Array, leastPartBytes: number): Uint8Ar
     else last.add(struct.id, bytes)
   }
   structs.forEach(add)
-  return [...following.finish(), ...longFirst.finish(), last.encode(ds.clients)]
+  const lacking = theirs === undefined ? ds.clients : without(ds.clients, Y.decodeUpdate(theirs).ds.clients)
+  const { early, late } = divideDeletions(lacking, structs, partBytes / rangeBytes)
+  const deletions = early.map((part) => new Parts(0).encode(part))
+  return [...following.finish(), ...longFirst.finish(), ...deletions, last.encode(late)]
+}
+
+function without(deletions: Deletions, known: Deletions): Deletions {
+  const rest: Deletions = new Map()
+  for (const [client, ranges] of deletions) {
+    const lengths = new Map(known.get(client)?.map(({ clock, len }) => [clock, len]))
+    rest.set(
+      client,
+      ranges.filter(({ clock, len }) => len > (lengths.get(clock) ?? 0)),
+    )
+  }
+  return rest
+}
+
+/** The `early` parts delete only among `structs`, and have at most `rangesMax` ranges each. A few ranges all stay `late`. */
+function divideDeletions(
+  deletions: Deletions,
+  structs: readonly Struct[],
+  rangesMax: number,
+): { readonly early: Deletions[]; readonly late: Deletions } {
+  const early: Deletions[] = []
+  if ([...deletions.values()].reduce((sum, { length }) => sum + length, 0) < rangesMax / 4)
+    return { early, late: deletions }
+  const firstClocks = new Map<number, number>()
+  for (const { id } of structs) if (!firstClocks.has(id.client)) firstClocks.set(id.client, id.clock)
+  const late: Deletions = new Map()
+  let count = 0
+  for (const [client, ranges] of deletions) {
+    for (const range of ranges) {
+      const isEarly = range.clock >= (firstClocks.get(client) ?? Infinity)
+      const part: Deletions = isEarly ? (early[Math.floor(count++ / Math.ceil(rangesMax))] ??= new Map()) : late
+      if (!part.has(client)) part.set(client, [])
+      part.get(client)?.push(range)
+    }
+  }
+  return { early, late }
 }
 
 /** The result is valid until the next call. A new encoder for each struct would double the time. */
@@ -97,7 +143,7 @@ class Parts {
   }
 
   /** Encodes the update that is being filled. */
-  encode(deletions: Decoded['ds']['clients']): Uint8Array {
+  encode(deletions: Deletions): Uint8Array {
     const writer = new ByteWriter(this.sizeBytes + shortBytes)
     writer.uint(this.runs.length)
     for (const { first, structs, count } of this.runs) {
