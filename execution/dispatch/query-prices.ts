@@ -108,6 +108,7 @@ const queryPrices: { readonly [Name in Builtin]?: Readonly<Record<string, QueryP
     outline: readDocument,
     parts: pricedByHandler,
     deletedWriters: oneRecord,
+    checksRivals: oneRecord,
   },
   streams: {
     read: readStream,

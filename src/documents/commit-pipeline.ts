@@ -17,7 +17,7 @@ import { PendingChanges, newWriter, rangeOf } from './pending-changes.ts'
 import type { MergeRequest, PendingChange, Writer } from './pending-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
 import { areOtherClusters, clusterOf } from './restore-gap.ts'
-import { rivalCondition } from './rival-condition.ts'
+import { hasNewSubstitutes, rivalCondition } from './rival-condition.ts'
 import { Sender } from './sender.ts'
 import type { DocumentPorts, SendAttempt } from './sender.ts'
 import { WorkingCopy } from './working-copy.ts'
@@ -95,6 +95,8 @@ export class CommitPipeline {
   isBehind = false
   /** Whether committed changes have become pending again, because the log has lost them. */
   hasRequeued = false
+  /** How many orphaned journals have been adopted, and not yet compared with the log. */
+  uncompared = 0
   /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
   private doubtedAt: number | undefined
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
@@ -230,8 +232,27 @@ export class CommitPipeline {
     const request = this.changes.next(this.copy.doc)
     if (request === undefined) return undefined
     const { isLong } = request
-    const run = (): Promise<void> => (isLong ? this.sendLong(request) : this.send(request))
+    const run = async (): Promise<void> => {
+      if (this.uncompared > 0 || this.parts.journal?.blocksSending === true) {
+        await this.checkStoredOriginals()
+        if (this.endError !== undefined || this.changes.all[0] !== request.changes[0]) return
+      }
+      await (isLong ? this.sendLong(request) : this.send(request))
+    }
     return { isLong, run, refused: (error) => this.parts.owner.recover(request, error) }
+  }
+
+  /** Throws if a stored change and its rebased form could both reach the log, one before a crash and one after it. */
+  private async checkStoredOriginals(): Promise<void> {
+    const { journal, log, name, owner } = this.parts
+    const { uncompared } = this
+    if (uncompared > 0 && (await hasNewSubstitutes(log, name, owner.revision(), this.copy.doc, this.changes.writers())))
+      throw new NitroError('Conflict', 'an earlier run has rebased these changes', { details: { reason: 'rebased' } })
+    this.uncompared -= uncompared
+    await journal?.flush()
+    if (journal?.blocksSending !== true) return
+    const message = 'this device must store them first, or a crash could repeat them; free room on its disk'
+    throw new NitroError('DiskFull', message, { executed: 'no', retryable: false })
   }
 
   /** Sends a long change in one update if the log's limits allow that. Otherwise the next requests send its parts. */
@@ -255,7 +276,6 @@ export class CommitPipeline {
     for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
     this.doubtedAt ??= owner.revision()
     for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
-    if (ends.some(({ writer }) => writer.isWithdrawn === true)) return
     const isInitial = request.changes[0]?.isInitial === true
     const condition = isInitial ? undefined : rivalCondition(request, this.copy.doc, this.created, owner.revision())
     const { only, lease } = condition ?? { only: Number(isInitial), lease: this.parts.lease }
@@ -284,6 +304,11 @@ export class CommitPipeline {
         condition !== undefined && isNitroError(error, 'Conflict') && error.details['reason'] !== 'replica'
       if (this.isBehind)
         throw new NitroError('Overloaded', 'the changes wait until the working copy has caught up', { cause: error })
+      // A full document or cluster takes deletions, but not the record of their substitute.
+      const isFull = isNitroError(error, 'NoSpace') || isNitroError(error, 'LimitExceeded')
+      const records = Substitutes.of(this.copy.doc)
+      if (isFull && ends.some(({ writer }) => writer.sent === 0 && records.get(writer.replica) !== undefined))
+        throw new NitroError('Conflict', 'there is no room to record a rebase', { details: { reason: 'record' } })
       throw error
     }
     owner.advanced()

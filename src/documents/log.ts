@@ -30,12 +30,14 @@ import { decodeDocumentSizes, documentSizes } from '../../execution/format/docum
 import type { DocumentSizes } from '../../execution/format/document-sizes-codec.ts'
 import type { Engine, ReadOptions, RequestOptions } from '../api/index.ts'
 import { readStored, sendInParts, usualPartBytes, withoutEffect } from './parts.ts'
+import { RivalCheck } from './rival-check.ts'
 
 const readAttemptsMax = 8
 
 /** Names of documents are bytes as latin1, here and in all of this folder. */
 export class DocumentLog {
   readonly engine: Engine
+  readonly rivalCheck: RivalCheck
   private readonly partBytes: number
   /** The documents that were compacted to make room for a change whose outcome is still open. */
   private readonly compacted = new Set<string>()
@@ -43,6 +45,7 @@ export class DocumentLog {
   /** An update that is longer than `partBytes` is sent in parts of that length. */
   constructor(engine: Engine, partBytes: number = usualPartBytes) {
     this.engine = engine
+    this.rivalCheck = new RivalCheck(engine)
     this.partBytes = partBytes
   }
 

@@ -29,8 +29,6 @@ export interface Writer {
   journal: Journal | undefined
   /** For a substitute that this handle has made: the revision of the state that it builds on. */
   rebasedAt?: number
-  /** Whether substitutes have replaced its events, so that a request which has waited for the journal must not be sent. */
-  isWithdrawn?: boolean
 }
 
 export function newWriter(replica: number, journal?: Journal): Writer {

@@ -5,6 +5,7 @@
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { redo } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
+import { Substitutes } from '../../crdt/internal.ts'
 import type { Receipt } from '../api/index.ts'
 import type { CommitPipeline } from './commit-pipeline.ts'
 import { warn } from './offline/warnings.ts'
@@ -30,7 +31,7 @@ export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly Pendin
   const result = rebase(old, rest, doc, {
     ...pipeline.rebaserOptions(),
     kept: [...kept.values()],
-    takesOver: true,
+    takesOver: parts.log.rivalCheck.isOn,
     isRetry,
     without,
   })
@@ -91,7 +92,9 @@ function retry(pipeline: CommitPipeline, old: Doc, { change, why }: LostChange):
   const { writer, from, upTo } = change
   const { graph } = old.core.state
   const then = old.at(graph.versionVector([graph.lvOf(writer.replica, upTo - 1)])).fork(writer.replica)
-  return parts.owner.change((doc) => redo(then, new Map([[writer.replica, from]]), doc))
+  const first = Math.max(from, Substitutes.of(old).get(writer.replica)?.start ?? 0)
+  parts.journal?.requireRestart()
+  return parts.owner.change((doc) => redo(then, new Map([[writer.replica, first]]), doc))
 }
 
 function dropped(cause: Error | undefined): NitroError {

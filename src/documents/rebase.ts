@@ -11,9 +11,9 @@
  *
  * Whichever device comes first rebases the changes of both. The document records whose events a substitute repeats
  * (`crdt/rebase/substitutes.ts`), so the other device finds that its change is there, and under which ids. Changes that
- * have never left this handle need no record, and are repeated by its new writer, unless the journal cannot be written.
+ * have never left this handle need a record only if a journal has them, and are otherwise repeated by its new writer.
  */
-import { NitroError, equalBytes } from '../../base/index.ts'
+import { NitroError, equalBytes, isNitroError } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import { Rebaser, Substitutes } from '../../crdt/internal.ts'
 import type { EventRange, RebaserOptions, WrittenRange } from '../../crdt/internal.ts'
@@ -64,8 +64,9 @@ export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc,
   const queue = new NewQueue(kept, options.writer)
   const result: RebaseResult = { pending: queue.changes, anchored: [], unplaced: [], dropped: new Set() }
   const hasLeft = ({ writer, from }: PendingChange): boolean => writer.sent > from && !taken.has(writer)
-  const lastThatLeft =
-    options.writer === undefined || options.needsRecord === true ? Infinity : changes.findLastIndex(hasLeft)
+  const isKnown = (change: PendingChange): boolean => hasLeft(change) || isOvertaken(old, change, target)
+  const lastThatLeft = options.writer === undefined ? Infinity : changes.findLastIndex(isKnown)
+  const isRecorded = options.needsRecord === true && taken.size === 0
   for (const [at, change] of changes.entries()) {
     const { writer, from, upTo, receipts } = change
     const range: EventRange = { replica: writer.replica, from, upTo }
@@ -77,17 +78,26 @@ export function rebase(old: Doc, changes: readonly PendingChange[], target: Doc,
     }
     const isDoubtful = options.isRetry !== true && hasLeft(change) && rebaser.mayHaveForgotten(range)
     const isOurs = !writer.isForeign || (takesOver && !result.dropped.has(writer) && rebaser.mayTakeOver(range))
-    const bySubstitute = at <= lastThatLeft && !taken.has(writer)
+    const isPrivate = at > lastThatLeft
+    const bySubstitute = (at <= lastThatLeft && !taken.has(writer)) || (isPrivate && isRecorded)
     const written = isWanted && isOurs && !isDoubtful ? rebaser.repeat(range, bySubstitute) : undefined
     if (written === undefined) {
       rebaser.leaveOut(range, isWanted && (writer.isForeign || isDoubtful))
       if (writer.isForeign && !change.isInitial) result.dropped.add(writer)
       else if (isWanted) result.unplaced.push({ change, why: isDoubtful ? inDoubt() : notPlaced(hasLeft(change)) })
     } else if (written.length === 0) result.anchored.push(...receipts)
-    else queue.add(written, change)
+    else queue.add(written, change, isPrivate)
   }
   queue.add(rebaser.finish())
   return result
+}
+
+/** Whether the target has a substitute for later events of the change's writer. The log then needs `rivalCondition`. */
+function isOvertaken(old: Doc, { writer, upTo }: PendingChange, target: Doc): boolean {
+  const { rid, seq } = Substitutes.of(old).originOf({ rid: writer.replica, seq: upTo - 1 })
+  return Substitutes.of(target)
+    .ofOrigin(rid)
+    .some(({ from }) => from > seq)
 }
 
 /** Collects the pending changes of the target. */
@@ -104,13 +114,16 @@ class NewQueue {
     this.writers = new Map(own && [[own.replica, own]])
   }
 
-  /** Adds the events that repeat a change. Those of further writers count as shared, so that they are never rebased without a record. */
-  add(written: readonly WrittenRange[], change?: PendingChange): void {
+  /**
+   * Adds the events that repeat a change. Unless it has never left this handle, those of further writers count as shared, so
+   * that they are never rebased without a record.
+   */
+  add(written: readonly WrittenRange[], change?: PendingChange, isPrivate = false): void {
     for (const [i, { replica, from, upTo, update }] of written.entries()) {
       const writer = this.writers.get(replica) ?? { ...newWriter(replica), isForeign: true }
       this.writers.set(replica, writer)
       writer.isForeign &&= change?.writer.isForeign === true
-      if (writer !== this.own) markShared(writer, upTo)
+      if (writer !== this.own && !isPrivate) markShared(writer, upTo)
       const receipts = i === written.length - 1 ? (change?.receipts ?? []) : []
       const rest = written.length === 1 ? change : undefined
       this.changes.push({ isInitial: false, ...rest, writer, from, upTo, bytes: update.length, update, receipts })
@@ -141,8 +154,8 @@ function inDoubt(): NitroError {
   return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
 }
 
-/** Whether two documents agree on a writer's events, starting at `from` and as far as both have them. */
-export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boolean {
+/** Whether two documents agree on a writer's events, starting at `from` and as far as both have them. Undefined if they are compacted. */
+export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boolean | undefined {
   const count = (doc: Doc): number => doc.version().get(replica) ?? 0
   const upTo = Math.min(count(a), count(b))
   const eventsOf = (doc: Doc): Uint8Array => {
@@ -151,8 +164,8 @@ export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boole
   }
   try {
     return equalBytes(eventsOf(a), eventsOf(b))
-  } catch {
-    // The events have different or compacted dependencies.
-    return false
+  } catch (error) {
+    // Otherwise the events have different dependencies.
+    return isNitroError(error, 'HistoryCompacted') ? undefined : false
   }
 }

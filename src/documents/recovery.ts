@@ -35,9 +35,12 @@ interface Exceptions {
   readonly rival?: { readonly update: Uint8Array; readonly losers: ReadonlySet<number> }
   /** Whether a peer of a release before 0.4.0 may have to commit the result. It would commit rivals too, so each device rebases only its own changes. */
   readonly isForAll?: boolean
-  /** What an earlier attempt began with, whose result could not be stored. It has reported what is lost. */
-  readonly again?: { readonly old: Doc; readonly all: readonly PendingChange[]; readonly replaced: readonly Writer[] }
+  /** Whether changes that have never left the device get no substitutes. They then wait for the journal. */
+  readonly isUnrecorded?: boolean
 }
+
+/** A substitute needs an operation for each deleted character that is gone already, so longer deletions get none. */
+const recordedDeletionsMax = 20_000
 
 type CommittedState = Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>
 
@@ -59,6 +62,9 @@ export async function recover(pipeline: CommitPipeline, request: MergeRequest, e
   // A peer may have committed the change meanwhile.
   if (state === undefined || changes.all[0] !== first) return
   if ((code === 'PastMissing' || mayBeRestored(pipeline, state.revision)) && giveBack(pipeline, state)) return
+  const reason = code === 'Conflict' ? (error as NitroError).details['reason'] : undefined
+  if (reason === 'rebased' || reason === 'record')
+    return rebuildCopy(pipeline, state, { isUnrecorded: reason === 'record' })
   const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
   const hasShared = request.changes.some(isShared)
   if (code === 'Conflict' && request.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
@@ -68,8 +74,7 @@ export async function recover(pipeline: CommitPipeline, request: MergeRequest, e
     if (pipeline.sharing?.hasMesh !== true || mustOutdate(leadOf(error as NitroError))) await outdate(pipeline, state)
     throw error
   }
-  if (code === 'Conflict' && (error as NitroError).details['reason'] === 'replica')
-    renameWriters(pipeline, state, request)
+  if (reason === 'replica') renameWriters(pipeline, state, request)
   else if (first.isInitial && state.created === 0 && isForContent(error))
     rebuildCopy(pipeline, state, { without: first, error })
   else if (first.isInitial && !isOutdated) rebuildCopy(pipeline, state, { without: first })
@@ -179,6 +184,7 @@ export function correctsClock(pipeline: CommitPipeline, error: Error): boolean {
  */
 async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise<DocumentState | undefined> {
   const { log, name, owner } = pipeline.parts
+  if (pipeline.changes.writers().some(({ isForeign }) => isForeign)) await log.rivalCheck.ask(options)
   const state = await log.read(name, 0, options)
   const { created, ended } = pipeline
   if (ended !== undefined) return undefined
@@ -199,8 +205,10 @@ export async function readAndRebuild(pipeline: CommitPipeline, options?: ReadOpt
  */
 function renameWriters(pipeline: CommitPipeline, state: DocumentState, { ends }: MergeRequest): void {
   const log = openState(state, { replica: 0 })
+  // A journal may have failed to note that its events were sent. That is far more likely than a collision.
   const isTaken = ({ replica, anchored, shared }: Writer): boolean =>
-    countOf(log, replica) > shared && !sameEvents(log, pipeline.copy.doc, replica, anchored)
+    countOf(log, replica) > shared &&
+    !(sameEvents(log, pipeline.copy.doc, replica, anchored) ?? replica !== pipeline.writer.replica)
   const own = ends.map(({ writer }) => writer).filter(({ isForeign }) => !isForeign)
   rebuildCopy(pipeline, state, { taken: new Set(own.filter(isTaken)) })
 }
@@ -218,9 +226,9 @@ export function committedStateOf({
 
 /** Replaces the working copy with the committed state. Shared changes that still apply keep their event ids, and the rest are rebased. */
 export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exceptions: Exceptions = {}): void {
-  const { without, error, outdated, rival, taken = new Set(), isForAll = false, again } = exceptions
+  const { without, error, outdated, rival, taken = new Set(), isForAll = false } = exceptions
   const { copy, changes, parts, writer: former } = pipeline
-  const { old, all } = again ?? { old: copy.doc, all: changes.all }
+  const [old, all] = [copy.doc, changes.all]
   const doc = openState(state, pipeline.optionsOf())
   // Initial content is dropped if the document exists.
   const skipped = new Set(all.filter((change) => change === without || (change.isInitial && state.created !== 0)))
@@ -241,24 +249,20 @@ export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exc
   // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
   const writer = newWriter(doc.replica, parts.journal)
-  const takesOver = !mayReturn && !wouldFit && !isForAll
+  const takesOver = !mayReturn && !wouldFit && !isForAll && parts.log.rivalCheck.isOn
   const how = { ...pipeline.rebaserOptions(), kept, takesOver, isForAll, writer, taken, without: skipped }
-  // If the old journals cannot be replaced, only the document can tell the next start that their changes were rebased.
-  const needsRecord =
-    state.created !== 0 && [former, ...changes.writers()].some(({ journal }) => journal?.isBehind === true)
+  const needsRecord = parts.journal !== undefined && mayRecord(rest, exceptions)
   const result = rebase(old, rest, doc, { ...how, needsRecord })
   const whyOf = (change: PendingChange, why: Error): Error =>
     isShared(change) && (mayReturn || !isForContent(why)) ? withOthers(why) : why
   const refused = error === undefined ? [] : bound.map((change) => ({ change, why: whyOf(change, error) }))
-  const lost = again === undefined ? [...refused, ...result.unplaced] : []
+  const lost = [...refused, ...result.unplaced]
   if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
-  if (again === undefined) keepLeftOut(pipeline, old, result, error)
+  keepLeftOut(pipeline, old, result, error)
   const barred = (wouldFit ? outdated : without)?.writer.replica
   if (barred !== undefined) pipeline.barred.set(barred, countOf(doc, barred))
-  if (again === undefined && without?.writer.isForeign === true && error !== undefined)
-    pipeline.sharing?.refusals.refused(without, error)
-  const replaced =
-    again?.replaced ?? changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
+  if (without?.writer.isForeign === true && error !== undefined) pipeline.sharing?.refusals.refused(without, error)
+  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.length > 0))
   pipeline.restart(state.created, writer)
   for (const change of result.pending) changes.add(change)
   for (const change of result.pending.slice(kept.length)) change.writer.rebasedAt = state.revision
@@ -266,12 +270,8 @@ export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exc
   copy.replace(doc, countOf(doc, doc.replica), patchesBetween)
   pipeline.sharing?.compactionGuard.newWriter(state.revision)
   parts.owner.rebuilt(state.revision)
-  const rebased = new Map(doc.version())
-  restartJournal(pipeline, replaced, () => {
-    if (needsRecord || state.created === 0 || !withdraw(pipeline, writer, rebased)) return false
-    rebuildCopy(pipeline, state, { ...exceptions, again: { old, all, replaced } })
-    return true
-  })
+  restartJournal(pipeline, replaced)
+  if (changes.writers().includes(writer)) parts.journal?.requireRestart()
   copy.notify()
   for (const one of lost) reportRefused(pipeline, old, one)
   pipeline.sender.wake()
@@ -280,33 +280,25 @@ export function rebuildCopy(pipeline: CommitPipeline, state: CommittedState, exc
 }
 
 /**
- * Keeps what `writer` has rebased from being sent or stored. Returns false if that is nothing, or if something may build
- * on it. `rebased` is the version right after the rebase.
+ * Whether substitutes may repeat the changes that have never left the device. If the old journals cannot be replaced, only
+ * the records of substitutes tell the next start that those changes were rebased.
  */
-function withdraw(pipeline: CommitPipeline, writer: Writer, rebased: ReadonlyMap<number, number>): boolean {
-  const { changes, ended } = pipeline
-  if (ended !== undefined || pipeline.writer !== writer || writer.shared > 0) return false
-  const hasNewer = changes.all.some((change) => change.upTo > (rebased.get(change.writer.replica) ?? 0))
-  if (hasNewer || !changes.writers().includes(writer)) return false
-  writer.isWithdrawn = true
-  writer.journal?.cancelRestart()
-  return true
+function mayRecord(changes: readonly PendingChange[], { isUnrecorded = false, without }: Exceptions): boolean {
+  // Only deletions have more events than bytes.
+  const deletions = changes.map((one) => (one === without ? 0 : Math.max(0, one.upTo - one.from - one.bytes)))
+  return !isUnrecorded && deletions.reduce((sum, count) => sum + count, 0) <= recordedDeletionsMax
 }
 
-/**
- * Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. If the write
- * fails, `rebaseAgain` runs before anything that waits for the journal, and returns whether it has taken over.
- */
-function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[], rebaseAgain: () => boolean): void {
+/** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
+function restartJournal(pipeline: CommitPipeline, replaced: readonly Writer[]): void {
   const { changes, writer } = pipeline
   const { journal } = pipeline.parts
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
   const own = changes.writers().filter((one) => !one.isForeign && one !== writer)
   const instead = [...replaced, ...own].map(({ replica }) => replica)
-  void journal?.restart(writer.replica, updates, instead, changes.isShared).then(async () => {
+  void journal?.restart(writer.replica, updates, instead, changes.isShared || own.length > 0).then(async () => {
     if (journal.isBehind) {
-      if (rebaseAgain()) return
-      // Only the old journals have the changes. Once those are committed, the next start might rebase them a second time.
+      // Only the old journals have the changes.
       const isCommitted = await pipeline.drained().then(
         () => true,
         () => false,

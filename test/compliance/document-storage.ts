@@ -89,6 +89,17 @@ const names = [
 
 export const storageCases: readonly StorageCase[] = [
   {
+    name: 'shows the lists of a document to a process that does not hold them',
+    async run(fixture) {
+      const [ann, ben] = [await fixture.begin(), await fixture.begin()]
+      await begun(ann, 'n', 'a', 'b')
+      await begun(ann, 'n2', 'other')
+      await (await begun(ben, 'n', 'c')).close()
+      const lists = (await ben.storage.peek?.('n')) ?? []
+      same(lists.map((items) => items.map((item) => latin1(item)).join()).sort(), ['a,b', 'c'], 'the lists')
+    },
+  },
+  {
     name: 'keeps a record, replaces it whole and removes it',
     async run(fixture) {
       const [ann, ben] = [await fixture.begin(), await fixture.begin()]

@@ -54,6 +54,8 @@ export class FakeLog implements Engine {
   isForbidden = false
   /** The limits of a cluster with large documents; undefined for one without. Only that of an update is enforced. */
   sizes: DocumentSizes | undefined
+  /** Whether flag 23 is on. */
+  checksRivals = true
   /** The compacted revision; watches cannot start before it. */
   compacted = 0
   private readonly time: VirtualTime
@@ -90,6 +92,10 @@ export class FakeLog implements Engine {
   async query(_program: string, method: string, args: Uint8Array): Promise<Uint8Array> {
     await this.travel()
     const answer = new ByteWriter(256)
+    if (method === 'checksRivals') {
+      if (!this.checksRivals) throw new NitroError('UnknownMethod', method)
+      return emptyBytes
+    }
     if (method === 'limits') {
       if (this.sizes === undefined) throw new NitroError('UnknownMethod', method)
       writeDocumentSizes(answer, this.sizes)
@@ -182,7 +188,8 @@ export class FakeLog implements Engine {
     const seen = args.created === 0 ? 0 : args.only
     if (args.only !== 0 && (found?.changed ?? 0) > seen) throw new NitroError('Conflict', 'somebody came first')
     const stored = () => ({ base: found.base, updates: found.updates.map(({ update }) => update) })
-    if (args.only === 0 && beginsRival(ledger, args.update, stored)) throw new NitroError('HistoryCompacted', 'a rival')
+    if (this.checksRivals && args.only === 0 && beginsRival(ledger, args.update, stored))
+      throw new NitroError('HistoryCompacted', 'a rival')
     if (found?.isHeld === true) throw new NitroError('Overloaded', 'held', { details: { reason: 'folding' } })
     const revision = ++this.revision
     const events: DecodedEvent[] = []

@@ -7,11 +7,13 @@ import { Fixture } from './fixture.ts'
 afterEach(() => vi.restoreAllMocks())
 
 /** Asks `fault` before each write. It returns what happens instead, if anything. */
-function intercept(fault: (needsRoom: boolean, isList: boolean) => Promise<never> | undefined): void {
+function intercept(
+  fault: (needsRoom: boolean, isList: boolean, write: () => Promise<void>) => Promise<never> | undefined,
+): void {
   const guard = (target, method: string, needsRoom: (first) => boolean): void => {
     const real = target[method]
     vi.spyOn(target, method).mockImplementation(function (this: unknown, ...args) {
-      return fault(needsRoom(args[0]), 'append' in target) ?? real.apply(this, args)
+      return fault(needsRoom(args[0]), 'append' in target, () => real.apply(this, args)) ?? real.apply(this, args)
     })
   }
   const storage = MemoryStorage.prototype
@@ -138,4 +140,110 @@ describe.each(['its own', 'an orphaned'])('a rebase of %s journal that cannot be
     while (await crashAfterSending(at, spared)) at++
     expect(at).toBeGreaterThan(2)
   })
+})
+
+const causes = ['compaction', 'a refusal', 'a retry', 'a refusal in a new document', 'nothing']
+
+describe.each(causes)('changes that are rebased because of %s', (cause) => {
+  /** The disk fails from write `failAt` on, and the device dies at write `crashAt`. Returns the number of writes. */
+  async function run(fault: string, isCompactedLater: boolean, failAt: number, crashAt: number): Promise<number> {
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    let writes = -Infinity
+    let isDead = false
+    intercept((needsRoom, _isList, write) => {
+      const at = writes++
+      if (at >= crashAt) {
+        isDead = true
+        running.cut()
+        return new Promise(() => undefined)
+      }
+      if (at < failAt || (!needsRoom && fault !== 'a broken disk')) return undefined
+      if (at === failAt && fault === 'a write that only seems to fail') void write()
+      if (at === failAt && fault === 'an edit during the first failure') time.after(1, () => count('late'))
+      return new Promise((_, reject) => void time.after(20, () => reject(new NitroError('DiskFull', 'no room'))))
+    })
+    const running = fixture.process()
+    const note = await fixture.open(running.documents)
+    const count = (name: string) => note.change((doc) => doc.counter(name).add(1))
+    const compact = (): void =>
+      log.fold('n', (doc) => {
+        doc.transact(() => doc.map('other').set('at', log.revision))
+        doc.settle(doc.version())
+      })
+    if (cause === 'a retry') note.on('refused', ({ retry }) => void retry())
+    if (!cause.includes('new')) note.change((doc) => doc.text('t').insert(0, 'a'))
+    await time.pass(2_000)
+    log.network = 'down'
+    for (const name of ['first', 'second']) count(name)
+    await time.pass(100)
+    if (cause === 'compaction') compact()
+    else if (cause !== 'nothing') log.refusals.push(...Array(2).fill(new NitroError('PermissionDenied', 'not now')))
+    writes = 0
+    fixture.reconnect()
+    await time.pass(2_000)
+    const where = JSON.stringify({ isCompactedLater, failAt, crashAt })
+    // Only changes without a record wait for the disk.
+    const mayWait = cause === 'a retry' && fixture.warnings.some(({ reason }) => reason === 'unsent')
+    if (!isDead && !mayWait) expect(note.open, where).toBe(0)
+    await running.crash()
+    vi.restoreAllMocks()
+    log.refusals.length = 0
+    if (isCompactedLater && log.documents.has('n')) compact()
+    const reopened = await fixture.open(fixture.process().documents)
+    await time.pass(2_000)
+    const { first = Number(cause.startsWith('a re')), second, late = 1 } = log.value('n') ?? {}
+    expect([first, second, late, reopened.open], where).toEqual([1, 1, 1, 0])
+    return writes
+  }
+
+  test.each(['an edit during the first failure', 'a write that only seems to fail', 'a broken disk'])(
+    'take effect once after %s and a crash',
+    async (fault) => {
+      for (const isCompactedLater of [false, true]) {
+        const writes = await run(fault, isCompactedLater, Infinity, Infinity)
+        expect(writes).toBeGreaterThan(1)
+        for (let failAt = 0; failAt < writes; failAt++)
+          for (let crashAt = failAt; (await run(fault, isCompactedLater, failAt, crashAt)) > crashAt;) crashAt++
+      }
+    },
+  )
+})
+
+test('a rebased deletion is taken where there is no room for its record', async () => {
+  const fixture = new Fixture()
+  const { log, time } = fixture
+  const note = await fixture.open(fixture.process().documents)
+  await time.until(note.change((doc) => doc.text('t').insert(0, 'ab')).anchored())
+  log.fold('n', (doc) => {
+    doc.transact(() => doc.text('t').insert(0, '>'))
+    doc.settle(doc.version())
+  })
+  const merge = log['merge'].bind(log)
+  log['merge'] = (args, answer) => {
+    if (!log.documents.get('n').ledger.judge(args.update).onlyRemoves) throw new NitroError('NoSpace', 'full')
+    merge(args, answer)
+  }
+  await time.until(note.change((doc) => doc.text('t').delete(0, 1)).anchored({ timeoutMs: 5_000 }))
+  expect(log.value('n')).toEqual({ t: '>b' })
+})
+
+test('a long deletion is rebased without a record, so it waits with a warning until the disk has room', async () => {
+  const fixture = new Fixture()
+  const { log, time, warnings } = fixture
+  let isFull = false
+  intercept((needsRoom) => (isFull && needsRoom ? Promise.reject(new NitroError('DiskFull', 'no room')) : undefined))
+  const note = await fixture.open(fixture.process().documents)
+  await time.until(note.change((doc) => doc.text('t').insert(0, 'a'.repeat(21_000))).anchored())
+  log.fold('n', (doc) => {
+    doc.transact(() => doc.text('t').insert(0, '>'))
+    doc.settle(doc.version())
+  })
+  isFull = true
+  note.change((doc) => doc.text('t').delete(0, 21_000))
+  await time.pass(2_000)
+  expect([note.open, warnings.map(({ reason }) => reason)]).toEqual([1, ['storage', 'unsent']])
+  isFull = false
+  await time.pass(6_000)
+  expect(log.value('n')).toEqual({ t: '>' })
 })

@@ -109,43 +109,45 @@ test('offline changes of a deleted document are reported once, although nobody o
   expect(told(fixture.warnings)).toEqual([['n', 'unsent', 'DocumentGone', undefined]])
 })
 
-test.each(['down', 'deaf'] as const)(
-  'the change of a tab that dies at once arrives or is reported, after history was dropped twice: %s',
-  async (network) => {
+test.each(['offline', 'unanswered', 'long cut off', 'found by an open tab'])(
+  'the change of a tab that dies at once arrives, however often history is dropped: %s',
+  async (how) => {
     const fixture = new Fixture()
     const { log, time } = fixture
     const [dying, staying] = [fixture.process(), fixture.process()]
-    const note = await fixture.open(dying.documents)
-    await time.until(type(note, 'old').anchored())
-    await time.pass(2_000)
-    dying.cut()
-    if (network === 'down') log.network = network
-    type(note, ' last')
-    await time.pass(10)
-    await dying.crash()
-    const [list] = fixture.disk.lists
-    fixture.disk.lists.clear()
-    log.network = 'up'
-    for (let i = 0; i < 3; i++) {
+    const dropHistory = async (): Promise<void> => {
       const elsewhere = await fixture.open(fixture.process(new MemoryDisk()).documents)
-      await time.until(type(elsewhere, '.').anchored())
-      await time.until(type(elsewhere, '.').anchored())
+      for (let i = 0; i < 2; i++)
+        await time.until(elsewhere.change((doc) => doc.map('m').set('k', `${log.revision}`.repeat(70_000))).anchored())
+      await time.until(elsewhere.close())
       log.fold('n', (doc) => doc.settle(doc.version()))
       log.compacted = log.revision - 1
       const other = await fixture.open(staying.documents)
       await time.pass(6_000)
       await time.until(other.close())
     }
-    fixture.disk.lists.add(list)
-    await fixture.open(staying.documents)
-    await time.pass(5_000)
-    const hasArrived = (log.value('n') as { t: string }).t.includes('last')
-    const expected = network === 'down' ? [] : [['n', 'storage', 'HistoryCompacted', undefined]]
-    expect([hasArrived, told(fixture.warnings)]).toEqual([network === 'down', expected])
+    if (how === 'found by an open tab') await time.until(staying.documents.doc('n', { history: 'recent' }))
+    const note = await fixture.open(dying.documents)
+    await time.until(type(note, 'old').anchored())
+    await time.pass(2_000)
+    dying.cut()
+    if (how === 'long cut off') for (let i = 0; i < 3; i++) await dropHistory()
+    if (how === 'offline') log.network = 'down'
+    type(note, ' last')
+    await time.pass(10)
+    await dying.crash()
+    // The other tabs take it for alive.
+    const [list] = fixture.disk.lists
+    list.holder = new MemoryStorage()
+    log.network = 'up'
+    for (let i = 0; i < 4; i++) await dropHistory()
+    list.holder = undefined
+    await time.pass(35_000)
+    expect([log.value('n').t, told(fixture.warnings)]).toEqual(['old last', []])
   },
 )
 
-test.each(['first', 'later'])('a damaged %s change in a folder is reported', async (which) => {
+test.each(['first', 'later'])('a %s change that is damaged in both of its files is reported', async (which) => {
   const storage = await directory()
   const warnings: DocumentWarning[] = []
   const open = () => connect({ ...offline(), storage, onWarning: (one) => warnings.push(one) })

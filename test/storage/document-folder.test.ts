@@ -156,7 +156,7 @@ describe('a folder of documents', () => {
     await ann.kill()
     // As long as the next item, then something that looks like an item.
     const torn = concatBytes([new Uint8Array(encodeItem(utf8('two')).length).fill(1), encodeItem(utf8('ghost'))])
-    const path = files.paths().find((one) => one.includes('/changes/')) as string
+    const path = files.paths().find((one) => one.includes('/changes/') && !one.endsWith('.mirror')) as string
     const file = await files.open(path)
     await file.write(await file.size(), torn)
     const ben = await scene.begin()
@@ -177,7 +177,39 @@ describe('a folder of documents', () => {
     expect(lists.map(({ length }) => length)).toEqual([1, 1, 1])
   })
 
-  test('reads a damaged list up to the damage, and takes a damaged record for none', async () => {
+  test('reads a list whole, whichever of its bytes are damaged', async () => {
+    for (let at = 0; at < 42; at++) {
+      const { files, scene } = folderInMemory()
+      const lists = () => files.paths().filter((path) => path.includes('~'))
+      const ann = await scene.begin()
+      const list = await ann.storage.begin('n')
+      for (const item of ['one', 'two', 'three']) await list.append(utf8(item))
+      await ann.kill()
+      files.damage(
+        lists().find((path) => !path.endsWith('.mirror')),
+        (bytes) => bytes.fill(0xee, at, at + 9),
+      )
+      const [again] = await (await scene.begin()).storage.takeOver('n')
+      await again.append(utf8('four'))
+      expect([(await again.items()).map((item) => latin1(item)).join(), again.isDamaged]).toEqual([
+        'one,two,three,four',
+        false,
+      ])
+      await again.replace([])
+      expect(lists()).toEqual([])
+    }
+  })
+
+  test('removes the mirror of a list that an older release has removed', async () => {
+    const { files, scene } = folderInMemory()
+    const { storage } = await scene.begin()
+    for (const item of ['one', 'two']) await (await storage.begin('n')).append(utf8(item))
+    await files.remove(files.paths().find((path) => /~.*~/.test(path)))
+    await storage.takeOver('n')
+    expect(files.paths().filter((path) => path.endsWith('.mirror'))).toHaveLength(1)
+  })
+
+  test('reads a list up to damage in both copies, keeps its file, and takes a damaged record for none', async () => {
     const { files, scene } = folderInMemory()
     const ann = await scene.begin()
     const list = await ann.storage.begin('n')
@@ -185,12 +217,16 @@ describe('a folder of documents', () => {
     await ann.storage.write('n', utf8('record'))
     await ann.kill()
     const pathOf = (part: string): string => files.paths().find((path) => path.includes(part)) as string
-    files.damage(pathOf('notes/changes/'), (bytes) => (bytes[latin1(bytes).indexOf('two')] = 0))
+    await (await files.open(pathOf('.mirror'))).sync()
+    for (const path of files.paths().filter((one) => one.includes('~')))
+      files.damage(path, (bytes) => (bytes[latin1(bytes).indexOf('two')] = 0))
     files.damage(pathOf('notes/documents/n'), (bytes) => (bytes[latin1(bytes).indexOf('record')] = 0))
     const { storage } = await scene.begin()
     const [again] = await storage.takeOver('n')
     await again?.append(utf8('four'))
     expect((await again?.items())?.map((item) => latin1(item))).toEqual(['one', 'four'])
+    await again?.replace([])
+    expect(latin1(await files.readFile(pathOf('.damaged')))).toContain('three')
     expect(await storage.read('n')).toBeUndefined()
   })
 

@@ -116,6 +116,13 @@ export class DatabaseStorage implements DocumentStorage {
     })
   }
 
+  peek(name: string): Promise<readonly (readonly Uint8Array[])[]> {
+    return this.run(['lists', 'items'], read, async (lists, items) => {
+      const rows = (await resultOf(lists.getAll(under(name)))) as Row[]
+      return Promise.all(rows.map(({ list }) => resultOf(items.getAll(under(list))) as Promise<Uint8Array[]>))
+    })
+  }
+
   async left(): Promise<readonly string[]> {
     return [...new Set((await this.free()).map(({ name }) => name))]
   }

@@ -6,7 +6,7 @@
  *   or     u8 format, u8 2, blob of a document on which the changes build
  *
  * The kind is normally 0. It is 1 for initial content, and 3 once peers may have the changes or the journal contains
- * theirs. `sent` is the number of events that may have left the device so far. The listed writers are the ones whose
+ * those of several writers. `sent` is the number of events that may have left the device so far. The listed writers are the ones whose
  * pending changes this journal has taken over.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
@@ -43,6 +43,8 @@ export class Journal {
   /** Returns the document's create revision; 0 for none. */
   created: () => number = () => 0
   private writer = 0
+  /** Defined from a {@link restart} until its write has succeeded. */
+  private restarting: { isRequired: boolean } | undefined
   /**
    * The writers whose pending changes this journal has taken over. It supersedes their journals until those are
    * removed.
@@ -170,12 +172,18 @@ export class Journal {
     this.writer = writer
     for (const other of instead) this.instead.add(other)
     const items = updates.length + this.instead.size === 0 ? [] : [this.item(updates)]
+    this.restarting = { isRequired: this.blocksSending }
     return this.replace(items)
   }
 
-  /** Gives up the write of a {@link restart} that has just failed. Another restart must follow at once. */
-  cancelRestart(): void {
-    this.backlog.pop()
+  /** Call this when a change repeats one from before the last {@link restart}, and the document does not record that. */
+  requireRestart(): void {
+    if (this.restarting !== undefined) this.restarting.isRequired = true
+  }
+
+  /** Whether the device may still have the original of such a change. The next start would then repeat it again. */
+  get blocksSending(): boolean {
+    return this.restarting?.isRequired === true
   }
 
   /** Drops everything but the pending `updates`. A record with all that they build on must have been passed to {@link after}. */
@@ -189,7 +197,12 @@ export class Journal {
   /** Later additions must not join a write that is already queued, because this replacement would erase them. */
   private replace(items: readonly Uint8Array[]): Promise<void> {
     this.queued = undefined
-    return this.run(() => this.write(() => this.list.replace(items)))
+    const { restarting } = this
+    const replace = async (): Promise<void> => {
+      await this.list.replace(items)
+      if (this.restarting === restarting) this.restarting = undefined
+    }
+    return this.run(() => this.write(replace))
   }
 
   /** Delays further writes until `write` has succeeded, because they depend on it. */

@@ -51,6 +51,10 @@ export class MemoryStorage implements DocumentStorage {
     )
   }
 
+  peek(name: string): Promise<readonly (readonly Uint8Array[])[]> {
+    return this.run(() => [...this.disk.lists].filter((list) => list.name === name).map(({ items }) => items))
+  }
+
   left(): Promise<readonly string[]> {
     return this.run(() => [...new Set(this.free().map(({ name }) => name))])
   }

@@ -95,6 +95,7 @@ export class DocumentPersistence {
         scratch = undefined
       } else if (next === other) this.takeLost(next)
       else this.takeWhole(next)
+      this.pipeline.uncompared++
       this.changed()
     }
   }
@@ -203,7 +204,12 @@ export class DocumentPersistence {
       past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
     const lists = this.stored.orphans.filter(({ content }) => content.writer !== writer && others(content.writer))
     const present = (): Doc => this.pipeline.copy.doc.fork(writer)
-    for (const begin of [...older.map(open), open(document), present, open(own), open(emptyBytes)]) {
+    for (const begin of [
+      ...older.map(open),
+      open(document),
+      present,
+      ...[own, ...this.stored.histories, emptyBytes].map(open),
+    ]) {
       const copy = begin()
       const from = countOf(copy, writer)
       for (const { content } of lists) tryApply(copy, content.updates)
@@ -267,19 +273,25 @@ export class DocumentPersistence {
 
   /**
    * Call this when changes are pending. If they stay pending, their journals get a snapshot of the state that they
-   * build on. Another handle on this device may rewrite the record's history repeatedly, and the record then keeps
-   * earlier histories for only seconds. Offline they are known to stay pending, so the snapshot is not delayed.
+   * build on. Another handle on this device may have dropped that history from the record. If that is possible, or if
+   * the device is offline, the snapshot is not delayed.
    */
   changed(): void {
     if (this.waiting !== undefined || this.isOver) return
     const [oldest] = this.pipeline.changes.all
     if (oldest === undefined || oldest === this.stuck) return
     const delayMs = this.ports.network?.isUp() === false ? 0 : saveMs
+    // A handle that is about to save has just heard from the log.
+    if (delayMs > 0 && this.timer === undefined) void this.snapshotIfOvertaken()
     this.waiting = this.ports.scheduler.after(delayMs, () => {
       this.waiting = undefined
       if (this.pipeline.changes.all[0] === oldest) this.snapshotJournals()
       else this.changed()
     })
+  }
+
+  private async snapshotIfOvertaken(): Promise<void> {
+    if (await this.stored.isOvertaken(this.pipeline.parts.owner.revision())) this.snapshotJournals()
   }
 
   private snapshotJournals(): void {
@@ -291,12 +303,8 @@ export class DocumentPersistence {
     const have = new Set(
       this.stored.orphans.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)),
     )
-    const journals = changes
-      .writers()
-      .map(({ journal, shared }) => journal ?? (shared > 0 ? this.stored.journal : undefined))
-    const lacking = [...new Set(journals)].flatMap((journal) =>
-      journal === undefined || have.has(journal) ? [] : journal,
-    )
+    const journals = changes.writers().map(({ journal }) => journal ?? this.stored.journal)
+    const lacking = [...new Set(journals)].filter((journal) => !have.has(journal))
     if (lacking.length === 0) return
     const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
     for (const journal of lacking) journal.appendSnapshot(past)
@@ -305,11 +313,11 @@ export class DocumentPersistence {
   /** Schedules a save after new committed changes, and retries the orphaned journals, which may depend on them. */
   saveLater(): void {
     if (this.isOver) return
-    this.changed()
     this.timer ??= this.ports.scheduler.after(Math.max(saveMs, saveShare * this.encodingMs), () => {
       this.adoptOrphans()
       void this.save()
     })
+    this.changed()
   }
 
   async save(): Promise<void> {

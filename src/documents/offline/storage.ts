@@ -35,6 +35,11 @@ export interface DocumentStorage {
    * may become available some seconds after its holder has exited, but never while the holder is alive.
    */
   takeOver(name: string): Promise<readonly ChangeList[]>
+  /**
+   * Returns the items of each list of a document, whoever holds it. Without this method, the record keeps earlier
+   * histories for only seconds, even if a list needs one.
+   */
+  peek?(name: string): Promise<readonly (readonly Uint8Array[])[]>
   /** Returns the names of documents that have a non-empty list without a holder. */
   left(): Promise<readonly string[]>
   /** Releases all lists. Every other call fails with `Closed` from then on. */

@@ -5,7 +5,8 @@
  *   record   u8 format, uint created, uint revision, blob document, blob older, [uint stamp, blob each]
  *
  * `older` is the document as it was before its history was last rewritten, or empty if it never was. A journal may
- * still build on it. Versions that were replaced shortly before it follow, newest first. For the stamp see `record-stamp.ts`.
+ * still build on it. Versions that were replaced shortly before it, or that a journal needs, follow, newest first.
+ * For the stamp see `record-stamp.ts`.
  */
 import {
   ByteReader,
@@ -26,15 +27,13 @@ import { Journal, encodeItem, readJournal } from './journal.ts'
 import type { JournalContent } from './journal.ts'
 import { KeptCopies, isWithin, lossByRestore } from './kept-copies.ts'
 import type { Loss, StoredCopy } from './kept-copies.ts'
+import { neededHistories } from './needed-histories.ts'
 import { readStamp, stampOf } from './record-stamp.ts'
 import type { DocumentStorage } from './storage.ts'
 import { warn } from './warnings.ts'
 
 const recordFormat = 1
-/**
- * A journal gets its own snapshot within two seconds. Until then the record must keep the older history, even across
- * several rewrites.
- */
+/** Other tabs may be about to store a change that builds on a history which was replaced within this time. */
 const olderMs = 5_000
 const olderMax = 8
 
@@ -127,13 +126,26 @@ export class Device {
     writer.uint(created)
     writer.uint(revision)
     writer.blob(document)
-    let older = there?.older ?? []
-    if (there !== undefined && rewrittenAt !== undefined)
-      older = [there.document, ...(rewrittenAt - there.rewrittenAt < olderMs ? older : [])]
+    const older = there === undefined ? [] : await this.olderAfter(name, there, document, rewrittenAt)
     writer.blob(older[0] ?? emptyBytes)
     writer.uint(stampOf(cluster || (there?.cluster ?? 0), rewrittenAt ?? there?.rewrittenAt ?? 0))
-    for (const one of older.slice(1, olderMax)) writer.blob(one)
+    for (const one of older.slice(1)) writer.blob(one)
     await this.storage.write(name, writer.take())
+  }
+
+  /** The earlier histories that stay when `document` replaces the record `there`. */
+  private async olderAfter(
+    name: string,
+    there: DocumentRecord,
+    document: Uint8Array,
+    rewrittenAt: number | undefined,
+  ): Promise<readonly Uint8Array[]> {
+    if (rewrittenAt === undefined) return there.older
+    const recent = [there.document, ...there.older]
+    const expired = recent.splice(rewrittenAt - there.rewrittenAt < olderMs ? olderMax : 1)
+    if (expired.every(({ length }) => length === 0)) return recent
+    const lists = (await this.storage.peek?.(name)) ?? []
+    return [...recent, ...neededHistories(lists, [document, ...recent], expired)]
   }
 
   /** Removes a record if it has this create revision, and is not of another cluster. */
@@ -174,15 +186,21 @@ export class Device {
   }
 }
 
+function historiesOf(record: DocumentRecord | undefined): Uint8Array[] {
+  return record === undefined ? [] : [...record.older, record.document]
+}
+
 function damagedError(): NitroError {
   const message =
-    'stored changes are damaged, or a crash has cut off the last write: the ones from there on are lost unless they were sent'
+    'stored changes are damaged, or a crash has cut off the last write: the ones from there on cannot be read, and their file stays in the storage'
   return new NitroError('DataCorrupt', message)
 }
 
 /** The record and the journals of one document, as used by one handle. */
 export class StoredDocument {
   record: DocumentRecord | undefined
+  /** The histories that the record had when journals were last taken over. */
+  histories: readonly Uint8Array[] = []
   readonly journal: Journal
   /** Orphaned journals that this handle has taken over. Each stays until all of its changes are committed. */
   orphans: OrphanedJournal[] = []
@@ -222,6 +240,8 @@ export class StoredDocument {
         left.push({ journal, content })
       }
     }
+    // They may build on a history that another handle has stored since this one was opened.
+    if (left.length > 0) this.histories = historiesOf(await this.device.read(this.name).catch(() => this.record))
     // Writers whose changes have been rebased into another journal.
     const replaced = new Set(left.flatMap(({ content }) => content.instead))
     for (const one of left) {
@@ -261,11 +281,19 @@ export class StoredDocument {
       await this.journal.flush()
       if (this.journal.isBehind && !isClean()) return
       const done = this.orphans.filter(({ content }) => writers.has(content.writer))
-      this.orphans = this.orphans.filter((one) => !done.includes(one))
       await Promise.all(done.map(({ journal }) => journal.clear()))
+      // This handle's journal may be all that says that they are superseded.
+      if (done.some(({ journal }) => journal.isBehind)) return
+      this.orphans = this.orphans.filter((one) => !done.includes(one))
       if (isClean()) await this.journal.clear()
       this.journal.recorded()
     })
+  }
+
+  /** Whether another handle has stored a later state than `revision`. Its record may lack this handle's history. */
+  async isOvertaken(revision: number): Promise<boolean> {
+    const there = await this.device.read(this.name).catch(() => undefined)
+    return there !== undefined && there.revision > revision
   }
 
   /** Keeps and reports a copy with changes that the cluster has lost. */

@@ -207,7 +207,10 @@ export class PeerExchange {
     if (message === undefined) return
     if (message.type === 'time') return this.isMesh ? this.owner.clocks.heard(from, message) : undefined
     if (message.type === 'refused') return this.isMesh ? this.owner.refusals.heard(message) : undefined
-    if (message.type === 'takesRebased') return void this.takingRebased.add(from)
+    if (message.type === 'takesRebased') {
+      if (message.checksRivals && this.isOffline) this.pipeline.parts.log.rivalCheck.learn(true)
+      return void this.takingRebased.add(from)
+    }
     if (message.type === 'part' || message.type === 'more')
       return this.seat.kind === 'member' ? undefined : this.long.receive(from, message)
     if (!this.isOurs(message.created)) return
@@ -312,7 +315,7 @@ export class PeerExchange {
     const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
       if (about.revision <= theirRevision) return
       if (this.isMesh) for (const refusal of this.owner.refusals.all) this.send(to, refusal)
-      this.send(to, { type: 'takesRebased' })
+      this.send(to, { type: 'takesRebased', checksRivals: this.pipeline.parts.log.rivalCheck.isOn })
       this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
     }
     if (this.seat.kind === 'member' || this.long.isSendingTo(to)) return

@@ -43,7 +43,8 @@ export class FutureChanges {
       await pipeline.sender.whilePaused(async () => {
         // The caller may be in the middle of a change.
         await Promise.resolve()
-        if (this.canRestamp) rebuildCopy(pipeline, committedStateOf(pipeline))
+        // Peers of older releases would get no substitutes until a cluster has committed them.
+        if (this.canRestamp) rebuildCopy(pipeline, committedStateOf(pipeline), { isUnrecorded: true })
       })
     } finally {
       this.isRestamping = false

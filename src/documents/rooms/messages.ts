@@ -49,8 +49,8 @@ export const documentMessage = oneOf({
   // Release 0.3.0 ignores the following messages too.
   /** An `update` with uncommitted substitutes, which only a device that recognizes their rivals may commit. */
   rebased: { ...about, floorAt: uint, bytes: blob(longMessageBytesMax) },
-  /** The sender understands `rebased`. It says so before each snapshot. */
-  takesRebased: {},
+  /** The sender understands `rebased`. It says so before each snapshot, with what it knows of `rival-check.ts`. */
+  takesRebased: { checksRivals: flag },
 })
 
 export type DocumentMessage = ValueOfShape<typeof documentMessage>

@@ -95,12 +95,16 @@ export class ChangeSharing implements PeerSharing {
    * crash, and while their timestamps are in doubt.
    */
   private release(): boolean {
-    const { changes, copy } = this.pipeline
+    const { changes, copy, parts } = this.pipeline
     const writers = changes.writers().filter(({ replica, shared }) => shared < countOf(copy.doc, replica))
     if (writers.length > 0 && (this.clocks.isUnsure || this.futureChanges.isRestamping)) return false
     const unnoted = writers.flatMap(({ journal }) => (journal?.isNotedShared === false ? journal : []))
     if (unnoted.length > 0) {
       void Promise.all(unnoted.map((journal) => journal.share())).then(() => this.poll())
+      return false
+    }
+    if (parts.journal?.blocksSending === true) {
+      void parts.journal.flush().then(() => parts.journal?.isBehind === true || this.poll())
       return false
     }
     for (const writer of writers) markShared(writer, countOf(copy.doc, writer.replica))

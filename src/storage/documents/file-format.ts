@@ -5,9 +5,9 @@
  *   item   u32 length, u32 checksum of the bytes, the bytes
  *
  * Items are appended one at a time, and each is synced before the next. A crash can therefore tear only the last item.
- * Everything from the first invalid item on is ignored, and reported as damage.
+ * An invalid item of a list is read from its mirror. If that fails too, the rest is ignored, and reported as damage.
  */
-import { ByteReader, ByteWriter, NitroError, checksum32, fromLatin1, latin1 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, checksum32, concatBytes, fromLatin1, latin1 } from '../../../base/index.ts'
 
 const magic = 0x4644_534e
 const format = 1
@@ -30,7 +30,11 @@ export function encodeItem(item: Uint8Array): Uint8Array {
   return out.take()
 }
 
-export function encodeHead(name: string): Uint8Array {
+export function encodeFile(name: string, items: readonly Uint8Array[]): Uint8Array {
+  return concatBytes([encodeHead(name), ...items.map(encodeItem)])
+}
+
+function encodeHead(name: string): Uint8Array {
   const out = new ByteWriter(16 + name.length)
   out.u32(magic)
   out.u8(format)
@@ -53,10 +57,21 @@ export function decodeContent(bytes: Uint8Array): FileContent | undefined {
     if (error instanceof NitroError && error.code === 'UnsupportedFormat') throw error
     return undefined
   }
+  return itemsFrom(name, reader.at, bytes)
+}
+
+/**
+ * Reads a list. Its mirror has the same items at the same offsets, but may lack any of them. Throws `UnsupportedFormat`.
+ */
+export function decodeList(name: string, bytes: Uint8Array, mirror: Uint8Array | undefined): FileContent | undefined {
+  return mirror === undefined ? decodeContent(bytes) : itemsFrom(name, encodeHead(name).length, bytes, mirror)
+}
+
+function itemsFrom(name: string, start: number, bytes: Uint8Array, mirror?: Uint8Array): FileContent {
   const items: Uint8Array[] = []
-  let end = reader.at
-  for (;;) {
-    const item = itemAt(bytes, end)
+  for (let end = start; ;) {
+    // After a power failure, the mirror may be that of an earlier content. So it never extends an intact file.
+    const item = itemAt(bytes, end) ?? (mirror && end !== bytes.length ? itemAt(mirror, end) : undefined)
     if (item === undefined) return { name, items, end }
     items.push(item)
     end += itemHeadBytes + item.length

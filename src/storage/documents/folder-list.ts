@@ -4,9 +4,10 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList } from '../../documents/index.ts'
-import { decodeContent, encodeItem } from './file-format.ts'
+import { decodeList, encodeFile, encodeItem } from './file-format.ts'
 import type { FileContent } from './file-format.ts'
 import type { FolderStorage } from './folder.ts'
+import type { Mirror } from './mirror.ts'
 
 export class FolderList implements ChangeList {
   readonly isDamaged: boolean
@@ -17,10 +18,15 @@ export class FolderList implements ChangeList {
   private end: number | undefined
   /** Whether a partly written item may follow `end`. */
   private isTorn = true
+  /** Whether the file has unreadable bytes that have not been copied yet. */
+  private mustSetAside: boolean
+  private readonly mirror: Mirror
   private isClosed = false
 
   constructor(folder: FolderStorage, name: string, number: string, end: number | undefined, isDamaged = false) {
     this.isDamaged = isDamaged
+    this.mustSetAside = isDamaged && end !== 0
+    this.mirror = folder.mirrorOf(name, number)
     this.folder = folder
     this.name = name
     this.number = number
@@ -35,6 +41,7 @@ export class FolderList implements ChangeList {
 
   append(item: Uint8Array): Promise<void> {
     return this.run(async () => {
+      await this.setAside()
       this.end ??= (await this.content())?.end ?? 0
       if (this.end === 0) return this.put([item])
       const bytes = encodeItem(item)
@@ -48,16 +55,20 @@ export class FolderList implements ChangeList {
         await file.close()
       }
       this.isTorn = false
+      await this.mirror.write(this.end, bytes)
       this.end += bytes.length
     })
   }
 
   replace(items: readonly Uint8Array[]): Promise<void> {
     return this.run(async () => {
+      await this.setAside()
       if (items.length > 0) return this.put(items)
+      if (this.end === 0) return
       // If a crash brings the list back, its changes are sent once more, which changes nothing.
-      if (this.end !== 0) await this.folder.files.remove(this.path)
+      await this.folder.files.remove(this.path)
       this.end = 0
+      await this.mirror.remove()
     })
   }
 
@@ -74,12 +85,21 @@ export class FolderList implements ChangeList {
 
   private async content(): Promise<FileContent | undefined> {
     const bytes = this.end === 0 ? undefined : await this.folder.files.readFile(this.path)
-    return bytes && decodeContent(bytes.subarray(0, this.end))
+    return bytes && decodeList(this.name, bytes.subarray(0, this.end), await this.mirror.read())
+  }
+
+  private async setAside(): Promise<void> {
+    if (this.mustSetAside) await this.folder.setAside(this.name, this.number)
+    this.mustSetAside = false
   }
 
   private async put(items: readonly Uint8Array[]): Promise<void> {
+    const content = encodeFile(this.name, items)
+    if (this.end !== 0) await this.mirror.remove()
     this.end = undefined
-    this.end = await this.folder.replace(this.name, this.number, items)
+    await this.folder.replace(this.name, this.number, content)
+    await this.mirror.write(0, content)
+    this.end = content.length
     this.isTorn = false
   }
 

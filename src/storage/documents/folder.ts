@@ -4,16 +4,19 @@
  *
  *   documents/NAME                    the saved state of a document
  *   changes/XX/NAME~NUMBER~HOLDER     a list of changes; XX is a hash of the name, which keeps directories small
+ *   changes/XX/NAME~NUMBER.mirror     its second copy
+ *   changes/XX/NAME~NUMBER.damaged-X  a list as it was when neither copy could be read to its end; it is never removed
  *   processes/HOLDER/                 a process that uses the folder
  *
  * A list belongs to the holder in its file name. Another process takes it over with a rename, which can succeed for
  * only one process.
  */
-import { NitroError, checksum32, concatBytes, fromLatin1, isNitroError, messageOf } from '../../../base/index.ts'
+import { NitroError, checksum32, fromLatin1, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
-import { decodeContent, encodeHead, encodeItem, headBytesMax } from './file-format.ts'
+import { decodeContent, decodeList, encodeFile, headBytesMax } from './file-format.ts'
 import { FolderList } from './folder-list.ts'
+import { Mirror, mirrorSuffix } from './mirror.ts'
 import { ProcessLocks, noHolder } from './process-locks.ts'
 import type { ProcessLockPorts } from './process-locks.ts'
 import { fileNameOf, nameOfFile } from './file-names.ts'
@@ -64,7 +67,7 @@ export class FolderStorage implements DocumentStorage {
 
   write(name: string, record: Uint8Array): Promise<void> {
     return this.run(async () => {
-      await this.writeAtomically(name, [record], `${this.path}/documents`, fileNameOf(name))
+      await this.writeAtomically(encodeFile(name, [record]), `${this.path}/documents`, fileNameOf(name))
     })
   }
 
@@ -95,22 +98,42 @@ export class FolderStorage implements DocumentStorage {
       for (const { file, document, number } of await this.orphanedLists(directory, fileNameOf(name))) {
         const bytes = await this.files.readFile(`${directory}/${file}`)
         if (bytes === undefined) continue
-        const { items = [], end } = decodeContent(bytes) ?? {}
+        const { items = [], end = 0 } = decodeList(name, bytes, await this.mirrorOf(name, number).read()) ?? {}
         // A file without items is damaged. It is renamed to have no holder, so it is reported once and then ignored.
-        const to = `${document}~${number}${items.length === 0 ? '' : `~${this.locks.own}`}`
+        const to = items.length === 0 ? damagedName(name, number, bytes) : `${document}~${number}~${this.locks.own}`
         const isMine = await this.tryRename(`${directory}/${file}`, `${directory}/${to}`)
         if (isMine)
           taken.push(
-            new FolderList(
-              this,
-              name,
-              number,
-              items.length === 0 ? 0 : end,
-              end !== bytes.length || items.length === 0,
-            ),
+            new FolderList(this, name, number, items.length === 0 ? 0 : end, end < bytes.length || items.length === 0),
           )
       }
+      await this.removeStrayMirrors(directory)
       return taken
+    })
+  }
+
+  /** A crash or an older release may have removed only the list. */
+  private async removeStrayMirrors(directory: string): Promise<void> {
+    const files = await this.files.list(directory)
+    const lists = new Set(files.map((file) => file.replace(/(~[^~]*)(~.*|\.damaged-.*)$/, '$1')))
+    for (const file of files)
+      if (file.endsWith(mirrorSuffix) && !lists.has(file.slice(0, -mirrorSuffix.length)))
+        await this.files.remove(`${directory}/${file}`)
+  }
+
+  peek(name: string): Promise<readonly (readonly Uint8Array[])[]> {
+    return this.run(async () => {
+      const directory = this.changesOf(name)
+      const lists: (readonly Uint8Array[])[] = []
+      for (const file of await this.files.list(directory)) {
+        const [document, number = '', holder] = file.split('~')
+        if (document !== fileNameOf(name) || holder === undefined) continue
+        const bytes = await this.files.readFile(`${directory}/${file}`)
+        // Another process may have renamed the list just now.
+        if (bytes === undefined) return this.peek(name)
+        lists.push(decodeList(name, bytes, await this.mirrorOf(name, number).read())?.items ?? [])
+      }
+      return lists
     })
   }
 
@@ -139,17 +162,27 @@ export class FolderStorage implements DocumentStorage {
     return `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${this.locks.own}`
   }
 
+  mirrorOf(name: string, number: string): Mirror {
+    return new Mirror(this.files, `${this.changesOf(name)}/${fileNameOf(name)}~${number}`)
+  }
+
+  /** Copies a damaged list before it is changed, since its unreadable part may be the last copy of what somebody wrote. */
+  async setAside(name: string, number: string): Promise<void> {
+    const bytes = await this.files.readFile(this.fileOf(name, number))
+    if (bytes !== undefined) await this.writeAtomically(bytes, this.changesOf(name), damagedName(name, number, bytes))
+  }
+
   /** Releases a list so that any process can take it over. */
   async leave(name: string, number: string): Promise<void> {
     await this.tryRename(this.fileOf(name, number), `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${noHolder}`)
   }
 
   /** Replaces the contents of a list atomically. */
-  async replace(name: string, number: string, items: readonly Uint8Array[]): Promise<number> {
+  async replace(name: string, number: string, content: Uint8Array): Promise<void> {
     const directory = this.changesOf(name)
     if (!this.createdDirectories.has(directory)) await this.files.makeDirectory(directory)
     this.createdDirectories.add(directory)
-    return this.writeAtomically(name, items, directory, `${fileNameOf(name)}~${number}~${this.locks.own}`)
+    return this.writeAtomically(content, directory, `${fileNameOf(name)}~${number}~${this.locks.own}`)
   }
 
   /** Runs an operation unless the storage is closed. `close` waits for running operations. */
@@ -164,14 +197,8 @@ export class FolderStorage implements DocumentStorage {
     return done
   }
 
-  /** Writes a temporary file and renames it to its destination. Returns its size. */
-  private async writeAtomically(
-    name: string,
-    items: readonly Uint8Array[],
-    directory: string,
-    to: string,
-  ): Promise<number> {
-    const content = concatBytes([encodeHead(name), ...items.map(encodeItem)])
+  /** Writes a temporary file and renames it to its destination. */
+  private async writeAtomically(content: Uint8Array, directory: string, to: string): Promise<void> {
     const temporary = `${this.locks.ownDirectory}/${this.written++}`
     try {
       const file = await this.files.open(temporary, { create: true })
@@ -188,7 +215,6 @@ export class FolderStorage implements DocumentStorage {
       throw error
     }
     await this.files.syncDirectory(directory)
-    return content.length
   }
 
   private recordOf(name: string): string {
@@ -249,6 +275,10 @@ export class FolderStorage implements DocumentStorage {
       throw error
     }
   }
+}
+
+function damagedName(name: string, number: string, bytes: Uint8Array): string {
+  return `${fileNameOf(name)}~${number}.damaged-${checksum32(bytes).toString(16)}`
 }
 
 function knownError(error: unknown, path: string): unknown {

@@ -87,6 +87,10 @@ class DeviceStorage implements DocumentStorage {
     return (await this.run(() => this.inner.takeOver(name))).map((list) => this.slowly(list))
   }
 
+  peek(name: string): Promise<readonly (readonly Uint8Array[])[]> {
+    return this.run(() => this.inner.peek(name))
+  }
+
   left(): Promise<readonly string[]> {
     return this.run(() => this.inner.left())
   }

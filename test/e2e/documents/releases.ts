@@ -51,7 +51,7 @@ export async function releases(report: Report, cluster: Cluster, directory: stri
     const prefixed = { edit: prefix, wanted: 'New Plan. Give 500 mg daily.' }
     const trials = {
       'reads what two new devices have rebased': corrected,
-      'is the node that takes and compacts it': { ...corrected, address: node.address },
+      'is the node that takes and compacts it': { ...corrected, address: node.address, returning: ['ann'] },
       'rebases its own change, which takes effect once': { ...prefixed, ann: old },
       'commits the rebased change of a device that has only the mesh': { ...prefixed, ben: old, returning: ['ben'] },
       'has written the sentence, so a correction is refused whole and kept': {
@@ -67,6 +67,9 @@ export async function releases(report: Report, cluster: Cluster, directory: stri
       await report.check(name, () => collaborate(mkdtempSync(join(directory, 'mixed-')), { ...usual, ...trial }))
     await report.check('brings a change that a new device has committed too, which takes effect once', () =>
       commitTwice(mkdtempSync(join(directory, 'twice-')), usual.address, old),
+    )
+    await report.check('does the same with a node of that release', () =>
+      commitTwice(mkdtempSync(join(directory, 'twice-')), node.address, old, false),
     )
     await report.check('edits a document that has had 1,100 writers, and so does a device that was away', () =>
       crowded(`crowded-${release.version}`, usual.address, old),
@@ -124,7 +127,7 @@ async function deviceOf(release, address: string, key: string, options) {
 }
 
 /** Ann never reaches the cluster again. Ben and an old device each take her sentence there. */
-async function commitTwice(folder: string, address: string, old): Promise<void> {
+async function commitTwice(folder: string, address: string, old, hasFlag = true): Promise<void> {
   const key = folder.slice(-12)
   await using office = await connect({ endpoints: [address] })
   const note = await office.store.doc(key)
@@ -152,7 +155,7 @@ async function commitTwice(folder: string, address: string, old): Promise<void> 
   const carried = await courier.store.doc(key)
   await shows('New Plan. Rest.', carried)
   ben.link.set(false)
-  await shows('New Plan. Rest.', note)
+  await shows(hasFlag ? 'New Plan. Rest.' : 'New Plan. ', note, ben.note)
   ann.note.change((doc) => doc.text('body').insert(15, ' Eat.'))
   link.set(false)
   await shows('New Plan. Rest. Eat.', note, ann.note, carried)

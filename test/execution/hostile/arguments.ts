@@ -421,6 +421,7 @@ function documents({ gen, machine, lease, revision, value }) {
       read: () => codec.encodeDocumentRead(either(), revision()),
       list: () => codec.encodeDocumentList(emptyBytes, emptyBytes, 0),
       limits: none,
+      checksRivals: none,
       outline: () => codec.encodeDocumentRead(either(), revision()),
       parts: () => inParts.encodePartsRead(upload(), gen.number(0, 1)),
       deletedWriters: () => codec.encodeDocumentKey(either()),
