@@ -25,7 +25,11 @@ export class Mirror {
   async write(offset: number, bytes: Uint8Array): Promise<void> {
     try {
       const file = await this.files.open(this.path, { create: offset === 0 })
-      await file.write(offset, bytes).finally(() => file.close())
+      try {
+        await file.write(offset, bytes)
+      } finally {
+        await file.close()
+      }
     } catch {
       // The list has these bytes.
     }

@@ -50,7 +50,7 @@ const providers = {
     const pass = (ms: number): void => {
       provider.wsLastMessageReceived -= ms
       check()
-      if (isWaiting && !provider.synced) provider.wsLastMessageReceived = Date.now()
+      if (isWaiting && !provider.synced) provider.wsLastMessageReceived += ms
     }
     return { provider, told: denials, pass, wait: () => (isWaiting = true) }
   },
