@@ -2,13 +2,20 @@
  * The dispatch table and permission checks of the documents program. A document needs the same permissions as the key
  * with its name. Only the leader proposes folds; on BFT they must be co-signed (`cosigned.ts`).
  */
-import { emptyBytes, latin1 } from '../../base/index.ts'
+import { latin1 } from '../../base/index.ts'
 import type { documentMethods } from '../format/command.ts'
 import { decodeDocumentKey, decodeDocumentList, decodeDocumentRead, decodeMergeArgs } from '../format/document-codec.ts'
 import { decodeFinishArgs } from '../format/document-parts-codec.ts'
 import { deletedWritersFlag, documentsFlag, largeDocumentsFlag, rebasedChangesFlag } from '../format/flags.ts'
 import { readDeletedWriters } from '../programs/deleted-writers.ts'
-import { listDocuments, readDocument, readOutline, readParts, readSizes } from '../programs/document-queries.ts'
+import {
+  confirmRivalCheck,
+  listDocuments,
+  readDocument,
+  readOutline,
+  readParts,
+  readSizes,
+} from '../programs/document-queries.ts'
 import { addFoldPart, addPart, beginUpload, discardUpload, finishUpload } from '../programs/document-uploads.ts'
 import { append, fold, hold, merge, remove, replace } from '../programs/documents.ts'
 import { anyUser, checkReadPrefix, checkedBeforeProposal, mayWriteKey } from './permissions.ts'
@@ -59,7 +66,6 @@ export const documentsTable: Table<typeof documentMethods> = {
     outline: { ...large, permission: mayRead, handler: readOutline },
     parts: { ...large, permission: mayReadKey, handler: readParts },
     deletedWriters: { flag: deletedWritersFlag, bft: true, permission: mayReadKey, handler: readDeletedWriters },
-    // Any answer tells a client that the flag is on.
-    checksRivals: { flag: rebasedChangesFlag, bft: true, permission: anyUser, handler: () => emptyBytes },
+    checksRivals: { flag: rebasedChangesFlag, bft: true, permission: anyUser, handler: confirmRivalCheck },
   },
 }

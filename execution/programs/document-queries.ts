@@ -124,6 +124,11 @@ export function readSizes(context: DocumentContext): Uint8Array {
   return writer.take()
 }
 
+/** Answers the query documents.checksRivals. Its success tells a client that flag 23 is on. */
+export function confirmRivalCheck(): Uint8Array {
+  return begin().take()
+}
+
 function begin(): ByteWriter {
   const writer = new ByteWriter(256)
   writer.u8(okStatus)

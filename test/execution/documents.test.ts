@@ -334,3 +334,11 @@ test('documents are apart from keys, and a backup that is restored keeps both', 
   expect(harness.open('a').text('body').toString()).toBe('document')
   expect(() => eventsOf(harness, 1)).toThrow('history begins at revision 1002')
 })
+
+test('a client can ask whether the log refuses a second rebased form of a change', () => {
+  const harness = new DocumentHarness()
+  const ask = () => codeOf(harness.machine.query('nitro documents', 'checksRivals', new Uint8Array()))
+  expect(ask()).toMatch(/^Unknown(Method|Program)$/)
+  harness.run(activateCommand({ programs: [], flags: [1, 2, 3, 4, 23] }))
+  expect(ask()).toBe('ok')
+})
