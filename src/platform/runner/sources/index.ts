@@ -2,6 +2,5 @@
 export { isFolder, openCode, readFolder, usesServices } from './code.ts'
 export type { Code, Folder } from './code.ts'
 export { listFolder } from './folder.ts'
-export { scriptOf } from './manifest.ts'
 export { lockfileWarnings } from './omissions.ts'
 export { folderWarnings, workspaceWarnings } from './warnings.ts'
