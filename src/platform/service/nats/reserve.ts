@@ -42,6 +42,8 @@ export class Reserve {
   /** The servers of a cluster learn late what an account uses on the others, so a burst passes its limit. */
   private isLimitLate = false
   private refusal: NitroError | undefined
+  /** The error of the last check that JetStream has not answered. */
+  private timeout: NitroError | undefined
   private checkedMs = -Infinity
   private checking: Promise<void> = Promise.resolve()
   /** The last check for which appends must wait. */
@@ -55,8 +57,11 @@ export class Reserve {
   /** Makes a producer's write, which must leave the reserve whole. Throws `NoSpace`. */
   async sparing<T>(bytes: number, write: () => Promise<T>): Promise<T> {
     this.checkIfDue(bytes)
+    const earlier = this.timeout
     await this.required
     if (this.refusal !== undefined) throw this.refusal
+    // The append learns the reason before its deadline. Its next attempt does not wait for a check.
+    if (this.timeout !== undefined && this.timeout !== earlier) throw this.timeout
     try {
       const result = await write()
       this.appendedBytes += bytes
@@ -105,6 +110,7 @@ export class Reserve {
       await this.fill(before === undefined ? 0 : probeFillers)
       if (this.refusal === before) this.refusal = undefined
     } catch (error) {
+      if (isNitroError(error, 'Timeout')) this.timeout = error
       // Appends go on without a reserve if the values have no leader, or if this user may not write them.
       if (isStorageFull(error)) this.refusal = error
       else if (!isNitroError(error) || !error.retryable || error.code === 'NoSpace') this.refusal = undefined
