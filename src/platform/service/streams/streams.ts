@@ -305,6 +305,7 @@ export class Streams {
     if (adapter !== undefined) {
       return new KeyedAppender({
         ...this.options,
+        requestFailure: () => this.adapted?.requestFailure,
         send: async (events, attempts) =>
           (this.adapted ?? (await this.adapterBackend(adapter))).append(name, events, attempts),
       })

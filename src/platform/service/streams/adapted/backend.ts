@@ -12,7 +12,7 @@ import type {
   StreamSettings,
 } from '../../../../api/index.ts'
 import { pause } from '../../../../waiting/index.ts'
-import { repeated, repeatedWithin } from '../../adapter-requests.ts'
+import { adapterError, repeated, repeatedWithin } from '../../adapter-requests.ts'
 import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
@@ -50,6 +50,8 @@ export interface AdapterBackendPorts extends MemberPorts, Pick<StreamPorts, 'log
 export class AdapterBackend implements StreamBackend, StreamRequests {
   readonly namespace: string
   readonly streams: StreamRequests = this
+  /** The last failure after which a request was repeated, until one succeeds. */
+  requestFailure: NitroError | undefined
   private readonly adapter: StreamAdapter
   private readonly ports: AdapterBackendPorts
   private readonly logs: Logs
@@ -360,7 +362,17 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
 
   private request<T>(options: RequestOptions, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { signal, timeoutMs = this.ports.timeoutMs } = options
-    return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, attempt)
+    return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, async (stop) => {
+      try {
+        const result = await attempt(stop)
+        this.requestFailure = undefined
+        return result
+      } catch (thrown) {
+        const error = adapterError(thrown)
+        if (error.retryable && !stop.aborted) this.requestFailure = error
+        throw error
+      }
+    })
   }
 }
 

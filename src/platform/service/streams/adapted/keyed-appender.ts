@@ -14,6 +14,8 @@ const inFlightMax = 256
 export interface KeyedAppenderPorts {
   readonly scheduler: Scheduler
   readonly metrics: Metrics | undefined
+  /** Why the requests fail for which an append may wait, such as the one with its stream's settings. */
+  readonly requestFailure: () => NitroError | undefined
   /** Stores the events of one append, and gives the last sequence. It repeats failed requests until the signal aborts. */
   readonly send: (events: readonly NewStreamEvent[], attempts: AppendAttempts) => Promise<number>
 }
@@ -116,7 +118,7 @@ export class KeyedAppender {
   }
 
   private late(executed: 'no' | 'maybe'): NitroError {
-    const cause = this.lastFailure
+    const cause = this.lastFailure ?? (executed === 'no' ? this.ports.requestFailure() : undefined)
     const message = `the append was not acknowledged before its deadline${cause === undefined ? '' : `: ${cause.message}`}`
     return new NitroError('Timeout', message, { executed, cause })
   }
