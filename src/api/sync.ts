@@ -389,8 +389,8 @@ export interface Sync {
   /** Returns a handle to the barrier of this name. */
   barrier(name: BytesLike, options?: NameOptions): Barrier
   /**
-   * Enters a double barrier. Resolves when `count` participants have entered. A node or client that has left the barrier first
-   * waits until the others of that round have left too. Warns if another participant has a different count.
+   * Enters a double barrier. Resolves when `count` participants have entered. Await `leave()` before you enter again.
+   * Warns if participants of the last round were counted, or if one has a different count.
    */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */

@@ -6,9 +6,8 @@
  * at which the count was reached, even if some participants have left since. The value of a grant is its
  * count as text; that of an older release is empty.
  */
-import { latin1 } from '../../base/index.ts'
 import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
-import type { KvEntry, SyncResource } from '../../execution/codec.ts'
+import type { KvEntry } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
 import { Reporter, onAbort, withinLimits } from '../waiting/index.ts'
@@ -21,48 +20,9 @@ import { GrantHandle } from './locks.ts'
 import { text } from './names.ts'
 import type { SyncPorts } from './ports.ts'
 
-/**
- * The rounds that a node or client has left while others may still be inside. If it entered again at once, it would count them
- * for its next round, and so would they count it.
- */
-export class PastRounds {
-  private readonly ports: SyncPorts
-  private readonly ends = new Map<string, Promise<unknown>>()
-
-  constructor(ports: SyncPorts) {
-    this.ports = ports
-  }
-
-  /** Resolves when the participants of these rounds have left. Undefined if they have already. */
-  endOf(resource: SyncResource): Promise<unknown> | undefined {
-    return this.ends.get(idOf(resource))
-  }
-
-  add(resource: SyncResource, sequences: ReadonlySet<number>): void {
-    const id = idOf(resource)
-    // An error, such as `Closed`, also meets the next call of `enter`.
-    const end: Promise<unknown> = Promise.allSettled([
-      this.ends.get(id),
-      untilGone(this.ports, resource, sequences),
-    ]).then(() => this.ends.get(id) === end && this.ends.delete(id))
-    this.ends.set(id, end)
-  }
-}
-
-function idOf(resource: SyncResource): string {
-  return latin1(syncRange(resource).start)
-}
-
-function untilGone(
-  ports: SyncPorts,
-  resource: SyncResource,
-  sequences: ReadonlySet<number>,
-  signal = new AbortController().signal,
-): Promise<void> {
-  return followEntries(ports, resource, signal, (entries) => {
-    for (const sequence of sequences) if (entries.has(sequence)) return false
-    return true
-  })
+/** The round that a node or client has left last. Sequences are revisions, so those of different barriers differ. */
+export interface LastRound {
+  sequences: readonly number[]
 }
 
 /** Waits until `count` participants are in. Gives the grant back if that fails. */
@@ -71,13 +31,20 @@ export async function enterTogether(
   grant: Grant,
   count: number,
   limits: WaitOptions,
-  past: PastRounds,
+  last: LastRound,
 ): Promise<Together> {
+  // Participants on one client can get their grants after one of them has left their common round.
+  const earlier = last.sequences.includes(grant.sequence) ? [] : last.sequences
   try {
     return await withinLimits(ports.scheduler, limits, async (signal) => {
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
       const together = await untilOpen(ports, grant, count, either)
-      onAbort(grant.signal, () => past.add(grant.resource, together))
+      if (together.size - earlier.filter((one) => together.has(one)).length < count) {
+        const message =
+          'a double barrier has counted participants of its last round; await leave() to keep rounds apart'
+        new Reporter(ports.logger).warn(message, { barrier: text(grant.resource.name) })
+      }
+      onAbort(grant.signal, () => (last.sequences = [...together]))
       return new Participant(ports, grant, together)
     })
   } catch (error) {
@@ -140,6 +107,9 @@ class Participant extends GrantHandle implements Together {
 
   private async leaveWithOthers(signal: AbortSignal | undefined): Promise<void> {
     await this.grant.give({ signal })
-    await untilGone(this.ports, this.grant.resource, this.others, signal)
+    await followEntries(this.ports, this.grant.resource, signal ?? new AbortController().signal, (entries) => {
+      for (const sequence of this.others) if (entries.has(sequence)) return false
+      return true
+    })
   }
 }

@@ -37,14 +37,13 @@ import type {
   SyncListOptions,
   Together,
   TryOptions,
-  WaitOptions,
 } from '../api/index.ts'
-import { unlessAborted, withinLimits } from '../waiting/index.ts'
 import { Acquirer } from './acquire.ts'
 import { GroupMember } from './assign.ts'
 import { CellBarrier, CellLatch, listBarriers } from './barriers.ts'
 import { Cell } from './cell.ts'
-import { PastRounds, enterTogether } from './double-barrier.ts'
+import { enterTogether } from './double-barrier.ts'
+import type { LastRound } from './double-barrier.ts'
 import type { Grant } from './grant.ts'
 import { listJobs } from './job-list.ts'
 import { filterOf, hasPrefix, readResources } from './listing.ts'
@@ -79,14 +78,13 @@ export function createSync(ports: SyncPorts): EngineSync {
 export class EngineSync implements Sync {
   private readonly ports: SyncPorts
   private readonly acquirer: Acquirer
-  private readonly pastRounds: PastRounds
+  private readonly lastRound: LastRound = { sequences: [] }
   /** Tells the locks of this node or client from those of others in the same process. */
   private readonly owner = Symbol('sync')
 
   constructor(ports: SyncPorts) {
     this.ports = ports
     this.acquirer = new Acquirer(ports)
-    this.pastRounds = new PastRounds(ports)
   }
 
   /** The first step of an orderly close: hands jobs over and takes all waiters out of their queues, while the engine still works. */
@@ -164,28 +162,11 @@ export class EngineSync implements Sync {
     const options = readSyncOptions(given, enterRules, 'enter')
     const count = checkCount(options.count, 'count')
     const resource = named('doubleBarrier', name, options)
-    checkAcquire({}, options)
-    const { signal } = options
-    // A wait of 0 concerns only the entry itself, which never queues.
-    let wait = options.wait === 0 ? undefined : options.wait
-    const lastRound = this.pastRounds.endOf(resource)
-    if (lastRound !== undefined) {
-      const beganMs = this.ports.clock.monotonicMs()
-      await this.waitFor(lastRound, { signal, wait })
-      wait &&= Math.max(1, Math.ceil(wait + beganMs - this.ports.clock.monotonicMs()))
-    }
     const grant = await this.grant(resource, 'shared', 0, options, bytesOf(String(count), 'the count'))
     const done = this.acquirer.waiters.add((reason) => grant.end('lost', reason))
-    return enterTogether(this.ports, grant, count, { signal, wait }, this.pastRounds).finally(done)
-  }
-
-  /** A close ends this wait with `LockLost`, like any other. */
-  private async waitFor(work: Promise<unknown>, limits: WaitOptions): Promise<void> {
-    const closing = new AbortController()
-    const done = this.acquirer.waiters.add((reason) => closing.abort(reason))
-    await withinLimits(this.ports.scheduler, limits, (signal) =>
-      unlessAborted(unlessAborted(work, signal), closing.signal),
-    ).finally(done)
+    // A wait of 0 concerns only the entry itself, which never queues.
+    const limits = { signal: options.signal, wait: options.wait === 0 ? undefined : options.wait }
+    return enterTogether(this.ports, grant, count, limits, this.lastRound).finally(done)
   }
 
   latch(name: BytesLike, given: LatchOptions): Latch {

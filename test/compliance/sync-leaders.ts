@@ -218,21 +218,13 @@ export function leaderSuite(open: () => OpenSync): void {
       expect(gone.value).toBe('out')
     })
 
-    test('a participant that enters a double barrier again does not count those of its last round', async () => {
-      const options = { count: 2 }
-      const [fast, slow] = await Promise.all([sync.enter(name, options), other.enter(name, options)])
-      await fast[Symbol.asyncDispose]()
-      const impatient = outcome(sync.enter(name, { ...options, waitMs: 100 }))
-      const again = outcome(sync.enter(name, options))
-      await opened.pass(300)
-      expect(impatient.error).toMatchObject({ code: 'Timeout' })
-      await slow.leave()
-      await opened.pass(300)
-      expect(again.value).toBeUndefined()
-      const second = await other.enter(name, options)
+    test.each([1, 2])('a client can join a double barrier of %i again while another stays inside', async (count) => {
+      const [host, guest] = await Promise.all([other.enter(name, { count }), sync.enter(name, { count })])
+      await guest[Symbol.asyncDispose]()
+      const again = outcome(sync.enter(name, { count }))
       await opened.pass(300)
       expect(again.value?.state).toBe('held')
-      await Promise.all([again.value?.leave(), second.leave()])
+      await Promise.all([again.value?.leave(), host.leave()])
     })
 
     test('who gives up on a double barrier is not counted', async () => {

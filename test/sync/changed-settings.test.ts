@@ -115,3 +115,14 @@ test.each([
   await Promise.all([node.sync.enter('b', { count: 3 }), node.sync.enter('b', { count })])
   expect(warnings()).toEqual(Array(expected).fill(expect.stringContaining('different counts')))
 })
+
+test('a double barrier warns if a client meets its last round again, which leave() prevents', async () => {
+  const warnings = captureWarnings()
+  const enter = () => node.sync.enter('rounds', { count: 2, waitMs: 5_000 })
+  for (let round = 0; round < 2; round++) await Promise.all([enter(), enter()].map(async (one) => (await one).leave()))
+  const [fast] = await Promise.all([enter(), enter()])
+  expect(warnings()).toEqual([])
+  await fast[Symbol.asyncDispose]()
+  await enter()
+  expect(warnings()).toEqual([expect.stringContaining('leave()')])
+})
