@@ -558,6 +558,31 @@ describe('apps', () => {
     expect(machine.started).toHaveLength(2)
   })
 
+  test('the next runner sends no second SIGTERM, which would end a drain', async () => {
+    const { one, process, leave, lapse, runner, remove } = await registered(true, 90_000)
+    await remove()
+    await lapse()
+    await leave()
+    await runner()
+    await one.run(80_000)
+    expect(process.got).toEqual(['SIGTERM'])
+    await one.run(16_000)
+    expect(process.got).toEqual(['SIGTERM', 'SIGKILL'])
+  })
+
+  test('the next runner lets an app drain whose start script has ended', async () => {
+    const { one, process: shell, machine, leave, runner, remove, report } = await registered(false, 90_000)
+    shell.isDeaf = false
+    const app = Object.assign(machine.spawn({ group: shell.group, tag: shell.tag }), { isDeaf: true })
+    await remove()
+    await leave()
+    await runner()
+    await one.run(80_000)
+    expect([app.got, (await report())?.state]).toEqual([['SIGTERM'], 'ending'])
+    await one.run(16_000)
+    expect([app.got, await report()]).toEqual([['SIGTERM', 'SIGKILL'], undefined])
+  })
+
   test('SIGKILL waits for drainMs, also under the next runner, when the app has left the registry', async () => {
     const { one, process, leave, lapse, runner, remove } = await registered(true, 90_000)
     await leave()

@@ -117,8 +117,10 @@ export class Instance {
     this.log = ports.machine.openLog(place)
     this.bell = new Wakeup(ports.scheduler)
     if (record === undefined) return
-    if (isRunning(ports.machine.processes, record.mark)) {
-      this.group = new ProcessGroup(ports, record)
+    const group = new ProcessGroup(ports, record)
+    // SIGTERM ends the shell of a start script at once, while the program behind it may still drain.
+    if (record.wasAskedToEnd === true ? !group.isGone() : isRunning(ports.machine.processes, record.mark)) {
+      this.group = group
       this.port = record.port
       this.startId = record.startId
       this.log.say(`process ${record.mark.pid} was adopted`)
@@ -378,7 +380,7 @@ export class Instance {
     return undefined
   }
 
-  /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
+  /** Stops the group gracefully if its leader still runs or a stop has begun, and then kills any remaining processes. */
   private async finish(group: ProcessGroup, address: string): Promise<void> {
     const { clock } = this.context.ports
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
@@ -386,10 +388,11 @@ export class Instance {
       while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(pollMs)
     }
     const hasEnded = (): boolean => group.end() !== undefined
-    if (!this.isLeft && !hasEnded()) {
-      this.reportState(this.isEnding ? 'ending' : 'crashing', address)
+    const wasAsked = this.record?.wasAskedToEnd === true
+    if (!this.isLeft && (wasAsked || !hasEnded())) {
+      this.reportState(this.isEnding || wasAsked ? 'ending' : 'crashing', address)
       if (this.port !== 0 && address !== '') await until(hasEnded, () => this.stopTimeouts().noticeMs)
-      if (!this.isLeft) group.askToEnd()
+      if (!this.isLeft && !wasAsked) this.askToEnd(group)
       await until(
         () => group.isGone(),
         () => this.stopTimeouts().graceMs,
@@ -400,6 +403,12 @@ export class Instance {
       if (group.isGone()) return
       await this.bell.sleep(pollMs)
     }
+  }
+
+  private askToEnd(group: ProcessGroup): void {
+    const { record } = this
+    group.askToEnd()
+    if (record !== undefined) this.saveRecord({ ...record, wasAskedToEnd: true })
   }
 
   private stopTimeouts(): StopTimeouts {

@@ -77,6 +77,8 @@ export interface InstanceRecord {
   readonly crashes?: number | undefined
   /** The longest `drainMs` that an app of the process has registered. */
   readonly drainMs?: number | undefined
+  /** True once the process has got SIGTERM. Apps and many other programs exit at once on a second one. */
+  readonly wasAskedToEnd?: boolean | undefined
   readonly last?: ExitStatus | undefined
 }
 

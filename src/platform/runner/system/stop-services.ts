@@ -24,7 +24,8 @@ export async function endServices(
     for (let ms = 0; ms < limitMs && leaders().length + tagged().length > 0; ms += pollMs)
       await pause(scheduler, pollMs)
   }
-  for (const { mark, placed } of ran) processes.askToEnd(mark.pid, placed.single)
+  for (const { mark, placed, wasAskedToEnd } of ran)
+    if (wasAskedToEnd !== true) processes.askToEnd(mark.pid, placed.single)
   await ended(ran.reduce((ms, record) => graceMsOf(record, ms), graceMs))
   for (const pid of leaders()) processes.killGroup(pid)
   for (const pid of tagged()) processes.kill(pid)
