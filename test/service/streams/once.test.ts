@@ -142,6 +142,28 @@ test.each([
   expect(await fixture.read(app.stream('good.dead.g'))).toEqual([])
 })
 
+test("a consumer that another event's last attempt holds back closes at once, and keeps its event", async () => {
+  const fixture = await StreamFixture.begin()
+  const { app } = await fixture.startApp()
+  await fixture.answer(app.stream('bad', { partitions: 1 }).append('killer'))
+  let [attempts, handled, latest] = [0, 0, undefined]
+  await fixture.startRestartingApp((instance) => {
+    latest = instance
+    const handle = () => (++attempts < 5 ? fixture.kill(instance.process) : instance.pause(100_000))
+    instance.app.stream('bad').consume('g', handle, options)
+  })
+  await fixture.until(() => attempts === 5, 240_000)
+  await fixture.answer(app.stream('good', { partitions: 1 }).append('waits'))
+  const consumer = latest.app.stream('good').consume('g', () => handled++, options)
+  await fixture.answer(latest.pause(5_000))
+  let isClosed = false
+  void consumer.close().then(() => (isClosed = true))
+  await fixture.until(() => isClosed, 2_000)
+  expect(handled).toBe(0)
+  app.stream('good').consume('g', () => handled++, options)
+  await fixture.until(() => handled === 1)
+})
+
 test.each([1])('effects are written once and in order whatever dies or is cut off, with seed %i', async (seed) => {
   const fixture = await StreamFixture.begin(3, seed)
   const { world } = fixture

@@ -119,6 +119,7 @@ export class CatchUp {
 
   private async attempt(key: WaitingKey, event: StreamEvent): Promise<void> {
     const { work, place, keys, runner, isEnding, needsCare } = this.ports
+    if (runner.isHeldBack) await runner.untilFree()
     if (isEnding()) return
     const { sequence } = event
     if (key.stored.next < sequence) keys.advance(key, sequence)

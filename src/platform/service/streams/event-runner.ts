@@ -1,7 +1,7 @@
 /** Runs the handler for the events of one partition, within its time limit, and dead-letters events. */
 import { NitroError, isNativePromise, stackOf } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
-import { onAbort } from '../../../waiting/index.ts'
+import { atMost, onAbort } from '../../../waiting/index.ts'
 import { noSpaceIn } from '../no-space.ts'
 import { withParentCall } from '../parent-call.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
@@ -59,6 +59,22 @@ export class EventRunner {
   /** Isolates the attempt of an event that may have caused so many crashes. */
   alone<T>(crashes: number, attempt: () => Promise<T>): Promise<T> {
     return this.work.isolation.alone(this.scope, crashes + 1 >= crashesMax(this.work.retries), attempt)
+  }
+
+  /** Whether the last attempt of another partition's event keeps this one from starting a handler. */
+  get isHeldBack(): boolean {
+    return this.work.isolation.obstacleOf(this.scope) !== undefined
+  }
+
+  /** Waits until that is over, or the partition must move. Callers do so before they record an attempt, which a crash would count. */
+  async untilFree(): Promise<void> {
+    const { isolation, scheduler } = this.work
+    const { signal } = this.scope.grant
+    while (!signal.aborted) {
+      const obstacle = isolation.obstacleOf(this.scope)
+      if (obstacle === undefined) return
+      await atMost(scheduler, Infinity, obstacle, signal)
+    }
   }
 
   /** Makes the attempt with this number. Its transaction commits the move `past`. */

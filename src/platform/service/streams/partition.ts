@@ -341,6 +341,10 @@ export class Partition {
     const { place, over, runner } = this
     const { places } = this.work
     place.next = event.sequence
+    if (runner.isHeldBack) {
+      await runner.untilFree()
+      if (this.isEnding) return undefined
+    }
     if (isCounted || (this.countsFailures && this.begun > 0)) {
       runner.isAttempting = true
       // After a crash, the previous owner may have made one unrecorded attempt.
