@@ -65,6 +65,14 @@ describe('the reserve in JetStream', () => {
     },
   )
 
+  test('does not advise waiting for consumers if it is missing', async () => {
+    const server = Object.assign(new Server(), { eventBytes: 5 << 20 })
+    await expect(server.reserve().using('value', () => server.store(1))).rejects.toMatchObject({
+      code: 'NoSpace',
+      message: expect.stringMatching(/^full; consumers cannot go on until you raise max_file_store/),
+    })
+  })
+
   test('keeps room for offsets when dead letters have taken the rest', async () => {
     const server = new Server()
     const reserve = server.reserve()

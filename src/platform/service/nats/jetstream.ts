@@ -195,10 +195,18 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
   return new NitroError('InvalidArgument', message, { details })
 }
 
+const producerAdvice = 'let the groups catch up, lower retainBytes, or give JetStream more storage'
+
 /** The error for a server or an account that is full, as opposed to one stream. */
 export function storageFull(what: string, details: { readonly natsCode?: number } = {}): NitroError {
-  const advice = 'let the groups catch up, lower retainBytes, or give JetStream more storage'
-  return new NitroError('NoSpace', `${what}; ${advice}`, { details: { ...details, resource: 'storage' } })
+  return new NitroError('NoSpace', `${what}; ${producerAdvice}`, { details: { ...details, resource: 'storage' } })
+}
+
+/** The same refusal for a consumer that has no reserve left, and so can't catch up. */
+export function withoutReserve({ message, details }: NitroError): NitroError {
+  const advice =
+    "consumers cannot go on until you raise max_file_store or the account's max_file, or purge a stream in NATS"
+  return new NitroError('NoSpace', message.replace(producerAdvice, advice), { details })
 }
 
 export function isStorageFull(error: unknown): error is NitroError & { readonly code: 'NoSpace' } {

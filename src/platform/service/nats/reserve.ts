@@ -9,7 +9,7 @@
 import { isNitroError, untraced } from '../../../../base/index.ts'
 import type { Clock, NitroError } from '../../../../base/index.ts'
 import { accountOf, limitOf } from './account.ts'
-import { isStorageFull, storageFull } from './jetstream.ts'
+import { isStorageFull, storageFull, withoutReserve } from './jetstream.ts'
 import type { JetStream, StreamInfo } from './jetstream.ts'
 
 const fillerBytes = 16 << 10
@@ -77,7 +77,8 @@ export class Reserve {
       try {
         return await write()
       } catch (error) {
-        if (!isStorageFull(error) || !hasMore || count > fillersMax) throw error
+        if (!isStorageFull(error)) throw error
+        if (!hasMore || count > fillersMax) throw kind === 'value' ? withoutReserve(error) : error
         this.releasing ??= this.release(count, kind === 'event' ? offsetFillers : 0)
           .catch(() => false)
           .finally(() => (this.releasing = undefined))
