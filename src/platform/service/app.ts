@@ -146,9 +146,8 @@ class ServiceApp implements App {
       }),
       clusterTimeMs: async () => {
         const { state, namespace } = await this.getContext()
-        return state && untraced(() => clusterTimeMs(state.value.sync, namespace, this.ports))
+        return state && untraced(() => clusterTimeMs(state.value.sync, namespace))
       },
-      isClockGiven: this.ports.clock !== systemClock,
     })
     this.configs = new Configs({
       ...this.ports,

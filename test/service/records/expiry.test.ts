@@ -1,4 +1,4 @@
-/** Records expire by the time of their store, whatever the clocks of the apps say. */
+/** Records are hidden by the app's clock, and deleted only when their store's time agrees. */
 import { expect, onTestFinished, test } from 'vitest'
 import { NitroError, silentLogger, systemRandom } from '../../../base/index.ts'
 import { clusterTimeMs } from '../../../src/platform/service/records/cluster-time.ts'
@@ -13,11 +13,10 @@ const hourMs = 3_600_000
 function start() {
   const store = memoryRecords()()
   const world = { nowMs: 100 * hourMs, storeAheadMs: 0, asked: 0, failure: undefined as Error | undefined }
-  const appOf = (aheadMs: number, isClockGiven = false) => {
+  const appOf = (aheadMs: number) => {
     const clock = { aheadMs, wallMs: () => world.nowMs + clock.aheadMs, monotonicMs: () => world.nowMs }
     const tables = new Tables({
       clock,
-      isClockGiven,
       logger: silentLogger,
       random: systemRandom,
       scheduler: new VirtualTime(),
@@ -33,41 +32,29 @@ function start() {
   return { world, appOf, isStored }
 }
 
-test.each([hourMs, -hourMs])('an app whose clock is off by %i ms agrees with the others on expiry', async (aheadMs) => {
-  const { world, appOf } = start()
-  const [right, wrong] = [appOf(0).logins, appOf(aheadMs).logins]
-  await right.put('a', 1, { ttlMs: 5_000 })
-  await wrong.put('b', 1, { ttlMs: 5_000 })
-  world.nowMs += 4_999
-  await expect(wrong.put('a', 2, { ifVersion: null })).rejects.toMatchObject({ code: 'Conflict' })
-  for (const logins of [wrong, right]) expect(await ids(logins.find())).toEqual(['a', 'b'])
-  world.nowMs += 1
-  for (const logins of [wrong, right]) expect(await ids(logins.find())).toEqual([])
-  expect(world.asked).toBe(2)
+test('a clock that a test advances expires records, but only for its own app', async () => {
+  const { appOf } = start()
+  const app = appOf(0)
+  await app.logins.put('a', 1, { ttlMs: 5_000 })
+  app.clock.aheadMs = hourMs
+  expect([await app.logins.get('a'), await ids(app.logins.find())]).toEqual([undefined, []])
+  await app.close()
+  expect(await appOf(0).logins.get('a')).toBeDefined()
 })
 
 test.each([
-  ["the app's clock is slightly ahead", 1_500, {}, false],
-  ['a supplied clock is ahead', hourMs, {}, true],
-  ["the store's clock is ahead", 0, { storeAheadMs: hourMs }, false],
-  ["the store's time is unknown", hourMs, { failure: new Error('no answer') }, false],
-])('nothing is deleted early if %s', async (_, aheadMs, fault, isClockGiven) => {
+  ["the app's clock is slightly ahead", 1_500, {}],
+  ["the app's clock is far ahead", hourMs, {}],
+  ["the store's clock is ahead", 0, { storeAheadMs: hourMs }],
+  ["the store's time is unknown", hourMs, { failure: new Error('no answer') }],
+])('nothing is deleted early if %s', async (_, aheadMs, fault) => {
   const { world, appOf, isStored } = start()
   await appOf(0).logins.put('a', 1, { ttlMs: 1_000 })
   Object.assign(world, fault)
-  const app = appOf(aheadMs, isClockGiven)
+  const app = appOf(aheadMs)
   await app.logins.put('b', 1)
   await app.close()
   expect(await isStored('a')).toBe(true)
-})
-
-test('a clock that jumps while the store tells no time hides nothing', async () => {
-  const { world, appOf } = start()
-  const { clock, logins } = appOf(0)
-  await logins.put('a', 1, { ttlMs: 1_000 })
-  world.failure = new Error('no answer')
-  clock.aheadMs = hourMs
-  expect(await logins.get('a')).toBeDefined()
 })
 
 test.each([undefined, new NitroError('PermissionDenied', 'no locks')])(
@@ -84,10 +71,10 @@ test.each([undefined, new NitroError('PermissionDenied', 'no locks')])(
   },
 )
 
-test('records without a time to live never ask for the time', async () => {
+test('records that have not expired never ask for the time', async () => {
   const { world, appOf } = start()
   const app = appOf(0)
-  await app.logins.put('a', 1, { ifVersion: null })
+  await app.logins.put('a', 1, { ifVersion: null, ttlMs: 1_000 })
   await ids(app.logins.find())
   await app.close()
   expect(world.asked).toBe(0)
@@ -98,7 +85,6 @@ test("a service may read the cluster's time, and holds no lock afterwards", asyn
   onTestFinished(() => world.close())
   const node = await world.node()
   const { sync } = await world.client(node, await world.identity(node, { service: 'shop/signup' }))
-  const ports = { clock: { wallMs: () => Infinity, monotonicMs: () => 0 }, scheduler: new VirtualTime() }
-  expect(await clusterTimeMs(sync, 'shop', ports)).toBeGreaterThan(0)
+  expect(await clusterTimeMs(sync, 'shop')).toBeGreaterThan(0)
   expect(await node.sync.list()).toEqual([])
 })

@@ -46,8 +46,6 @@ export interface TablesPorts extends Omit<TablePorts, 'capacities' | 'expiryCloc
   readonly backend: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
   /** The time for stores that tell none. Undefined without a cluster. */
   readonly clusterTimeMs: () => Promise<number | undefined>
-  /** Whether the user has supplied the clock. */
-  readonly isClockGiven: boolean
   readonly capacities?: Capacities | undefined
 }
 
@@ -149,7 +147,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const id = idOf(typed)
     const row = await (await this.table.store()).read(id)
     const match = row && decodeRecord(row)
-    return match === undefined || (await this.table.hasExpired(match.content)) ? undefined : storedOf(match)
+    return match === undefined || this.table.hasExpired(match.content) ? undefined : storedOf(match)
   }
 
   async put(typed: string, value: In, options: PutRecordOptions = {}): Promise<{ readonly version: string }> {
@@ -168,9 +166,9 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const version = hex(this.random.bytes(versionBytes))
     await this.table.write(id, this.indexes, async (): Promise<Decide> => {
       const encoded = await encoding
-      return async (stored) => {
-        if (ifVersion !== undefined) await this.require(typed, stored, ifVersion)
-        const expiresAtMs = ttlMs === undefined ? 0 : Math.floor((await this.table.ports.expiryClock.nowMs()) + ttlMs)
+      return (stored) => {
+        this.require(typed, stored, ifVersion)
+        const expiresAtMs = ttlMs === undefined ? 0 : Math.floor(this.table.ports.clock.wallMs() + ttlMs)
         return { version, encoded, expiresAtMs }
       }
     })
@@ -199,8 +197,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const { ifVersion } = options
     checkVersion(ifVersion)
     let wasThere = false
-    const decide: Decide = async (stored) => {
-      wasThere = await this.require(typed, stored, ifVersion)
+    const decide: Decide = (stored) => {
+      wasThere = this.require(typed, stored, ifVersion)
       return undefined
     }
     await this.table.write(id, this.indexes, () => decide)
@@ -208,8 +206,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
   }
 
   /** Returns whether the record exists. Throws `Conflict` if its version is not `wanted`. */
-  private async require(id: string, stored: Content | undefined, wanted: string | null | undefined): Promise<boolean> {
-    const version = stored === undefined || (await this.table.hasExpired(stored)) ? null : stored.version
+  private require(id: string, stored: Content | undefined, wanted: string | null | undefined): boolean {
+    const version = stored === undefined || this.table.hasExpired(stored) ? null : stored.version
     if (wanted === undefined || wanted === version) return version !== null
     const state = version === null ? 'does not exist' : wanted === null ? 'exists' : 'has another version'
     const message = `the record ${JSON.stringify(id)} of ${this.table.name} ${state}`
