@@ -47,6 +47,7 @@ test.each([
   ["the app's clock is far ahead", hourMs, {}],
   ["the store's clock is ahead", 0, { storeAheadMs: hourMs }],
   ["the store's time is unknown", hourMs, { failure: new Error('no answer') }],
+  ['the app may not ask for the time', 26 * hourMs, { failure: new NitroError('PermissionDenied', 'no locks') }],
 ])('nothing is deleted early if %s', async (_, aheadMs, fault) => {
   const { world, appOf, isStored } = start()
   await appOf(0).logins.put('a', 1, { ttlMs: 1_000 })
@@ -64,7 +65,7 @@ test.each([undefined, new NitroError('PermissionDenied', 'no locks')])(
     const [writer, reader] = [appOf(0), appOf(0)]
     for (const id of ['a', 'b']) await writer.logins.put(id, 1, { ttlMs: 1_000 })
     await writer.close()
-    Object.assign(world, { nowMs: world.nowMs + 1_000, failure })
+    Object.assign(world, { nowMs: world.nowMs + 1_000 + (failure ? 48 * hourMs : 0), failure })
     await reader.logins.get('a')
     await reader.close()
     expect(await isStored('b')).toBe(false)

@@ -8,6 +8,8 @@ import type { Clock, Logger } from '../../../../base/index.ts'
 /** An app's clock may be this far ahead without a warning. The stamps of BFT can be 1.5 s old. */
 const toleranceMs = 5_000
 const validMs = 60_000
+/** How far ahead a clock that cannot be checked may be. A wrong time zone makes a difference of up to 26 hours. */
+const uncheckedMarginMs = 48 * 3_600_000
 
 export interface ExpiryPorts {
   readonly clock: Clock
@@ -49,8 +51,8 @@ export class ExpiryClock {
         logger.warn({ aheadMs }, "this app's clock is ahead of its store's, so it hides records early")
     } catch (error) {
       // Otherwise an app that may take no lock would never delete an expired record.
-      if (isNitroError(error, 'PermissionDenied')) this.originMs ??= Infinity
-      else if (!isNitroError(error, 'Closed'))
+      if (isNitroError(error, 'PermissionDenied')) this.originMs ??= ownMs - uncheckedMarginMs - clock.monotonicMs()
+      if (!isNitroError(error, 'Closed'))
         logger.warn(
           { reason: messageOf(error) },
           "the store's time could not be read, so expired records may be deleted late",

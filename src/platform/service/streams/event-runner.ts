@@ -86,14 +86,14 @@ export class EventRunner {
     const limit = handlerTimeoutMs === undefined ? undefined : this.limitTo(handlerTimeoutMs)
     const attempt = new Attempt(limit?.scope ?? this.scope, event, past)
     let failure: Failure | undefined
-    isolation.handlerStarted()
+    isolation.handlerStarted(attempt)
     try {
       const running = withParentCall(attempt, () => this.callInSpan(event, attempt))
       await (limit === undefined ? running : Promise.race([running, limit.expired]))
     } catch (error) {
       failure = this.refused(attempt) ?? this.failed(event, number, error)
     }
-    isolation.handlerEnded()
+    isolation.handlerEnded(attempt)
     limit?.cancel()
     // A commit that was sent in time decides the attempt, even after the time limit.
     const committing = Attempt.end(attempt)

@@ -6,7 +6,7 @@
  */
 import type { Scheduler } from '../../../../base/index.ts'
 import { atMost } from '../../../waiting/index.ts'
-import type { PartitionScope } from './attempt.ts'
+import type { Attempt, PartitionScope } from './attempt.ts'
 
 /** How long a suspect may run before the next one starts anyway. */
 const suspectMs = 10_000
@@ -17,7 +17,7 @@ export class Isolation {
   private readonly scheduler: Scheduler
   private suspects: Promise<unknown> = Promise.resolve()
   private last: { readonly scope: PartitionScope; readonly over: Promise<unknown> } | undefined
-  private running = 0
+  private readonly running = new Set<Attempt>()
   private onIdle: (() => void) | undefined
 
   constructor(scheduler: Scheduler) {
@@ -41,18 +41,20 @@ export class Isolation {
     return this.last?.scope === scope ? undefined : this.last?.over
   }
 
-  handlerStarted(): void {
-    this.running++
+  handlerStarted(attempt: Attempt): void {
+    this.running.add(attempt)
   }
 
-  handlerEnded(): void {
-    if (--this.running === 0) this.onIdle?.()
+  handlerEnded(attempt: Attempt): void {
+    if (this.running.delete(attempt) && this.running.size === 0) this.onIdle?.()
   }
 
   private async holdBackOthers(scope: PartitionScope, over: Promise<void>): Promise<void> {
     this.last = { scope, over }
-    if (this.running === 0) return
+    if (this.running.size === 0) return
     await atMost(this.scheduler, lastAttemptMs, new Promise<void>((resolve) => (this.onIdle = resolve)), scope.signal)
     this.onIdle = undefined
+    // Handlers that have outlasted this wait may never return, and must not delay every later last attempt.
+    if (!scope.signal.aborted) this.running.clear()
   }
 }
