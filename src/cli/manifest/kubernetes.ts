@@ -3,11 +3,13 @@ import { NitroError, quoted } from '../../../base/index.ts'
 import { containerOf, containerPort, inviteSecretOf, portNames } from './container.ts'
 import type { Deployable } from './container.ts'
 import { imageUser } from './dockerfile.ts'
+import { Commented } from './yaml.ts'
 import type { YamlObject } from './yaml.ts'
 
 const labelWord = String.raw`[A-Za-z\d](?:[\w.-]{0,61}[A-Za-z\d])?`
 const labelName = new RegExp(String.raw`^(?:[a-z\d](?:[a-z\d.-]{0,251}[a-z\d])?/)?${labelWord}$`)
 const labelValue = new RegExp(`^(?:${labelWord})?$`)
+const graceAdvice = "Then the pod is killed. If an app's drainMs is above 10 s, set this to that time and 10 s more."
 
 /** Throws `InvalidArgument` for settings that Kubernetes would refuse. */
 export function objectsOf(service: Deployable): readonly YamlObject[] {
@@ -38,7 +40,7 @@ function workloadOf(service: Deployable, usesApi: boolean): YamlObject {
     // Otherwise the service is process 1, which ignores SIGTERM unless it handles it.
     shareProcessNamespace: true,
     // The wait before the signal, and the 15 s that a runner gives.
-    terminationGracePeriodSeconds: 20,
+    terminationGracePeriodSeconds: new Commented(20, graceAdvice),
     nodeSelector: nodeSelectorOf(wanted.on),
     securityContext: {
       runAsNonRoot: true,

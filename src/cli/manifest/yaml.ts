@@ -7,7 +7,18 @@
 export type YamlValue = string | number | boolean | readonly YamlValue[] | YamlObject
 
 export interface YamlObject {
-  readonly [key: string]: YamlValue | undefined
+  readonly [key: string]: YamlValue | Commented | undefined
+}
+
+/** A member with a comment on the line above it. */
+export class Commented {
+  readonly value: number
+  readonly comment: string
+
+  constructor(value: number, comment: string) {
+    this.value = value
+    this.comment = comment
+  }
 }
 
 export function yamlDocuments(documents: readonly YamlObject[]): string {
@@ -22,6 +33,7 @@ function linesOf(value: YamlValue): readonly string[] {
   }
   const lines = Object.entries(value).flatMap(([key, one]) => {
     if (one === undefined) return []
+    if (one instanceof Commented) return [`# ${one.comment}`, `${scalar(key)}: ${scalar(one.value)}`]
     if (typeof one !== 'object') return `${scalar(key)}: ${scalar(one)}`
     return [`${scalar(key)}:`, ...linesOf(one).map((line) => `  ${line}`)]
   })
