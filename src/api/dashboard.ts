@@ -61,8 +61,8 @@ export interface DashboardStats {
 }
 
 /**
- * The response to `GET /v1/traffic?namespace=default`: latency histograms of all requests so far on the port for
- * service calls, for the services that the user may see.
+ * The response to `GET /v1/traffic?namespace=default`: latency histograms of all calls of apps and requests of
+ * websites so far, for the services that the user may see.
  */
 export interface DashboardTraffic {
   readonly boundsMs: readonly number[]

@@ -4,6 +4,7 @@ import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:tls'
 import { Code } from '@connectrpc/connect'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { WebSocket } from 'ws'
 import { parseAddress } from '../../../net/index.ts'
 import { allowCalls } from '../../../src/platform/service/codec.ts'
 import { all, clientsOf, protos, registryOf } from '../../service/grpc/clients.ts'
@@ -138,4 +139,21 @@ test('calls by gRPC are counted by their result, also if the service is down', a
     '{namespace="default",service="stock",status="200"} 1',
     '{namespace="default",service="mailer",status="503"} 1',
   ])
+})
+
+test('the dashboard counts a call once, whether it comes by HTTP, gRPC or WebSocket', async () => {
+  const gateway = await world.gateway({ dashboard: { listen: '127.0.0.1:0', folder: '.' } })
+  const counted = async () => {
+    const { json } = await ask({ address: gateway.dashboardAddress }, '/v1/traffic', as.ada)
+    return json.services.flatMap(({ counts }) => counts).reduce((sum, count) => sum + count, 0)
+  }
+  expect((await ask(gateway, '/stock/one', { ...as.ada, method: 'POST' })).status).toBe(200)
+  expect(await counted()).toBe(1)
+  await clientsOf(gateway.address).stock.echo({}, as.ada)
+  expect(await counted()).toBe(2)
+  const socket = new WebSocket(`ws://${gateway.address}/stock/many`, as.ada)
+  await once(socket, 'open')
+  socket.send('{}')
+  await once(socket, 'close')
+  expect(await counted()).toBe(3)
 })

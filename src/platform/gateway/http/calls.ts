@@ -55,13 +55,16 @@ export class Calls implements TargetFinder {
   }
 
   find(path: string, named: string | undefined, asker: RequestHeaders): MaybePromise<Target> {
+    const { clock, metrics } = this.options
+    const sinceMs = clock.monotonicMs()
     const typed = firstWordOf(path, named)
     return andThen(this.options.namespaces.locate(asker.header('nitro-namespace'), typed), (located) => {
       const { namespace, service } = located
       const refuse = async (error?: unknown): Promise<never> => {
         const token = tokenOf(asker.header('authorization'))
         const refusal = withLoginHint(await this.lookupError(located, typed, token, error).catch(asNitroError))
-        if (service?.kind === 'app') this.options.metrics?.ended(namespace.name, service.name, refusal)
+        if (service?.kind === 'app')
+          metrics?.ended(namespace.name, service.name, refusal, clock.monotonicMs() - sinceMs)
         throw refusal
       }
       if (typed === '') return namespace.targets.find(path, named)
@@ -131,12 +134,13 @@ export class Calls implements TargetFinder {
   }
 
   private async pass(namespace: Namespace, arrival: InboundCall): Promise<void> {
-    const { traffic, metrics, isBehindProxy } = this.options
+    const { clock, traffic, metrics, isBehindProxy } = this.options
     const { head, credentials: shown } = arrival
     const about =
       head.endpoint === describeEndpoint ? describing : namespace.descriptions.endpoint(head.service, head.endpoint)
     const isLong = about?.manyInputs === true || about?.manyOutputs === true
     let error: NitroError | undefined
+    const sinceMs = clock.monotonicMs()
     traffic.callBegun()
     try {
       await namespace.forwarder.forward(arrival, {
@@ -151,7 +155,7 @@ export class Calls implements TargetFinder {
       arrival.fail(error, replyHeadersOf(thrown))
     } finally {
       metrics?.called(namespace.name, head.service, error?.code ?? 'ok')
-      metrics?.ended(namespace.name, head.service, error)
+      metrics?.ended(namespace.name, head.service, error, clock.monotonicMs() - sinceMs)
       traffic.callEnded()
     }
   }

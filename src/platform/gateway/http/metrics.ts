@@ -8,13 +8,13 @@ import { metricTable } from '../../../../base/index.ts'
 import type { MetricName, NitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
-import type { ServiceId } from '../../runner/codec.ts'
 import { headerOf, pathAndQuery, statusOf } from '../../service/gateway.ts'
+import type { KnownService } from './catalog/service.ts'
 
 /** The upper bounds of the duration histogram, in seconds. */
 export const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10]
 const serviceLabels = ['namespace', 'service']
-const unknown: ServiceId = { namespace: '', name: '' }
+const unknown = { namespace: '', name: '' }
 /** Scrapers may reach this machine by any host name. */
 const pages: PageRules = { allowOrigin: new Set(), hosts: 'any' }
 
@@ -43,6 +43,14 @@ export class GatewayMetrics {
     ...this.define('nitrostate_gateway_request_duration_seconds', ...serviceLabels),
     buckets,
   })
+  /** For the dashboard only: the requests of websites, and the calls of apps by any protocol. */
+  private readonly served = new Histogram({
+    name: 'served_seconds',
+    help: 'Duration of requests and calls.',
+    labelNames: serviceLabels,
+    registers: [],
+    buckets,
+  })
 
   constructor(open: OpenCounts) {
     this.addGauge('nitrostate_gateway_connections', open.connections)
@@ -57,15 +65,17 @@ export class GatewayMetrics {
     const gauge: Gauge = new Gauge({ ...this.define(name), collect: () => gauge.set(read()) })
   }
 
-  answered({ namespace, name: service }: ServiceId = unknown, status: number, tookMs: number): void {
+  answered(known: KnownService | undefined, status: number, tookMs: number): void {
+    const { namespace, name: service } = known ?? unknown
     this.requests.inc({ namespace, service, status })
     this.durations.observe({ namespace, service }, tookMs / 1000)
+    if (known?.kind === 'port') this.served.observe({ namespace, service }, tookMs / 1000)
   }
 
-  /** Returns, for each service of a namespace, how many requests fell into each of `buckets` and beyond the last. */
+  /** Returns, for each service of a namespace, how many calls fell into each of `buckets` and beyond the last. */
   async bucketCounts(namespace: string): Promise<ReadonlyMap<string, readonly number[]>> {
     const byService = new Map<string, number[]>()
-    for (const { labels, value } of (await this.durations.get()).values) {
+    for (const { labels, value } of (await this.served.get()).values) {
       if (labels['namespace'] !== namespace || labels['le'] === undefined) continue
       const service = String(labels['service'])
       const counts = byService.get(service) ?? []
@@ -82,7 +92,8 @@ export class GatewayMetrics {
   }
 
   /** Counts the result of a call. The status of its response does not tell it: gRPC and streams fail with 200. */
-  ended(namespace: string, service: string, error: NitroError | undefined): void {
+  ended(namespace: string, service: string, error: NitroError | undefined, tookMs: number): void {
+    this.served.observe({ namespace, service }, tookMs / 1000)
     this.results.inc({ namespace, service, status: error === undefined ? 200 : statusOf(error).status })
   }
 
