@@ -76,7 +76,8 @@ test.each([
   const direct = await run(line, { node: world.node, input })
   expect(direct.code).toBe(code)
   const same = { code, out: direct.out, err: direct.err, connections: [] }
-  expect(await run(`--gateway ${url} ${line}`, { input })).toMatchObject(same)
+  const err = direct.err.replace('nitrostate call ', `nitrostate call --gateway ${url} `)
+  expect(await run(`--gateway ${url} ${line}`, { input })).toMatchObject({ ...same, err })
   expect(await run(line, { input, environment: { NITROSTATE_GATEWAY: url } })).toMatchObject(same)
 })
 
@@ -114,6 +115,7 @@ test('other servers, old gateways, broken streams and silence are explained', as
   expect(await at('silent')).toMatchObject(failure(5, 'did not answer within 10000 ms'))
   expect(await at('cut')).toMatchObject({ ...failure(5, 'broke off (the call may have run)'), out: '1\n' })
   expect(await run(`--gateway ${address} shop call`)).toMatchObject(failure(2, 'is a URL'))
+  expect(await run(`--gateway https://${address} shop call`)).toMatchObject(failure(5, 'begin with http://'))
 })
 
 test('a direct call that reaches no instance suggests a gateway', async () => {

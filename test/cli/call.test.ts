@@ -109,7 +109,7 @@ describe('a call', () => {
     for (const line of ['-o value shop call', '-ovalue shop call', 'shop --output=value call'])
       expect((await run(`${line} --name Jane`)).out).toBe('Hello Jane\n')
     expect((await run('shop call --name Jane --output json')).err).toContain(
-      'options of nitrostate go before the endpoint',
+      'options of nitrostate go before the service',
     )
   })
 

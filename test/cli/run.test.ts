@@ -95,6 +95,18 @@ test('services lists what is run, with its trouble, and apps that run by themsel
   expect((await cli('services', 'nobody')).code).toBe(3)
 })
 
+test('services says which release runs in place of one that was rolled back', async () => {
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'undone', '--no-wait')
+  await cli('service', 'update', 'undone', '--env', 'A=1', '--no-wait')
+  const undone = placeOf('undone')
+  const revision = (await node.store.get(wantedKey(undone)))?.modRevision ?? 0
+  const failure = { code: 'ReleaseFailed', message: 'release 2 has crashed', lines: [] }
+  await node.store.put(progressKey(undone), bytesOf({ revision, state: 'failed', good: 1, since: 0, failure }))
+  expect((await cli('services')).out).toContain('release 2 has crashed\n')
+  await node.store.put(reportKey({ ...undone, instance: 1, host: 'm1' }), bytesOf(reportOf({ release: 1 })))
+  expect((await cli('services')).out).toContain('release 2 has crashed; release 1 runs instead')
+})
+
 test('services shows a hung app, and warns of a release that keeps crashing unless it has --auto-rollback', async () => {
   await cli('run', folderWith({ 'app.js': '' }), '--name', 'shaky', '--kind', 'app', '--no-wait')
   const shaky = placeOf('shaky')

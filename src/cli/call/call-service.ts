@@ -67,7 +67,7 @@ export async function callService(
     if (isNitroError(error, 'ServiceNotFound'))
       throw await reportNoInstance(fail, route.cluster, { ...args, service }, error)
     const endpoint = /^[\w.-]+$/.test(args.endpoint ?? '') ? args.endpoint : 'ENDPOINT'
-    const seeHelp = `see "nitrostate call ${service} ${endpoint} --help"`
+    const seeHelp = `see "nitrostate ${route.command} ${service} ${endpoint} --help"`
     if (isNitroError(error, 'InvalidArgument') && args.endpoint !== undefined) {
       const useJson = `without a schema each flag is a text, so give other types with --json; ${seeHelp}`
       throw withHint(error, hasUntypedFlags ? useJson : seeHelp)
@@ -100,7 +100,7 @@ async function listEndpoints(context: CliContext, route: CallRoute, service: str
   }))
   await printRows(context, route.output ?? 'table', rows, 'endpoint')
   if (route.output === undefined)
-    await note(context, `"${context.invocation} call ${service} ENDPOINT --help" shows its flags.`)
+    await note(context, `"${context.invocation} ${route.command} ${service} ENDPOINT --help" shows its flags.`)
 }
 
 /**
@@ -127,7 +127,7 @@ async function contractOf(
   const nearest = nearestName(endpoint, names)
   const advice = nearest === undefined ? `it has ${names.join(', ')}` : `did you mean ${nearest}?`
   const error = new NitroError('EndpointNotFound', `the service ${service} has no endpoint ${endpoint}; ${advice}`)
-  throw withHint(error, `see "nitrostate call ${service}"`)
+  throw withHint(error, `see "nitrostate ${route.command} ${service}"`)
 }
 
 async function callEndpoint(

@@ -34,7 +34,7 @@ export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
   for (let word = left.shift(); word !== undefined; word = left.shift()) {
     const [, name, joined] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? []
     if (name === undefined)
-      throw invalidArgument(`"${word}" is no flag: fields are given as --name VALUE, and options before the endpoint`)
+      throw invalidArgument(`"${word}" is no flag: fields are given as --name VALUE, and options before the service`)
     const value = (): string => {
       const text = joined ?? (left[0]?.startsWith('--') === true ? undefined : left.shift())
       if (text === undefined)
@@ -84,7 +84,7 @@ function unknownField(root: Shape, name: string): NitroError {
     return invalidArgument('the input has no fields: give it with --json')
   const names = fieldsOf(root).map((field) => field.name)
   const nearest = nearestName(name, names)
-  const advice = nearest === undefined ? 'options of nitrostate go before the endpoint' : `did you mean --${nearest}?`
+  const advice = nearest === undefined ? 'options of nitrostate go before the service' : `did you mean --${nearest}?`
   return invalidArgument(`the input has no field "${name}"; ${advice}`)
 }
 

@@ -118,7 +118,8 @@ export function noGateway({ url }: GatewayAccess, status: number): NitroError {
 
 function connectionError({ url }: GatewayAccess, cause: unknown, isConnected: boolean): NitroError {
   const { code = '' } = cause as NodeJS.ErrnoException
-  const why = messageOf(cause).trim() || code
+  // OpenSSL's own message is a line of internal names.
+  const why = code === 'EPROTO' ? 'TLS failed; does its address begin with http://?' : messageOf(cause).trim() || code
   if (isConnected) {
     const message = `the connection to the gateway at ${url.host} broke: ${why}`
     return withHint(new NitroError('ConnectionClosed', message, { executed: 'maybe', cause }), addressHint)

@@ -32,6 +32,7 @@ export async function gatewayRoute(context: CliContext, command: Command, addres
   }
   return {
     cluster: undefined,
+    command: command.getOptionValue('gateway') === undefined ? 'call' : `call --gateway ${address}`,
     output,
     timeoutMs,
     describe: (service) => describe(gateway, service, timeoutMs),

@@ -9,6 +9,8 @@ export type JsonCall = Pick<ForwardedCall, 'service' | 'endpoint' | 'body' | 'ti
 export interface CallRoute extends Pick<SharedOptions, 'output' | 'timeoutMs'> {
   /** Undefined if calls go through a gateway. */
   readonly cluster: AppScope | undefined
+  /** The words by which a hint names this route: `call`, with `--gateway` if the user gave that flag. */
+  readonly command: string
   describe(service: string): Promise<Description>
   call(call: JsonCall): Promise<ForwardedAnswer['body']>
 }
@@ -18,6 +20,7 @@ export function directRoute(cluster: AppScope): CallRoute {
   const { app, client, output, timeoutMs } = cluster
   return {
     cluster,
+    command: 'call',
     output,
     timeoutMs,
     describe: (service) => {

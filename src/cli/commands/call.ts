@@ -10,7 +10,7 @@ import { addCallOptions, gatewayOf } from '../service-shorthand.ts'
 import { sharedOptions } from '../shared-options.ts'
 
 const examples = `
-After the endpoint every flag is a field of its input; options of nitrostate go before it.
+After the endpoint every flag is a field of its input; options of nitrostate go before the service.
 The word "call" may be left out, unless a built-in command has the name of the service.
 Exit code 3 means that there is no such service or endpoint.
 

@@ -136,11 +136,17 @@ function problemOf(service: ServiceState, nowMs: number, registered = 0): string
   const hung = instances.find(({ isHung }) => isHung)
   const remedy = wanted?.restartHung === true ? '' : '; --restart-hung would restart it'
   return (
-    progress.failure?.message ??
+    (progress.failure && `${progress.failure.message}${fallbackText(service)}`) ??
     (crashing && `instance ${crashing.instance} ${why}`) ??
     (hung && `instance ${hung.instance} hangs${remedy}`) ??
     crashLoopOf(service, nowMs)
   )
+}
+
+/** Says so if an earlier release serves in place of the failed one. */
+function fallbackText({ wanted, progress, instances }: ServiceState): string {
+  const good = instances.find(({ release, state }) => release === progress?.good && state === 'ready')
+  return good === undefined || good.release === wanted?.release ? '' : `; release ${good.release} runs instead`
 }
 
 /** Lists the instances of a service. Throws `NotFound`. */

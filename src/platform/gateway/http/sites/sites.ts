@@ -208,7 +208,10 @@ function followVisitor(
 function failureOf(outcome: Outcome, name: string): NitroError {
   if (outcome === 'stalled')
     return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the request body stalled')
-  if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
+  if (outcome === 'late') {
+    const message = `${name} did not answer in time; the gateway's --site-timeout sets the limit`
+    return new NitroError('Timeout', message, { executed: 'maybe' })
+  }
   const what =
     outcome === 'garbled'
       ? `gave an answer that is no HTTP/1, or has more than ${maxHeaderSize >> 10} KiB of headers`
