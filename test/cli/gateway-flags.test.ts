@@ -48,3 +48,10 @@ test.each([
     err: expect.stringContaining(`${origin}: expected a time`),
   })
 })
+
+test('dev checks the time for a website before it starts anything', async () => {
+  expect(await runInHarness(['dev', '--services-site-timeout', '300ms'])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('--services-site-timeout: expected a time'),
+  })
+})

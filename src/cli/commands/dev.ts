@@ -4,8 +4,8 @@ import { type Command, Option } from 'commander'
 import picocolors from 'picocolors'
 import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
 import { protocols } from '../../replica/codec.ts'
-import { homePath, shellLine } from '../../server/index.ts'
-import { integer } from '../arguments.ts'
+import { homePath, readTimeout, shellLine } from '../../server/index.ts'
+import { integer, timeWithUnit } from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
@@ -32,6 +32,7 @@ interface DevOptions {
   readonly keyFile?: string
   readonly services: boolean
   readonly servicesPort: number
+  readonly servicesSiteTimeout?: number
   readonly dashboard: boolean
   readonly dashboardPort: number
   readonly dashboardReadOnly?: true
@@ -98,6 +99,11 @@ export function devCommand(context: CliContext): Command {
         .argParser(integer(0, 65_535))
         .default(8080),
     )
+    .option(
+      '--services-site-timeout <time>',
+      'how long a website may be silent before its answer begins (default: 1m)',
+      (value) => readTimeout({ value: `${timeWithUnit(value)}ms`, origin: '--services-site-timeout' }),
+    )
     .addOption(
       new Option('--dashboard-port <port>', 'port of the dashboard; a free one if it is in use, or 0')
         .argParser(integer(0, 65_535))
@@ -160,6 +166,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
           directory: directory.path,
           endpoints,
           port: options.servicesPort,
+          siteTimeoutMs: options.servicesSiteTimeout,
           allowOrigin,
           onProblem,
           dashboardPort: options.dashboard ? options.dashboardPort : undefined,

@@ -13,6 +13,7 @@ export interface DevServicesOptions {
   readonly directory: string
   readonly endpoints: readonly string[]
   readonly port: number
+  readonly siteTimeoutMs: number | undefined
   /** Undefined for no dashboard. */
   readonly dashboardPort: number | undefined
   readonly isReadOnly: boolean
@@ -35,7 +36,7 @@ const readyMs = 30_000
 const stopMs = 15_000
 
 export function startServices(context: CliContext, options: DevServicesOptions): DevServices {
-  const { directory, endpoints, allowOrigin, dashboardPort, isReadOnly } = options
+  const { directory, endpoints, allowOrigin, dashboardPort, isReadOnly, siteTimeoutMs } = options
   const { runner, gateway, address, dashboard } = startSidecars(context, {
     member: { dataDir: join(directory, 'n1'), address: endpoints[0] ?? '', isPlain: false },
     endpoints,
@@ -51,6 +52,7 @@ export function startServices(context: CliContext, options: DevServicesOptions):
       '--grace',
       '1s',
       ...(allowOrigin === undefined ? [] : ['--allow-origin', allowOrigin]),
+      ...(siteTimeoutMs === undefined ? [] : ['--site-timeout', `${siteTimeoutMs}ms`]),
     ],
     loggerOf: (name) => loggerOf(context, options, name),
   })

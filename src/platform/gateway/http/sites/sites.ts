@@ -209,7 +209,7 @@ function failureOf(outcome: Outcome, name: string): NitroError {
   if (outcome === 'stalled')
     return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the request body stalled')
   if (outcome === 'late') {
-    const message = `${name} did not answer in time; the gateway's --site-timeout sets the limit`
+    const message = `${name} did not answer in time; --site-timeout or --services-site-timeout sets the limit`
     return new NitroError('Timeout', message, { executed: 'maybe' })
   }
   const what =
