@@ -11,14 +11,20 @@ const server = (notes: string) => `const fs = require('node:fs')
 const note = (what) => fs.appendFileSync(${JSON.stringify(notes)}, what + ' ')
 const leader = fs.readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ')[2]
 const isUnguarded = () => process.env.NITROSTATE_TOKEN && !fs.existsSync('/proc/' + leader)
-process.once('SIGTERM', () => setTimeout(() => { note(isUnguarded() ? 'unguarded' : 'drained'); process.exit() }, 1000))
+process.once('SIGTERM', () => setTimeout(() => { fs.writeSync(1, 'bye'); note(isUnguarded() ? 'unguarded' : 'drained'); process.exit() }, 1000))
 require('node:net').createServer().listen(process.env.PORT, '127.0.0.1', () => note('up'))`
 
 /** Forwards the signal as the real one does on a busy machine. */
 const crossEnv = `const child = require('node:child_process').spawn('node', ['server.js'], { stdio: 'inherit' })
 process.on('SIGTERM', () => setTimeout(() => child.kill(), 200))`
 
-const scripts = ['true && A=1 node server.js --port $PORT', 'A=1 node cross-env.js', 'npm run serve', 'sh start.sh']
+const scripts = [
+  'true && A=1 node server.js --port $PORT',
+  'A=1 node cross-env.js',
+  'npm run serve',
+  'sh start.sh',
+  'sleep 600 | node server.js | cat',
+]
 
 export function startScripts(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('start scripts')

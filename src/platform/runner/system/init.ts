@@ -11,7 +11,7 @@ import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { processTable } from './process-table.ts'
 import type { ProcessRow } from './process-table.ts'
-import { send } from './signals.ts'
+import { sendInPipeOrder } from './signals.ts'
 
 const pollMs = 50
 const notFound = 127
@@ -33,7 +33,7 @@ async function stopDescendants(signal: NodeJS.Signals): Promise<void> {
     for (const row of known.values()) {
       if (known.has(row.parent) || signalled.has(row)) continue
       signalled.add(row)
-      send(row.pid, signal)
+      void sendInPipeOrder(row, [...known.values()], signal)
     }
     await sleep(pollMs)
   }

@@ -1,6 +1,6 @@
 /** Reads the operating system's process table for the runner: from /proc on Linux, and from `ps` elsewhere. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, readdirSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs'
 import { tagVariable } from '../host/environment.ts'
 import type { TaggedProcess } from '../host/ports.ts'
 
@@ -15,6 +15,8 @@ export interface ProcessRow {
   memoryMb(): number
   /** The program and its arguments, or the title that the process has given itself. */
   words(): readonly string[]
+  /** Identifies the pipe that is its standard input or output. Undefined for anything else, and without /proc. */
+  pipe(descriptor: 0 | 1): string | undefined
 }
 
 export interface ProcessTable {
@@ -48,6 +50,14 @@ function procFile(pid: number, name: string): string | undefined {
   }
 }
 
+function procPipe(pid: number, descriptor: number): string | undefined {
+  try {
+    return /^pipe:.*/.exec(readlinkSync(`/proc/${pid}/fd/${descriptor}`))?.[0]
+  } catch {
+    return undefined
+  }
+}
+
 const pids = (): readonly number[] => readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []))
 
 function procRow(pid: number): ProcessRow | undefined {
@@ -65,6 +75,7 @@ function procRow(pid: number): ProcessRow | undefined {
     start: field(22),
     cpuMs: (Number(field(14)) + Number(field(15))) * tickMs,
     words: () => (procFile(pid, 'cmdline') ?? '').split('\0'),
+    pipe: (descriptor) => procPipe(pid, descriptor),
     // Excludes file-backed pages, such as the Node binary, which are shared and reclaimable.
     memoryMb() {
       const sizes = (procFile(pid, 'status') ?? '').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s*(\d+) kB/gm)
@@ -114,6 +125,7 @@ function psRow(line: string): ProcessRow {
     start: start.join(' '),
     cpuMs: Math.round(1000 * (seconds + 60 * (minutes + 60 * (hours + 24 * days)))),
     memoryMb: () => Number(kb) / 1024,
+    pipe: () => undefined,
     words: () => ps('-ww', '-p', String(pid), '-o', 'command=').join(' ').split(' '),
   }
 }

@@ -9,7 +9,7 @@ import type { ProcessIdentity, Processes, SpawnOptions, StartedProcess, TaggedPr
 import type { Layout } from './layout.ts'
 import { hasParentSignal, stopNotice, underLock } from './locking.ts'
 import type { ProcessRow, ProcessTable } from './process-table.ts'
-import { send, withoutForwarders } from './signals.ts'
+import { send, sendInPipeOrder, withoutForwarders } from './signals.ts'
 
 export interface ProcessesOptions {
   readonly table: ProcessTable
@@ -84,9 +84,10 @@ export class SystemProcesses implements Processes {
   askToEnd(group: number, isUnderLock: boolean): void {
     const all = this.table.rows().filter((row) => row.group === group && !row.isZombie)
     const asked = withoutForwarders(isUnderLock ? all.filter((row) => !isOfLock(row)) : all)
-    if (asked.length === all.length) return send(-group, 'SIGTERM')
+    if (asked.length === all.length && all.every((row) => row.pipe(0) === undefined)) return send(-group, 'SIGTERM')
     if (isUnderLock) for (const { pid, parent } of all) if (parent === group) send(pid, stopNotice)
-    for (const pid of asked.length === 0 ? [group] : asked.map((row) => row.pid)) send(pid, 'SIGTERM')
+    if (asked.length === 0) send(group, 'SIGTERM')
+    for (const row of asked) void sendInPipeOrder(row, all, 'SIGTERM')
   }
 
   killGroup(group: number): void {
