@@ -3,8 +3,8 @@
  *
  *   npm run bench [-- subject...] [--time <ms>]
  *
- * Subjects are codec, session, raft, apply, documents, log, store and service. Compare the medians; the p99 shows how
- * noisy the machine was.
+ * Subjects are codec, session, raft, apply, keys, load, documents, log, store and service. Compare the medians; the p99
+ * shows how noisy the machine was.
  */
 import { formatCount, formatNs, markdownTable } from './harness/markdown.ts'
 import { measureCase } from './harness/measure.ts'
@@ -13,13 +13,26 @@ import { scriptArgs } from './harness/usage.ts'
 import { apply } from './subjects/apply.ts'
 import { codec } from './subjects/codec.ts'
 import { documentsSubject } from './subjects/documents.ts'
+import { keysSubject } from './subjects/keys.ts'
+import { load } from './subjects/load.ts'
 import { log } from './subjects/log.ts'
 import { raft } from './subjects/raft.ts'
 import { service } from './subjects/service.ts'
 import { session } from './subjects/session.ts'
 import { store } from './subjects/store.ts'
 
-const subjects: readonly Subject[] = [codec, session, raft, apply, documentsSubject, log, store, service]
+const subjects: readonly Subject[] = [
+  codec,
+  session,
+  raft,
+  apply,
+  keysSubject,
+  load,
+  documentsSubject,
+  log,
+  store,
+  service,
+]
 
 const { values, positionals } = scriptArgs('bench/run.ts', {
   options: { time: { type: 'string', default: '500' } },

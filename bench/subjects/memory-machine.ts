@@ -1,10 +1,12 @@
 /** An in-memory state machine without log or disk, to which benchmarks apply entries directly. */
-import { ByteWriter, latin1 } from '../../base/index.ts'
-import { EntryBuilder, Machine, answerLength, blockKey } from '../../execution/index.ts'
+import { ByteWriter, fromLatin1, latin1 } from '../../base/index.ts'
+import type { KvRecord } from '../../base/index.ts'
+import { EntryBuilder, Machine, answerLength, blockKey, metadataKey } from '../../execution/index.ts'
 import type { Flush, MachineOptions, Program } from '../../execution/index.ts'
 import { activateAll } from '../../test/support/activation.ts'
 
 const overlayBytesMax = 4 << 20
+const commandsPerEntry = 100
 
 /** An entry with so many commands, each written by `command`. */
 export function entryOf(count: number, command: (writer: ByteWriter) => void, logTime = 1_000): Uint8Array {
@@ -37,6 +39,23 @@ export class MemoryMachine {
     machine.startEntry(machine.appliedIndex + 1, 1, entry)
     while (machine.step((_, result) => void (this.results += answerLength(result))));
     machine.finishEntry()
+  }
+
+  /** Applies so many commands, each written by `command`. */
+  fill(count: number, command: (writer: ByteWriter, at: number) => void): this {
+    let at = 0
+    for (let left = count; left > 0; left -= commandsPerEntry) {
+      this.apply(entryOf(Math.min(left, commandsPerEntry), (writer) => command(writer, at++)))
+      this.flushWhenFull()
+    }
+    return this
+  }
+
+  /** Flushes, and returns the records in the order in which a start loads them. */
+  stored(): KvRecord[] {
+    this.flush()
+    const keys = [latin1(metadataKey), ...[...this.blocks.keys()].sort()]
+    return keys.map((key) => [fromLatin1(key), this.blocks.get(key) as Uint8Array])
   }
 
   flushWhenFull(): void {
