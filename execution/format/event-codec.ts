@@ -35,7 +35,9 @@ export function writeEvent(writer: ByteWriter, event: EventView, first: boolean,
   const kind = kinds.indexOf(event.kind)
   writer.u8(kind | (first ? newRevisionBit : 0) | (previous === undefined ? 0 : previousBit))
   if (first) writer.uint(event.revision)
-  writer.latin1(event.key)
+  const { keyBytes } = event
+  if (keyBytes === undefined) writer.latin1(event.key)
+  else writer.blob(keyBytes)
   if (kind !== 1) {
     writeCounts(writer, event)
     writer.blob(event.value())

@@ -20,6 +20,8 @@ export interface EventView {
   readonly kind: EventKind
   /** The key as latin1, one char per byte. */
   readonly key: string
+  /** The key as a view, if the source has its bytes. That costs less than `key`. */
+  readonly keyBytes?: Uint8Array
   /** 0 for a delete or an emit. */
   readonly createRevision: number
   /** Changes since the key's creation, which is 1; 0 for a delete or an emit. */

@@ -58,6 +58,10 @@ class HistoryView implements EventView {
     return (this.keyText ??= this.state.keys.text(this.records.key(this.record)))
   }
 
+  get keyBytes(): Uint8Array {
+    return this.state.keys.view(this.records.key(this.record))
+  }
+
   get createRevision(): number {
     return this.records.create(this.record)
   }

@@ -202,7 +202,6 @@ export class Cohort {
     let sizeBytes = 0
     let event: EventView
     const take = (group: WatchGroup): void => {
-      if (!members.has(group)) return
       const refusal = source.refusalOf?.(event, group.spec)
       if (refusal !== undefined) return void refusals.set(group, refusal)
       let draft = drafts.get(group)
@@ -216,12 +215,13 @@ export class Cohort {
       draft.count++
       sizeBytes += bytes.length
     }
+    const match = matcher.among(members, take)
     source.visitEvents(fromRevision, (view) => {
       const { revision, position, lastOfRevision } = view
       if (revision === fromRevision && position < fromPosition) return true
       event = view
       encoded.clear()
-      matcher.match(view, take)
+      match(view)
       visited++
       const enough = lastOfRevision ? visited >= sizes.events || sizeBytes >= sizes.bytes : sizeBytes >= sizes.bytesMax
       if (!enough) return true

@@ -6,15 +6,20 @@
  * A range whose bounds share a prefix is indexed by that prefix, which all its keys have. This matters for document
  * watches: each covers the few records of one document, and there may be thousands.
  */
-import { prefixEnd } from '../../../base/index.ts'
+import { compareBytes, fromLatin1, prefixEnd } from '../../../base/index.ts'
 import type { EventKind, EventView } from '../../../execution/index.ts'
 import type { WatchSpec } from './types.ts'
+
+/** Up to this many groups, comparing a key's bytes with their bounds costs less than making a string to look up. */
+const comparedGroupsMax = 4
 
 /** All watchers of one {@link WatchSpec}. */
 export class WatchGroup {
   readonly spec: WatchSpec
   /** Open watches. */
   size = 0
+  /** Made on first use, since most of many groups never need them. */
+  private bounds: { readonly start: Uint8Array; readonly end: Uint8Array | undefined } | undefined = undefined
 
   constructor(spec: WatchSpec) {
     this.spec = spec
@@ -28,6 +33,15 @@ export class WatchGroup {
   covers(key: string): boolean {
     const { start, end } = this.spec
     return key >= start && (end === undefined || key < end)
+  }
+
+  coversBytes(key: Uint8Array): boolean {
+    const { spec } = this
+    const { start, end } = (this.bounds ??= {
+      start: fromLatin1(prefixLength(spec) === 0 ? '' : spec.start),
+      end: spec.end === undefined ? undefined : fromLatin1(spec.end),
+    })
+    return compareBytes(key, start) >= 0 && (end === undefined || compareBytes(key, end) < 0)
   }
 }
 
@@ -89,6 +103,20 @@ export class Matcher {
     if (prefix !== undefined) return { beginnings: this.prefixes, length: prefix }
     const stem = stemLength(spec)
     return stem === 0 ? 'ranges' : { beginnings: this.stems, length: stem }
+  }
+
+  /** Returns a function that visits those of the given groups that an event concerns. They must not change meanwhile. */
+  among(groups: ReadonlyMap<WatchGroup, unknown>, visit: (group: WatchGroup) => void): (event: EventView) => void {
+    const visitGiven = (group: WatchGroup): void => {
+      if (groups.has(group)) visit(group)
+    }
+    if (groups.size > comparedGroupsMax) return (event) => this.match(event, visitGiven)
+    const few = [...groups.keys()]
+    return (event) => {
+      const { keyBytes } = event
+      if (keyBytes === undefined) this.match(event, visitGiven)
+      else for (const group of few) if (group.coversBytes(keyBytes) && group.wants(event.kind)) visit(group)
+    }
   }
 
   /** Visits every group that an event concerns. */

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { fromLatin1 } from '../../../base/index.ts'
 import type { EventView } from '../../../execution/index.ts'
 import { Matcher } from '../../../src/replica/watch/matcher.ts'
 import type { WatchGroup } from '../../../src/replica/watch/matcher.ts'
@@ -51,6 +52,25 @@ describe('matching events', () => {
             expect(found.size).toBe(expected.size)
             for (const group of found) expect(expected.has(group)).toBe(true)
           }
+        }
+      }),
+      { numRuns: 500 },
+    )
+  })
+
+  test('finds the same among few or many groups by the bytes of a key as by its text', () => {
+    const events = fc.array(fc.tuple(fc.oneof(key, fc.constant('')), fc.constantFrom('put', 'delete', 'emit')))
+    fc.assert(
+      fc.property(fc.array(spec), fc.array(spec), events, (given, others, list) => {
+        const matcher = new Matcher()
+        const groups = new Map(given.map((one, at) => [matcher.enter(one), at]))
+        for (const one of others) matcher.enter(one)
+        for (const [key, kind] of list) {
+          const [wanted, found] = [[], []]
+          matcher.match(eventOf(key, kind), (group) => groups.has(group) && wanted.push(groups.get(group)))
+          const match = matcher.among(groups, (group) => found.push(groups.get(group)))
+          match({ ...eventOf(key, kind), keyBytes: fromLatin1(key) })
+          expect(found.sort((a, b) => a - b)).toEqual(wanted.sort((a, b) => a - b))
         }
       }),
       { numRuns: 500 },
