@@ -2,6 +2,7 @@
  * A sorted run of keys in the key index. Beside each key's number it keeps the four bytes that follow the prefix which all
  * its keys share. These abbreviations decide most comparisons, each of which would otherwise miss the processor's cache.
  */
+import { firstWord } from './key-order.ts'
 import type { KeyId, KeyTable } from './key-table.ts'
 
 export class KeyChunk {
@@ -20,16 +21,16 @@ export class KeyChunk {
     return this.pairs[2 * position + 1] as KeyId
   }
 
-  /** The position of the key in `bytes[start, end)`, or the complement (`~`) of the position that it would get. */
-  search(bytes: Uint8Array, start: number, end: number): number {
+  /** The position of the key in `data[start, end)`, or the complement (`~`) of the position that it would get. */
+  search(data: DataView, start: number, end: number): number {
     const { pairs, prefixBytes } = this
-    const wanted = abbreviate(bytes, start + prefixBytes, end)
+    const wanted = abbreviate(data, start + prefixBytes, end)
     let low = 0
     let high = this.size
     while (low < high) {
       const middle = (low + high) >> 1
       const found = pairs[2 * middle] as number
-      const order = found - wanted || this.keys.compare(this.at(middle), bytes, start, end, prefixBytes)
+      const order = found - wanted || this.keys.compare(this.at(middle), data, start, end, prefixBytes)
       if (order === 0) return middle
       if (order < 0) low = middle + 1
       else high = middle
@@ -70,14 +71,12 @@ export class KeyChunk {
   private write(position: number, key: KeyId): void {
     const { keys, pairs } = this
     const start = keys.start(key)
-    pairs[2 * position] = abbreviate(keys.bytes(key), start + this.prefixBytes, start + keys.length(key))
+    pairs[2 * position] = abbreviate(keys.data(key), start + this.prefixBytes, start + keys.length(key))
     pairs[2 * position + 1] = key
   }
 }
 
 /** The first four bytes, padded with zeros. The last bit is left out, so that differences fit into 32 bits. */
-function abbreviate(bytes: Uint8Array, start: number, end: number): number {
-  let word = 0
-  for (let at = start; at < start + 4; at++) word = (word << 8) | (at < end ? (bytes[at] as number) : 0)
-  return word >>> 1
+function abbreviate(data: DataView, start: number, end: number): number {
+  return firstWord(data, start, end) >>> 1
 }

@@ -5,9 +5,12 @@
  * Bounds are latin1 strings, one char per byte. No answer depends on the order in which keys came, which differs between
  * a node that ran the log and one that loaded a snapshot.
  */
-import { assert } from '../../base/index.ts'
+import { assert, copyBytes, emptyBytes } from '../../base/index.ts'
 import { KeyChunk } from './key-chunk.ts'
+import { sharedBytes } from './key-order.ts'
 import type { KeyId, KeyTable } from './key-table.ts'
+import { newChunk, viewOf } from './record.ts'
+import type { Chunk } from './record.ts'
 
 /** How many bytes at the end of a key choose its slot in the cache. */
 const hashedBytes = 16
@@ -17,6 +20,13 @@ const longKeyBytes = 48
 type Visitor = (key: KeyId) => boolean
 type Place = readonly [chunk: number, position: number]
 
+interface Separator {
+  readonly data: DataView
+  readonly length: number
+}
+
+const emptySeparator: Separator = { data: viewOf(emptyBytes), length: 0 }
+
 export class KeyIndex {
   size = 0
   /** The total length of the keys. */
@@ -25,13 +35,16 @@ export class KeyIndex {
   /** Only a sole chunk may be empty. */
   private readonly chunks: KeyChunk[]
   /** A chunk takes the keys from its separator up to the next one. */
-  private readonly separators: string[] = ['']
+  private readonly separators: Separator[] = [emptySeparator]
   /** Pairs of a hash and a key. */
   private readonly recent: Int32Array
   private readonly chunkKeys: number
   /** The place of the last change. It may be outdated, so it is checked before use. */
   private lastChunk = 0
   private lastPosition = 0
+  /** The place for the key that the last search missed. A change makes the position negative. */
+  private missedChunk = 0
+  private missedPosition = -1
 
   /** A chunk holds two keys or more. The cache has as many slots as the greatest power of two up to `recentSlots`, and two at least. */
   constructor(keys: KeyTable, chunkKeys = 512, recentSlots = 2) {
@@ -42,7 +55,7 @@ export class KeyIndex {
   }
 
   get(text: string): KeyId | undefined {
-    return this.find(borrowBytes(text), 0, text.length)
+    return this.find(borrowText(text).bytes, 0, text.length)
   }
 
   /** Finds the key in `bytes[start, end)`. */
@@ -52,34 +65,36 @@ export class KeyIndex {
     const hash = hashOf(bytes, start, end)
     const slot = this.slotOf(hash)
     const known = recent[slot + 1] as KeyId
-    if (recent[slot] === hash && known !== 0 && this.keys.compare(known, bytes, start, end) === 0) return known
-    const chunk = this.chunk(this.chunkOf(bytes, start, end))
-    const position = chunk.search(bytes, start, end)
-    if (position < 0) return undefined
+    if (recent[slot] === hash && known !== 0 && this.keys.equals(known, bytes, start, end)) return known
+    const key = this.search(borrowView(bytes, start, end), 0, end - start)
+    if (key === undefined) return undefined
     recent[slot] = hash
-    recent[slot + 1] = chunk.at(position)
-    return chunk.at(position)
+    recent[slot + 1] = key
+    return key
   }
 
   /** Finds the key in `bytes[start, end)`. If it is missing, it is added to this index and the table, without a record. */
   findOrAdd(bytes: Uint8Array, start: number, end: number): KeyId {
-    const at = this.chunkOf(bytes, start, end)
-    const position = this.chunk(at).search(bytes, start, end)
-    if (position >= 0) return this.chunk(at).at(position)
+    const known = this.search(borrowView(bytes, start, end), 0, end - start)
+    if (known !== undefined) return known
     const key = this.keys.add(bytes, start, end)
-    this.insert(at, ~position, key)
+    this.addMissed(key)
     return key
   }
 
   /** Adds a key that is not there yet. */
   add(key: KeyId): void {
-    const bytes = this.keys.bytes(key)
     const start = this.keys.start(key)
-    const end = start + this.keys.length(key)
-    const at = this.chunkOf(bytes, start, end)
-    const position = this.chunk(at).search(bytes, start, end)
-    assert(position < 0, 'an added key was not in the index')
-    this.insert(at, ~position, key)
+    const known = this.search(this.keys.data(key), start, start + this.keys.length(key))
+    assert(known === undefined, 'an added key was not in the index')
+    this.addMissed(key)
+  }
+
+  /** Adds the key that {@link find} has just missed, without a second search. No other call may come between the two. */
+  addMissed(key: KeyId): void {
+    if (this.size === 0) return this.insert(0, 0, key)
+    assert(this.missedPosition >= 0, 'the index has not changed since a search missed')
+    this.insert(this.missedChunk, this.missedPosition, key)
   }
 
   /** As {@link add}, but quick for a run of ascending keys, however long their common prefix is. */
@@ -97,7 +112,7 @@ export class KeyIndex {
     let at = this.lastChunk
     let position = end - start < longKeyBytes ? -1 : (this.chunks[at]?.positionOf(key) ?? -1)
     if (position < 0) {
-      at = this.lastChunk = this.chunkOf(bytes, start, end)
+      at = this.lastChunk = this.chunkOf(this.keys.data(key), start, end)
       position = this.chunk(at).positionOf(key)
     }
     assert(position >= 0, 'a removed key was in the index')
@@ -105,6 +120,7 @@ export class KeyIndex {
     const bucket = hashOf(bytes, start, end) & (this.recent.length - 4)
     this.recent[bucket + 1] = 0
     this.recent[bucket + 3] = 0
+    this.missedPosition = -1
     this.size--
     this.keyBytes -= end - start
     if (at + 1 < this.chunks.length) this.mergeIfSparse(at)
@@ -146,6 +162,14 @@ export class KeyIndex {
     }
   }
 
+  private search(data: DataView, start: number, end: number): KeyId | undefined {
+    const at = this.chunkOf(data, start, end)
+    const position = this.chunk(at).search(data, start, end)
+    this.missedChunk = at
+    this.missedPosition = ~position
+    return position < 0 ? undefined : this.chunk(at).at(position)
+  }
+
   /** A hash has two slots in the cache. The second is for a key that finds the first one taken. */
   private slotOf(hash: number): number {
     const first = hash & (this.recent.length - 4)
@@ -160,11 +184,11 @@ export class KeyIndex {
     const next = lastPosition + 1
     if (next === chunk.size) {
       const bound = this.separators[lastChunk + 1]
-      return bound === undefined || keys.compare(key, borrowBytes(bound), 0, bound.length) < 0 ? next : -1
+      return bound === undefined || keys.compare(key, bound.data, 0, bound.length) < 0 ? next : -1
     }
     if (keys.isBelow(key, chunk.at(next))) return next
     if (!keys.isBelow(key, chunk.at(chunk.size - 1))) return -1
-    return ~chunk.search(keys.bytes(key), keys.start(key), keys.start(key) + keys.length(key))
+    return ~chunk.search(keys.data(key), keys.start(key), keys.start(key) + keys.length(key))
   }
 
   private insert(at: number, position: number, key: KeyId): void {
@@ -173,6 +197,7 @@ export class KeyIndex {
     chunk.insert(position, key)
     this.lastChunk = at
     this.lastPosition = position
+    this.missedPosition = -1
     this.size++
     this.keyBytes += keys.length(key)
     if (chunk.size <= chunkKeys) return
@@ -180,9 +205,8 @@ export class KeyIndex {
     const kept = at === this.chunks.length - 1 && position === chunkKeys ? chunkKeys - (chunkKeys >> 4) : chunkKeys >> 1
     const upper = this.newChunk()
     chunk.moveTo(upper, kept)
-    const first = keys.text(upper.at(0))
     this.chunks.splice(at + 1, 0, upper)
-    this.separators.splice(at + 1, 0, first.slice(0, sharedLength(keys.text(chunk.at(kept - 1)), first) + 1))
+    this.separators.splice(at + 1, 0, this.separatorBetween(chunk.at(kept - 1), upper.at(0)))
     chunk.setPrefix(this.prefixOf(at))
     upper.setPrefix(this.prefixOf(at + 1))
   }
@@ -198,22 +222,30 @@ export class KeyIndex {
     upper.moveTo(lower, 0)
   }
 
+  /** The shortest prefix of `upper` that is above `lower`. */
+  private separatorBetween(lower: KeyId, upper: KeyId): Separator {
+    const length = this.keys.sharedLength(lower, upper) + 1
+    return { data: viewOf(this.keys.view(upper).slice(0, length)), length }
+  }
+
   /** Every key between two separators begins with what these share. */
   private prefixOf(at: number): number {
-    return sharedLength(this.separators[at] as string, this.separators[at + 1] ?? '')
+    const lower = this.separators[at] as Separator
+    const upper = this.separators[at + 1] ?? emptySeparator
+    return sharedBytes(lower.data, 0, upper.data, 0, 0, Math.min(lower.length, upper.length))
   }
 
   /** The place before the first key that is not below a bound. */
   private placeOf(bound: string | undefined): Place {
     if (bound === undefined) return [this.chunks.length - 1, this.chunk(this.chunks.length - 1).size]
-    const bytes = borrowBytes(bound)
-    const at = this.chunkOf(bytes, 0, bound.length)
-    const position = this.chunk(at).search(bytes, 0, bound.length)
+    const { data } = borrowText(bound)
+    const at = this.chunkOf(data, 0, bound.length)
+    const position = this.chunk(at).search(data, 0, bound.length)
     return [at, position < 0 ? ~position : position]
   }
 
   /** The last chunk whose separator is not above a key. */
-  private chunkOf(bytes: Uint8Array, start: number, end: number): number {
+  private chunkOf(data: DataView, start: number, end: number): number {
     const { separators } = this
     let low = 0
     let high = separators.length
@@ -222,11 +254,10 @@ export class KeyIndex {
     let highShared = 0
     while (high - low > 1) {
       const middle = (low + high) >> 1
-      const separator = separators[middle] as string
-      const shorter = Math.min(separator.length, end - start)
-      let at = Math.min(lowShared, highShared)
-      while (at < shorter && separator.charCodeAt(at) === bytes[start + at]) at++
-      if (at < shorter ? separator.charCodeAt(at) < (bytes[start + at] as number) : at === separator.length) {
+      const { data: separator, length } = separators[middle] as Separator
+      const shorter = Math.min(length, end - start)
+      const at = sharedBytes(separator, 0, data, start, Math.min(lowShared, highShared), shorter)
+      if (at < shorter ? separator.getUint8(at) < data.getUint8(start + at) : at === length) {
         low = middle
         lowShared = at
       } else {
@@ -251,12 +282,6 @@ function visitAll(next: () => KeyId | undefined, visit: Visitor): void {
   for (let key = next(); key !== undefined; key = next()) if (!visit(key)) return
 }
 
-function sharedLength(a: string, b: string): number {
-  let at = 0
-  while (at < a.length && a[at] === b[at]) at++
-  return at
-}
-
 function hashOf(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0
   for (let at = Math.max(start, end - hashedBytes); at < end; at++)
@@ -264,11 +289,19 @@ function hashOf(bytes: Uint8Array, start: number, end: number): number {
   return hash ^ (hash >>> 15)
 }
 
-const borrowed = new Uint8Array(1024)
+const borrowed = newChunk(1024)
 
-/** Memory that begins with the bytes of a latin1 string, until the next call. */
-function borrowBytes(text: string): Uint8Array {
-  const bytes = text.length > borrowed.length ? new Uint8Array(text.length) : borrowed
+/** Memory that begins with the bytes of a latin1 string, until memory is borrowed again. */
+function borrowText(text: string): Chunk {
+  const memory = text.length > borrowed.bytes.length ? newChunk(text.length) : borrowed
+  const { bytes } = memory
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
-  return bytes
+  return memory
+}
+
+/** As {@link borrowText}, for `bytes[start, end)`. Copying a key of a usual length costs less than making a view of it. */
+function borrowView(bytes: Uint8Array, start: number, end: number): DataView {
+  if (end - start > borrowed.bytes.length) return viewOf(bytes.subarray(start, end))
+  if (bytes !== borrowed.bytes) copyBytes(bytes, start, end, borrowed.bytes, 0)
+  return borrowed.data
 }

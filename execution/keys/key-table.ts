@@ -9,6 +9,7 @@ import { copyBytes, latin1 } from '../../base/index.ts'
 import type { Chunk } from './record.ts'
 import type { RecordId } from './records.ts'
 import { isFragmented } from './fragmentation.ts'
+import { sharedBytes } from './key-order.ts'
 
 /** A key's number in the table. It differs between nodes. */
 export type KeyId = number & { readonly kind: 'key' }
@@ -75,6 +76,11 @@ export class KeyTable {
     return this.segmentOf(key).bytes
   }
 
+  /** The same memory as {@link bytes}. */
+  data(key: KeyId): DataView {
+    return this.segmentOf(key).data
+  }
+
   start(key: KeyId): number {
     return this.int(key, offsetAt)
   }
@@ -94,34 +100,35 @@ export class KeyTable {
     return latin1(this.bytes(key), start + skipped, start + this.length(key))
   }
 
-  /** Compares a key with `other[start, end)` in byte order. The first `known` bytes of both are known to be equal. */
-  compare(key: KeyId, other: Uint8Array, start = 0, end: number = other.length, known = 0): number {
+  /** Whether a key equals `other[start, end)`. */
+  equals(key: KeyId, other: Uint8Array, start: number, end: number): boolean {
     const { bytes, data } = this.segmentOf(key)
     const from = this.start(key)
     const length = data.getUint16(from - 2, true)
+    if (length !== end - start) return false
+    for (let at = 0; at < length; at++) if (bytes[from + at] !== other[start + at]) return false
+    return true
+  }
+
+  /** Compares a key with `other[start, end)` in byte order. The first `known` bytes of both are known to be equal. */
+  compare(key: KeyId, other: DataView, start: number, end: number, known = 0): number {
+    const data = this.data(key)
+    const from = this.start(key)
+    const length = data.getUint16(from - 2, true)
     const shorter = Math.min(length, end - start)
-    for (let at = known; at < shorter; at++) {
-      const difference = (bytes[from + at] as number) - (other[start + at] as number)
-      if (difference !== 0) return difference
-    }
-    return length - (end - start)
+    const at = sharedBytes(data, from, other, start, known, shorter)
+    return at < shorter ? data.getUint8(from + at) - other.getUint8(start + at) : length - (end - start)
   }
 
   isBelow(key: KeyId, other: KeyId): boolean {
     const start = this.start(other)
-    return this.compare(key, this.bytes(other), start, start + this.length(other), this.sharedWords(key, other)) < 0
+    return this.compare(key, this.data(other), start, start + this.length(other)) < 0
   }
 
-  /** The length in bytes of the common prefix of two keys, rounded down to a multiple of four. */
-  sharedWords(key: KeyId, other: KeyId): number {
-    const { data } = this.segmentOf(key)
-    const otherData = this.segmentOf(other).data
-    const start = this.start(key)
-    const otherStart = this.start(other)
-    const last = Math.min(this.length(key), this.length(other)) - 4
-    let at = 0
-    while (at <= last && data.getInt32(start + at, true) === otherData.getInt32(otherStart + at, true)) at += 4
-    return at
+  /** The length of the common prefix of two keys. Only the bytes from `least` up to `most` are compared. */
+  sharedLength(key: KeyId, other: KeyId, least = 0, most = 0xffff): number {
+    const shorter = Math.min(this.length(key), this.length(other), most)
+    return sharedBytes(this.data(key), this.start(key), this.data(other), this.start(other), least, shorter)
   }
 
   retain(key: KeyId): void {

@@ -102,7 +102,7 @@ export class LeaseKeys {
     if (only !== 0) return [only]
     const all = [...(this.sets.get(lease) ?? [])]
     const shared = all.every((key) => typeof key !== 'string')
-      ? all.reduce((least, key) => Math.min(least, this.keys.sharedWords(key, all[0] as KeyId)), Infinity)
+      ? all.reduce((least, key) => Math.min(least, this.keys.sharedLength(key, all[0] as KeyId)), Infinity)
       : 0
     return all
       .map((key) => ({ key, rest: typeof key === 'string' ? key : this.keys.text(key, shared) }))

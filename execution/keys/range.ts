@@ -14,6 +14,7 @@ import { compacted, futureRevision } from './events.ts'
 import type { KeyId } from './key-table.ts'
 import type { RangeRequest } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { viewOf } from './record.ts'
 import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
 import type { State } from './state.ts'
@@ -182,12 +183,13 @@ function countRange(state: State, bounds: Bounds, revision: number): number {
     return count
   }
   count = now
-  const start = fromLatin1(bounds[0])
-  const stop = bounds[1] === undefined ? undefined : fromLatin1(bounds[1])
+  const start = viewOf(fromLatin1(bounds[0]))
+  const stop = bounds[1] === undefined ? undefined : viewOf(fromLatin1(bounds[1]))
   for (let index = from; index < events.length; index++) {
     const event = events.at(index)
     const key = records.key(event)
-    if (keys.compare(key, start) < 0 || (stop !== undefined && keys.compare(key, stop) >= 0)) continue
+    if (keys.compare(key, start, 0, start.byteLength) < 0) continue
+    if (stop !== undefined && keys.compare(key, stop, 0, stop.byteLength) >= 0) continue
     const kind = records.kind(event)
     if (kind === recordKinds.tombstone) count++
     else if (kind === recordKinds.put && records.version(event) === 1) count--
@@ -213,8 +215,7 @@ function cursorWithGone({ index, gone, keys }: State, bounds: Bounds, reverse: b
   let live = nextLive()
   let deleted = nextGone()
   return () => {
-    const isLive =
-      deleted === undefined || (live !== undefined && keys.compare(live, keys.view(deleted)) < 0 !== reverse)
+    const isLive = deleted === undefined || (live !== undefined && keys.isBelow(live, deleted) !== reverse)
     const key = isLive ? live : deleted
     if (isLive) live = nextLive()
     else deleted = nextGone()

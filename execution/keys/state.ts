@@ -297,7 +297,7 @@ export class State {
     return record
   }
 
-  /** Makes the record of a new key, and adds the key to the index. */
+  /** Makes the record of a key that the index has just missed, and adds the key to the index. */
   private createKey(bytes: Uint8Array, start: number, end: number, revision: number): RecordId {
     const { keys, records } = this
     const gone = this.gone.find(bytes, start, end)
@@ -305,7 +305,7 @@ export class State {
     const record = gone === undefined ? records.add(key) : records.succeed(gone, revision)
     keys.setRecord(key, record)
     if (gone !== undefined) this.gone.remove(gone)
-    this.index.add(key)
+    this.index.addMissed(key)
     records.setCreate(record, revision)
     records.setVersion(record, 1)
     return record

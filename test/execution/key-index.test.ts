@@ -30,6 +30,7 @@ class Model {
     deepStrictEqual(known && keys.text(known), texts.has(text) ? text : undefined)
     if (known === undefined) {
       if (texts.size % 2 === 0) index[texts.size % 8 === 0 ? 'add' : 'addNext'](keys.add(fromLatin1(text)))
+      else if (texts.size % 4 === 1) index.addMissed(keys.add(fromLatin1(text)))
       keys.retain(index.findOrAdd(bytes, 1, bytes.length - 1))
       texts.add(text)
     } else {
