@@ -49,6 +49,10 @@ export class KeyChunk {
     this.write(position, key)
   }
 
+  push(key: KeyId): void {
+    this.write(this.size++, key)
+  }
+
   remove(position: number): void {
     this.pairs.copyWithin(2 * position, 2 * position + 2, 2 * this.size--)
   }

@@ -8,6 +8,7 @@
 import { assert, copyBytes, emptyBytes } from '../../base/index.ts'
 import { KeyChunk } from './key-chunk.ts'
 import { sharedBytes } from './key-order.ts'
+import { sortKeys } from './key-sort.ts'
 import type { KeyId, KeyTable } from './key-table.ts'
 import { newChunk, viewOf } from './record.ts'
 import type { Chunk } from './record.ts'
@@ -102,6 +103,25 @@ export class KeyIndex {
     const position = this.positionAfterLast(key)
     if (position < 0) this.add(key)
     else this.insert(this.lastChunk, position, key)
+  }
+
+  /** Fills an empty index with distinct keys. The list is sorted in place. */
+  fill(list: Int32Array): void {
+    assert(this.size === 0, 'a filled index was empty')
+    const { chunks, keys, separators } = this
+    for (let at = 0; at < list.length; at++) this.keyBytes += keys.length(list[at] as KeyId)
+    sortKeys(keys, list)
+    const share = nearlyFull(this.chunkKeys)
+    for (let first = share; first < list.length; first += share) {
+      chunks.push(this.newChunk())
+      separators.push(this.separatorBetween(list[first - 1] as KeyId, list[first] as KeyId))
+    }
+    for (const [at, chunk] of chunks.entries()) {
+      chunk.setPrefix(this.prefixOf(at))
+      const end = Math.min(this.size + share, list.length)
+      while (this.size < end) chunk.push(list[this.size++] as KeyId)
+    }
+    this.missedPosition = -1
   }
 
   /** Removes a key that is there. */
@@ -202,7 +222,7 @@ export class KeyIndex {
     this.keyBytes += keys.length(key)
     if (chunk.size <= chunkKeys) return
     // Keys often arrive in order: a split at the end leaves nearly full chunks behind, and one delete does not undo it.
-    const kept = at === this.chunks.length - 1 && position === chunkKeys ? chunkKeys - (chunkKeys >> 4) : chunkKeys >> 1
+    const kept = at === this.chunks.length - 1 && position === chunkKeys ? nearlyFull(chunkKeys) : chunkKeys >> 1
     const upper = this.newChunk()
     chunk.moveTo(upper, kept)
     this.chunks.splice(at + 1, 0, upper)
@@ -276,6 +296,10 @@ export class KeyIndex {
   private newChunk(): KeyChunk {
     return new KeyChunk(this.keys, this.chunkKeys + 1)
   }
+}
+
+function nearlyFull(chunkKeys: number): number {
+  return chunkKeys - (chunkKeys >> 4)
 }
 
 function visitAll(next: () => KeyId | undefined, visit: Visitor): void {

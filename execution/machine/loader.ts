@@ -14,6 +14,7 @@ import { DocumentLoader } from '../documents/loader.ts'
 import { isAuthKey } from '../auth/record.ts'
 import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
+import { KeySet } from '../keys/key-set.ts'
 import type { KeyId } from '../keys/key-table.ts'
 import { isLeaseKey } from '../leases/lease-record.ts'
 import type { Leases } from '../leases/leases.ts'
@@ -21,7 +22,7 @@ import { isHeadKey } from '../modules/versions.ts'
 import type { Versions } from '../modules/versions.ts'
 import { decodeMetadata, emptyMetadata, metadataKey } from './metadata.ts'
 import type { Metadata } from './metadata.ts'
-import { damaged, recordHeaderBytes } from '../keys/record.ts'
+import { damaged, recordHeaderBytes, viewOf } from '../keys/record.ts'
 import type { RecordHeader } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordId, Records } from '../keys/records.ts'
@@ -49,6 +50,8 @@ export class Loader {
   private readonly trust: Trust
   private readonly documents: DocumentLoader
   private readonly streams: StreamLoader
+  /** Every key that a block has named. */
+  private readonly named: KeySet
   /** Values from which the queues of the sync program and the versions of modules are rebuilt, before any block can be read. */
   private readonly earlyValues = new Map<RecordId, Uint8Array>()
   /** The records among them that are settled last, because that may change their numbers. */
@@ -64,6 +67,7 @@ export class Loader {
     const { state, documents, streams, sessions, signedSessions, leases, sync, modules } = parts
     this.documents = new DocumentLoader(documents)
     this.streams = new StreamLoader(streams)
+    this.named = new KeySet(state.keys)
     this.auth = auth
     this.trust = trust
     this.state = state
@@ -157,12 +161,13 @@ export class Loader {
     if (this.firstBlock === 0) this.firstBlock = id
     else if (id !== this.lastBlock + 1) throw damaged(`block ${id} after block ${this.lastBlock}`)
     this.lastBlock = id
-    const { blocks, index, keys, records } = this.state
+    const { blocks, keys, records } = this.state
+    const memory = { bytes: block, data: viewOf(block) }
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
       const valueAt = keyAt + header.keyLength
       const isEmitted = header.kind === recordKinds.emit
-      const key = isEmitted ? keys.add(block, keyAt, valueAt) : index.findOrAdd(block, keyAt, valueAt)
+      const key = isEmitted ? keys.add(block, keyAt, valueAt) : this.named.findOrAdd(memory, keyAt, valueAt)
       const record = this.recordOf(key, header)
       if (isEntryKey(block, keyAt) || isHeadKey(block, keyAt))
         this.earlyValues.set(record, block.slice(valueAt, at + header.length))
@@ -192,30 +197,38 @@ export class Loader {
     return record
   }
 
-  /** Until now the index has every key that a block names. */
-  private sortOut(key: KeyId, { freedRevision, revision }: Metadata, keep: (record: RecordId) => void): void {
+  /** Keeps or frees the records of a key. Returns undefined if the key belongs into no index. */
+  private sortOut(
+    key: KeyId,
+    { freedRevision, revision }: Metadata,
+    keep: (record: RecordId) => void,
+  ): 'existing' | 'deleted' | undefined {
     const { state } = this
-    const { gone, index, keys, records } = state
+    const { keys, records } = state
     const record = keys.record(key)
     const kind = records.kind(record)
     const mod = records.mod(record)
     if (mod > revision) throw damaged('a change is newer than the metadata')
-    if (kind === recordKinds.emit) return mod < freedRevision ? records.drop(record) : keep(record)
+    if (kind === recordKinds.emit) {
+      if (mod < freedRevision) records.drop(record)
+      else keep(record)
+      return undefined
+    }
     const isKept = mod > freedRevision || isKeptBelow(records, record, freedRevision)
-    if (!isKept || kind !== recordKinds.put) index.remove(key)
     retain(records, key, freedRevision, keep)
-    if (!isKept) return
-    if (kind !== recordKinds.put) return gone.add(key)
+    if (!isKept) return undefined
+    if (kind !== recordKinds.put) return 'deleted'
     state.countCurrent(record, 1)
     if (records.lease(record) !== 0) state.leaseKeys.attach(key, records.lease(record))
-    if (mod >= freedRevision) return
+    if (mod >= freedRevision) return 'existing'
     if (this.earlyValues.has(record)) this.unsettled.push(record)
     else records.settle(record)
+    return 'existing'
   }
 
   private fill(metadata: Metadata): void {
     const { state } = this
-    const { history, index, keys, records } = state
+    const { gone, history, index, keys, records } = state
     history.freedRevision = metadata.freedRevision
     history.compactRevision = metadata.compactRevision
     const events: RecordId[] = []
@@ -224,7 +237,16 @@ export class Loader {
       if (!records.isCurrent(record)) history.count++
       state.blocks.hold(record)
     }
-    for (let key = 1; key <= keys.highest; key++) this.sortOut(key as KeyId, metadata, keep)
+    // The keys that exist fill this list from its start, and the deleted ones from its end.
+    const list = new Int32Array(keys.highest)
+    let existingEnd = 0
+    let deletedStart = list.length
+    for (let key = 1; key <= keys.highest; key++) {
+      const found = this.sortOut(key as KeyId, metadata, keep)
+      if (found !== undefined) list[found === 'existing' ? existingEnd++ : --deletedStart] = key
+    }
+    index.fill(list.subarray(0, existingEnd))
+    gone.fill(list.subarray(deletedStart))
     history.load(events)
     if (index.size !== metadata.keyCount) throw damaged(`${index.size} of ${metadata.keyCount} keys`)
     if (history.count !== metadata.historyCount) {

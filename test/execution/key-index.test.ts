@@ -1,9 +1,12 @@
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fromLatin1 } from '../../base/index.ts'
+import { fromLatin1, hash128 } from '../../base/index.ts'
 import { KeyIndex } from '../../execution/keys/key-index.ts'
+import { KeySet } from '../../execution/keys/key-set.ts'
+import { sortKeys } from '../../execution/keys/key-sort.ts'
 import { KeyTable } from '../../execution/keys/key-table.ts'
+import { viewOf } from '../../execution/keys/record.ts'
 import { anyCapacity } from './capacities.ts'
 
 /** Keys that are prefixes of each other, end in zeros, differ in one bit, and share long beginnings or ends. */
@@ -69,6 +72,67 @@ test('an index finds, counts and lists its keys while it grows and shrinks', () 
     }),
     { numRuns: 30 },
   )
+})
+
+const manyKeys = fc.array(anyKey, { maxLength: 600, size: 'max' })
+
+test('an index that was filled at once answers and changes like one that has grown', () => {
+  fc.assert(
+    fc.property(anyCapacity, manyKeys, manyKeys, ranges, (capacity, stored, later, asked) => {
+      const model = new Model(capacity)
+      for (const text of stored) model.texts.add(text)
+      const list = Int32Array.from(model.texts, (text) => model.keys.add(fromLatin1(text)))
+      for (const key of list) model.keys.retain(key)
+      model.index.fill(list)
+      expect([model.index.size, model.index.keyBytes]).toEqual([model.texts.size, [...model.texts].join('').length])
+      for (const toggled of [[], later, stored]) {
+        for (const text of toggled) model.toggle(text)
+        for (const [start, end] of [...asked, ['', undefined]]) model.check(start, end)
+      }
+    }),
+    { numRuns: 30 },
+  )
+})
+
+test('keys are sorted like their texts, even those that differ only in zeros at their ends', () => {
+  const part = fc.constantFrom('\0', '\0\0\0\0\0', '\x01', '\xff', 'abc', 'p'.repeat(300))
+  const key = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(''))
+  const distinct = fc.uniqueArray(key, { maxLength: 150, size: 'max' })
+  fc.assert(
+    fc.property(anyCapacity, distinct, (capacity, texts) => {
+      const keys = new KeyTable(capacity && 64 * capacity)
+      const list = Int32Array.from(texts, (text) => keys.add(fromLatin1(text)))
+      sortKeys(keys, list, capacity)
+      deepStrictEqual(
+        Array.from(list, (one) => keys.text(one)),
+        texts.toSorted(),
+      )
+    }),
+  )
+})
+
+test('a set gives each key one number, also when the key finds no slot', () => {
+  fc.assert(
+    fc.property(anyCapacity, manyKeys, (probesMax, texts) => {
+      const set = new KeySet(new KeyTable(), probesMax)
+      const numbers = new Map([...new Set(texts)].map((text, at) => [text, at + 1]))
+      for (const text of [...texts, ...texts]) {
+        const bytes = fromLatin1(`<${text}>`)
+        deepStrictEqual(set.findOrAdd({ bytes, data: viewOf(bytes) }, 1, bytes.length - 1), numbers.get(text))
+      }
+    }),
+    { numRuns: 30 },
+  )
+})
+
+test('a set tells apart keys with the same hash', () => {
+  const set = new KeySet(new KeyTable())
+  const [first, second] = ['key14724', 'key123802'].map((text) => fromLatin1(text))
+  expect(hash128(first)[0]).toBe(hash128(second)[0])
+  const numbers = [first, second, first, second].map((bytes) =>
+    set.findOrAdd({ bytes, data: viewOf(bytes) }, 0, bytes.length),
+  )
+  expect(numbers).toEqual([1, 2, 1, 2])
 })
 
 test('the longest keys are kept whole, and bounds may be longer still', () => {
