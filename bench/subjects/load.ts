@@ -51,5 +51,9 @@ function append(writer: ByteWriter, batch?: number): void {
   const events = Array.from({ length: eventsPerAppend }, (_, at) =>
     batch === undefined ? { value } : { value, id: utf8(`${batch}-${at}`.padStart(36, '0')) },
   )
-  encodeCommand(writer, { program: 'nitro streams', method: 'append', args: encodeAppendArgs(utf8('orders'), events) })
+  encodeCommand(writer, {
+    program: 'nitro streams',
+    method: 'append',
+    args: encodeAppendArgs(utf8('shop/orders'), events),
+  })
 }

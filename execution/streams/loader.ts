@@ -5,12 +5,12 @@
 import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
 import { readWaitingKey } from '../format/stream-codec.ts'
 import { EventOffsets } from '../format/stream-record-codec.ts'
-import { damaged } from '../keys/record.ts'
+import { damaged, viewOf } from '../keys/record.ts'
 import { stored } from './blocks.ts'
 import type { StreamBlock } from './blocks.ts'
 import { noSequence } from './delayed.ts'
 import { decodeGroup } from './group.ts'
-import { RecentIds, idAt } from './ids.ts'
+import { LoadedIds } from './ids.ts'
 import { pieceKey, readStreamKey, streamRecordKinds } from './keys.ts'
 import { RunCursor, addRunsHash } from './runs.ts'
 import type { Runs } from './runs.ts'
@@ -22,7 +22,7 @@ import type { Streams } from './streams.ts'
 /** The state collected from a stream's events so far. */
 interface ScannedStream {
   readonly blocks: StreamBlock[]
-  ids: RecentIds | undefined
+  ids: LoadedIds | undefined
   /** The sequence after the last event; 0 before the first. */
   next: number
 }
@@ -92,7 +92,7 @@ export class StreamLoader {
     const { blocks, ids, next } = this.scan(stream.number, end)
     if (next !== stream.next) throw damaged('events of a stream are missing')
     stream.blocks = blocks
-    stream.ids = ids
+    stream.ids = ids?.finish()
     stream.bytes = blocks.reduce((sum, { length }) => sum + length, end.length)
     this.found.delete(stream.number)
     this.whole.push(stream)
@@ -106,6 +106,7 @@ export class StreamLoader {
     this.found.set(stream, found)
     if (found.next !== 0 && found.next !== runs.first) throw damaged('events of a stream are missing')
     const { event } = this
+    const data = viewOf(runs.bytes)
     const run = new RunCursor(runs)
     stored('an event of a stream', () => {
       while (run.next()) {
@@ -113,8 +114,8 @@ export class StreamLoader {
         for (let i = 0; i < run.count; i++) {
           event.read(reader)
           if (event.idAt < 0) continue
-          found.ids ??= new RecentIds(this.streams.sizes.ids)
-          found.ids.add(idAt(runs.bytes, event.idAt, event.idEnd), run.first + i)
+          found.ids ??= new LoadedIds(this.streams.sizes.ids)
+          found.ids.add(data, event.idAt, event.idEnd, run.first + i)
         }
         reader.finish()
       }
