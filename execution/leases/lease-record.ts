@@ -51,16 +51,17 @@ export function encodeLease(lease: Lease): Uint8Array {
 export function decodeLease(key: Uint8Array, value: Uint8Array): Lease {
   const end = value.length - hashBytes
   if (end < 0) throw damaged('a lease record is too short')
-  const id = new DataView(key.buffer, key.byteOffset, key.length).getBigUint64(1)
-  if (id < 1n || id > BigInt(Number.MAX_SAFE_INTEGER)) throw damaged('a lease record has an impossible id')
+  let id = 0
+  for (let at = 1; at <= idBytes; at++) id = id * 0x100 + (key[at] as number)
+  if (id < 1 || id > Number.MAX_SAFE_INTEGER) throw damaged('a lease record has an impossible id')
   writer.clear()
-  writer.u64(Number(id))
-  writer.raw(value.subarray(0, end))
+  writer.u64(id)
+  for (let at = 0; at < end; at++) writer.u8(value[at] as number)
   hash128Into(lanes, 0, writer.bytes, 0, writer.length)
   const stored = new ByteReader(value, end)
   for (const lane of lanes) if (stored.u32() !== lane) throw damaged('a lease record has a wrong checksum')
   try {
-    return read(Number(id), new ByteReader(value, 0, end))
+    return read(id, new ByteReader(value, 0, end))
   } catch (thrown) {
     if (isNitroError(thrown, 'MalformedFrame')) throw damaged(`a lease record: ${thrown.message}`)
     throw thrown

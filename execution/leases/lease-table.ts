@@ -43,6 +43,10 @@ export class LeaseTable {
     return this.size === 0 ? undefined : this.read(this.heap[0] as number)
   }
 
+  has(id: number): boolean {
+    return this.rowById.get(id) !== 0
+  }
+
   get(id: number): Lease | undefined {
     const row = this.rowById.get(id) - 1
     return row < 0 ? undefined : this.read(row)

@@ -141,7 +141,7 @@ export class Leases implements LeaseKeysListener {
 
   /** Whether there is a lease of this id, overdue or not. */
   has(id: number): boolean {
-    return this.stored.get(id) !== undefined
+    return this.stored.has(id)
   }
 
   /** The id that the machine would choose after `counter`: the first id above it that no lease has and that is not `taken` otherwise. */

@@ -31,6 +31,10 @@ export class StoredLeases {
     return recordBytes * this.changedIds.size
   }
 
+  has(id: number): boolean {
+    return this.ordinary.has(id) || this.automatic.has(id) || this.emptied.has(id)
+  }
+
   get(id: number): Lease | undefined {
     return this.ordinary.get(id) ?? this.automatic.get(id) ?? this.emptied.get(id)
   }
@@ -82,7 +86,7 @@ export class StoredLeases {
   /** Loads a stored lease. Throws `StateDamaged`. */
   load(key: Uint8Array, value: Uint8Array): void {
     const lease = decodeLease(key, value)
-    if (this.get(lease.id) !== undefined) throw damaged('a lease is stored twice')
+    if (this.has(lease.id)) throw damaged('a lease is stored twice')
     this.insert(lease)
   }
 
