@@ -55,6 +55,7 @@ import { checkProtocol } from './protocol.ts'
 import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { revisionGapOf, warnIfAheadOfClock } from './seed-revision.ts'
 import { type SmallFiles, smallFilesIn } from './small-files.ts'
+import { LoadProgress } from './load-progress.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, voteLogLocation } from './vote-log-files.ts'
 
@@ -365,7 +366,7 @@ export class DataDirectory {
       const state = await this.openState(true, alone)
       const machine = this.newMachine(blockReader(() => state.kv))
       try {
-        await loadMachine(machine, state)
+        await loadMachine(machine, state, new LoadProgress(this.ports))
         await state.verified()
         return { state, machine }
       } catch (error) {

@@ -3,6 +3,7 @@ import type { KvView } from '../../../base/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import { blockKey, metadataKey } from '../../../execution/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
+import type { LoadProgress } from './load-progress.ts'
 
 /**
  * Lets the state machine read its blocks from the state database. `kv` is called for each read, because a snapshot can
@@ -17,9 +18,14 @@ export function blockReader(kv: () => StateDirectory['kv']): BlockReader {
 const metadataRange = { gte: metadataKey, lt: Uint8Array.of(...metadataKey, 0) }
 
 /** Loads and verifies all records of a database. Throws `StateDamaged`. */
-export async function loadMachine(machine: Machine, database: KvView): Promise<void> {
+export async function loadMachine(machine: Machine, database: KvView, progress?: LoadProgress): Promise<void> {
   for (const range of [metadataRange, undefined]) {
-    for await (const page of database.pages(range)) for (const [key, value] of page) machine.load(key, value)
+    for await (const page of database.pages(range)) {
+      for (const [key, value] of page) machine.load(key, value)
+      progress?.loaded(page)
+    }
   }
+  progress?.log('indexing and verifying the state')
   machine.finishLoad()
+  progress?.log('the state is loaded')
 }
