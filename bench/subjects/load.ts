@@ -42,7 +42,7 @@ function loadCase(name: string, commands: number, command: (writer: ByteWriter, 
 }
 
 function put(writer: ByteWriter, key: Uint8Array, ttlMs?: number): void {
-  const args = encodeWriteArgs({ kind: 'put', key, value, lease: 0, ttlMs })
+  const args = encodeWriteArgs({ key, value, lease: 0, ttlMs, prevKv: false, ignoreValue: false, ignoreLease: false })
   encodeCommand(writer, { program: 'kv', method: 'write', args })
 }
 
