@@ -71,13 +71,13 @@ export function rebaseTree(ids: IdMap, place: Place, target: Place, rows: readon
   }
 }
 
-function dotOf(node: string): Dot {
+export function dotOf(node: string): Dot {
   const [rid, seq] = node.split(':').map(Number) as [number, number]
   return { rid, seq }
 }
 
 /** How many steps a node is away from the root or the trash. Nodes higher up go first, so that no move makes a cycle on the way. */
-function depthOf(tree: Tree, node: string): number {
+export function depthOf(tree: Tree, node: string): number {
   let depth = 0
   for (let at = tree.place(node)?.parent; at !== undefined && at !== rootId; at = tree.place(at)?.parent) depth++
   return depth
