@@ -14,10 +14,10 @@ export {
   wireSpansOf,
 } from './doc/exchange.ts'
 export { latestMsIn, latestMsOf } from './doc/times.ts'
-export { settleKeepingWriters } from './rebase/earlier-writers.ts'
-export type { WriterRetention } from './rebase/earlier-writers.ts'
 export { Rebaser } from './rebase/rebaser.ts'
 export type { RebaserOptions } from './rebase/rebaser.ts'
+export { settleRetaining } from './rebase/retention.ts'
+export type { Retention } from './rebase/retention.ts'
 export { beginsRival } from './rebase/stored-rivals.ts'
 export { Substitutes, pad, substitutesIn } from './rebase/substitutes.ts'
 export type { EventRange, WrittenRange } from './rebase/transfer.ts'

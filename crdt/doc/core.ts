@@ -92,6 +92,8 @@ const noParents: readonly number[] = []
 
 export class DocCore {
   state: DocState
+  /** Whether the order of new tree nodes must not depend on their ids. That costs five bytes each. */
+  mayBeRebased = false
   /** A rebase changes it for a while, to write as several writers. */
   replica: ReplicaId
   readonly pending: PendingUpdates

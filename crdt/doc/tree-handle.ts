@@ -7,7 +7,7 @@ import { NitroError, stableCopy } from '../../base/index.ts'
 import { noValue } from '../kernel/op.ts'
 import { nodeId, rootId } from '../types/tree-move.ts'
 import { shareAt } from '../types/tree-position-bias.ts'
-import { positionBetween } from '../types/tree-position.ts'
+import { ownPositionBetween, positionBetween } from '../types/tree-position.ts'
 import type { Tree, TreeNode } from '../types/tree.ts'
 import { treeOps } from '../types/tree.ts'
 import { Handle } from './handle.ts'
@@ -89,8 +89,9 @@ export class DocTree extends Handle {
   /** A position for an index among a node's children. Where concurrent nodes share a position, the ones to the right are moved first. */
   private positionAt(parent: string, index: number | undefined, without: string | undefined): string {
     const { core, cell } = this
+    const between = core.mayBeRebased ? ownPositionBetween.bind(undefined, core.replica) : positionBetween
     const siblings = cell.log.siblings(parent)
-    if (siblings === undefined) return positionBetween(undefined, undefined)
+    if (siblings === undefined) return between(undefined, undefined)
     const old = without === undefined ? undefined : cell.place(without)
     const own = without === undefined || old?.parent !== parent ? Infinity : siblings.indexOf(without, old.position)
     const size = siblings.size - (own === Infinity ? 0 : 1)
@@ -105,11 +106,11 @@ export class DocTree extends Handle {
       const bound = positionOf(end)
       let before: string = left
       for (const node of alike) {
-        before = positionBetween(before, bound)
+        before = between(before, bound)
         core.perform(this.place, treeOps.move, node, [parent, before])
       }
       right = positionOf(at)
     }
-    return positionBetween(left, right, shareAt(cell.log, parent, at, core.replica))
+    return between(left, right, shareAt(cell.log, parent, at, core.replica))
   }
 }

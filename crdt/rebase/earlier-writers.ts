@@ -4,30 +4,18 @@
  *
  * A fold puts them into one mark of the snapshot, earliest writer first, at about six bytes each. Only rebasing reads it.
  */
-import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
+import { ByteWriter } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
 import { keptWriters } from '../codec/snapshot.ts'
 import type { FrontierRecord } from '../codec/snapshot.ts'
 import { dotsOf } from '../doc/collect-spans.ts'
-import type { Doc } from '../doc/doc.ts'
-import type { TextContent } from '../doc/sequence-types.ts'
 import { writersOf } from '../doc/snapshot.ts'
 import type { DocState } from '../doc/state.ts'
-import type { VersionVector } from '../graph/graph.ts'
-import { endAnchor, startAnchor } from '../text/anchors.ts'
-import { recordsIn } from './reserved.ts'
+import { daysKept, keepInSnapshot, readFromSnapshot } from './reserved.ts'
 
 const key = 'writers'
-/** A device may be away for 30 days. BFT members accept a fold with yesterday's date. */
-const daysKept = 31
 /** A snapshot with fewer writers has left out none. */
 const writersAlwaysKept = 800
-
-export interface WriterRetention {
-  /** Today, in days since 1970. */
-  readonly day: number
-  /** Beyond this number the earliest writers are forgotten sooner, so that they cannot fill the document. */
-  readonly writersMax: number
-}
 
 type Count = readonly [rid: number, count: number]
 
@@ -39,36 +27,27 @@ export interface EarlierWriters {
 }
 
 export function earlierWritersOf(state: DocState): EarlierWriters {
-  const { ground, base } = state.graph
+  const { ground } = state.graph
   if (ground === undefined || ground.counts.size < writersAlwaysKept) return { writers: [], limit: undefined }
   const oldest = oldestOf(ground)
-  const { items } = (recordsIn(state).content as TextContent).marks
-  const value = items.findLast((mark) => mark.key === key && mark.lv < base)?.value
-  return (ArrayBuffer.isView(value) ? decode(value, oldest) : undefined) ?? { writers: [], limit: oldest }
+  return readFromSnapshot(state, key, (reader) => decode(reader, oldest)) ?? { writers: [], limit: oldest }
 }
 
-/** The same as `Doc.settle`, but it keeps the counts of earlier writers. */
-export function settleKeepingWriters(doc: Doc, stable: VersionVector, { day, writersMax }: WriterRetention): void {
-  doc['settleWith'](stable, (then) => {
-    const { graph } = then
-    const present = writersOf(graph)
-    const heads = dotsOf(graph, graph.frontier)
-    const counts = new Map(keptWriters(present, heads))
-    if (counts.size < writersAlwaysKept) return
-    const before = earlierWritersOf(then)
-    const added = present.filter(([rid]) => !counts.has(rid)).map(([rid, count]) => [rid, count, day] as const)
-    const all = [...before.writers, ...added]
-    const firstRecent = all.findIndex(([, , since]) => day - since <= daysKept)
-    const dropped = firstRecent < 0 ? all.length : Math.max(firstRecent, all.length - writersMax)
-    const last = all[dropped - 1]
-    const limit = last === undefined ? before.limit : ([last[0], last[1]] as const)
-    const value = encode({ writers: all.slice(dropped), limit }, oldestOf({ counts, heads }))
-    // No event makes this mark. It replaces the previous one, and any that a writer has made under its key.
-    const text = recordsIn(then).content as TextContent
-    const { items } = text.marks
-    for (const mark of items.splice(0)) if (mark.key !== key) items.push(mark)
-    items.push({ lv: graph.length - 1, key, value, start: startAnchor, end: endAnchor, name: undefined })
-  })
+/** Puts the counts of at most `writersMax` earlier writers into the state from which a snapshot is written. */
+export function keepWriters(then: DocState, day: number, writersMax: number): void {
+  const { graph } = then
+  const present = writersOf(graph)
+  const heads = dotsOf(graph, graph.frontier)
+  const counts = new Map(keptWriters(present, heads))
+  if (counts.size < writersAlwaysKept) return
+  const before = earlierWritersOf(then)
+  const added = present.filter(([rid]) => !counts.has(rid)).map(([rid, count]) => [rid, count, day] as const)
+  const all = [...before.writers, ...added]
+  const firstRecent = all.findIndex(([, , since]) => day - since <= daysKept)
+  const dropped = firstRecent < 0 ? all.length : Math.max(firstRecent, all.length - writersMax)
+  const last = all[dropped - 1]
+  const limit = last === undefined ? before.limit : ([last[0], last[1]] as const)
+  keepInSnapshot(then, key, encode({ writers: all.slice(dropped), limit }, oldestOf({ counts, heads })))
 }
 
 /** Heads stay in a snapshot whatever their age. */
@@ -94,21 +73,15 @@ function encode({ writers, limit }: EarlierWriters, oldest: Count): Uint8Array {
   return writer.take()
 }
 
-/** Returns undefined for malformed bytes, and if a later compaction has not continued the list. */
-function decode(bytes: Uint8Array, oldest: Count): EarlierWriters | undefined {
-  const reader = new ByteReader(bytes)
-  try {
-    if (reader.uint() !== oldest[0] || reader.uint() !== oldest[1]) return undefined
-    const limit = [reader.uint(), reader.uint()] as const
-    const writers: [number, number, number][] = []
-    for (let day = 0; reader.remaining > 0;) {
-      const [first, count] = [reader.uint(), reader.uint()]
-      if (count === 0) day = first
-      else writers.push([first, count, day])
-    }
-    return { writers, limit: limit[1] === 0 ? undefined : limit }
-  } catch (error) {
-    if (isNitroError(error)) return undefined
-    throw error
+/** Returns undefined if a later compaction has not continued the list. */
+function decode(reader: ByteReader, oldest: Count): EarlierWriters | undefined {
+  if (reader.uint() !== oldest[0] || reader.uint() !== oldest[1]) return undefined
+  const limit = [reader.uint(), reader.uint()] as const
+  const writers: [number, number, number][] = []
+  for (let day = 0; reader.remaining > 0;) {
+    const [first, count] = [reader.uint(), reader.uint()]
+    if (count === 0) day = first
+    else writers.push([first, count, day])
   }
+  return { writers, limit: limit[1] === 0 ? undefined : limit }
 }

@@ -13,6 +13,8 @@ import { hasSeen } from '../graph/ancestry.ts'
 import type { Span } from '../graph/graph.ts'
 import { CellRebase } from './cells.ts'
 import { MovableRebase } from './movable.ts'
+import { recordOrigins } from './origin-records.ts'
+import { OriginTransfer } from './origin-transfer.ts'
 import { isReserved } from './reserved.ts'
 import { pad, paddingWriters } from './substitutes.ts'
 import { Transfer, outcomes } from './transfer.ts'
@@ -37,9 +39,12 @@ export class Rebaser {
   private readonly isForAll: boolean
   private readonly index: Replay
   private readonly cells: CellRebase
+  private readonly origins: OriginTransfer
   private readonly sequences = new Map<Place, UnitRebase | MovableRebase>()
   /** By origin: its substitute, and the event of the origin that this would repeat next. */
   private readonly substitutes = new Map<number, { readonly rid: number; readonly next: number }>()
+  /** By writer of the source, the event up to which substitutes have recorded its insertions. */
+  private readonly announced = new Map<number, number>()
   private padding: ReadonlySet<number> | undefined
 
   /** Nothing else may change the two documents while this is in use. */
@@ -48,6 +53,7 @@ export class Rebaser {
     this.target = target
     this.isForAll = isForAll
     this.transfer = new Transfer(source, target, random, takenFrom)
+    this.origins = new OriginTransfer(this.transfer)
     this.index = new Replay(source)
     this.cells = new CellRebase(this.transfer, source, target, nowMs)
   }
@@ -117,6 +123,8 @@ export class Rebaser {
       } else work()
     }
     transfer.writeAs(this.target.replica)
+    const entries = this.origins.takeEntries()
+    if (entries.length > 0) recordOrigins(transfer.into, entries)
     // Peers that could rebase the change must be able to do so under its new writer too.
     const hasEffect = transfer.into.state.graph.length > eventsBefore
     if (!bySubstitute && hasEffect && this.hasPadded(change.replica)) pad(transfer.into, 1)
@@ -132,14 +140,30 @@ export class Rebaser {
     const { transfer } = this
     const origin = transfer.sourceRecords.originOf(span)
     const last = this.substitutes.get(origin.rid)
-    let rid = last?.next === origin.seq ? last.rid : undefined
-    if (rid === undefined) {
-      do rid = substituteId(transfer.random())
-      while (transfer.into.state.graph.nextSeq(rid) + transfer.from.graph.nextSeq(rid) > 0)
-      transfer.writeAs(rid)
-      transfer.targetRecords.begin(transfer.into, origin, this.isForAll)
-    } else transfer.writeAs(rid)
-    this.substitutes.set(origin.rid, { rid, next: origin.seq + span.length })
+    const next = origin.seq + span.length
+    if (last?.next === origin.seq && span.seq + span.length <= (this.announced.get(span.rid) ?? 0)) {
+      this.substitutes.set(origin.rid, { ...last, next })
+      return transfer.writeAs(last.rid)
+    }
+    let rid: number
+    do rid = substituteId(transfer.random())
+    while (transfer.into.state.graph.nextSeq(rid) + transfer.from.graph.nextSeq(rid) > 0)
+    this.substitutes.set(origin.rid, { rid, next })
+    this.announced.set(span.rid, this.announce(span.rid, Math.max(span.seq, this.announced.get(span.rid) ?? 0)))
+    transfer.writeAs(rid)
+    transfer.targetRecords.begin(transfer.into, origin, this.isForAll, this.origins.takeEntries())
+  }
+
+  /** Notes the origins of a writer's insertions from an event on, as far as one record goes. Returns where that ends. */
+  private announce(rid: number, seq: number): number {
+    const { graph } = this.transfer.from
+    for (const span of graph.spansOfReplica(rid, seq, graph.nextSeq(rid))) {
+      for (const one of this.operationsIn(span.lv, span.lv + span.length)) {
+        if (this.origins.isFull) return span.seq + one.lv - span.lv
+        one.announce?.()
+      }
+    }
+    return graph.nextSeq(rid)
   }
 
   private spansOf({ replica, from, upTo }: EventRange): Span[] {
@@ -153,7 +177,7 @@ export class Rebaser {
       const target = this.transfer.into.state.forest.at(place.path())
       if (isReserved(place) || target.epoch > place.epoch) continue
       const Rules = content instanceof MovableContent ? MovableRebase : UnitRebase
-      const rules = this.sequences.get(place) ?? new Rules(this.transfer, place, target)
+      const rules = this.sequences.get(place) ?? new Rules(this.transfer, place, target, this.origins)
       this.sequences.set(place, rules)
       for (const one of rules.operationsIn(start, end)) all.push(one)
     }

@@ -44,28 +44,20 @@ export class SequenceHistory {
     return insertsBeside(this.log, this.walker, unit, step)
   }
 
-  /** The same behind a unit, or all units for -1. */
-  *behind(unit: number): Generator<number, void> {
-    if (unit >= 0) return yield* this.beside(unit, 1)
-    const { tree } = this.walker
-    tree.seekStart()
-    if (!tree.toNextItem()) return
-    const first = this.lvOf(tree.id)
-    yield first
-    yield* this.beside(first, 1)
-  }
-
-  /** Here -1 is the start. */
-  precedes(unit: number, other: number): boolean {
-    if (unit < 0 || other < 0 || unit === other) return unit < other
-    return this.walker.tree.compare(this.log.ordinalOf(unit), this.log.ordinalOf(other)) < 0
-  }
-
   /** Whether a unit was visible right after an event. */
   wasVisible(unit: number, lv: number): boolean {
+    return this.stateOf(unit, lv) === 1
+  }
+
+  /** Whether it was there by then, deleted or not. */
+  wasInserted(unit: number, lv: number): boolean {
+    return unit <= lv && (this.graph.includesAllBefore(this.graph.runAt(lv)) || this.stateOf(unit, lv) !== 0)
+  }
+
+  private stateOf(unit: number, lv: number): number {
     this.walker.moveTo([lv])
     this.walker.tree.seekId(this.log.ordinalOf(unit))
-    return this.walker.tree.current === 1
+    return this.walker.tree.current
   }
 
   /** The event that an undo names; -1 if this is no undo. */

@@ -13,7 +13,6 @@ import type { Value } from '../../base/index.ts'
 import { decoding } from '../codec/errors.ts'
 import { readUpdate } from '../codec/update.ts'
 import type { DocCore } from '../doc/core.ts'
-import type { Doc } from '../doc/doc.ts'
 import { spansIn } from '../codec/spans.ts'
 import { prepare } from '../doc/receive.ts'
 import type { TextContent } from '../doc/sequence-types.ts'
@@ -23,6 +22,8 @@ import { endAnchor, startAnchor } from '../text/anchors.ts'
 import type { MarkBody } from '../text/marks.ts'
 import { registerOps, registerType } from '../types/register.ts'
 import { earlierWritersOf } from './earlier-writers.ts'
+import { recordOrigins } from './origin-records.ts'
+import type { OriginEntry } from './origin-records.ts'
 import { isReserved, recordsIn, reservedName } from './reserved.ts'
 import { isSubstituteId } from './writer-ids.ts'
 
@@ -51,7 +52,7 @@ export class Substitutes {
   }
 
   /** The current records of a document. */
-  static of({ core: { state } }: Pick<Doc, 'core'>): Substitutes {
+  static of({ core: { state } }: { readonly core: Pick<DocCore, 'state'> }): Substitutes {
     const text = recordsIn(state).content as TextContent
     const table = tables.get(text) ?? new Substitutes(state)
     tables.set(text, table)
@@ -132,7 +133,7 @@ export class Substitutes {
   }
 
   /** Makes the current writer, which has no events yet, a substitute. Removes the records of writers that compaction has forgotten. */
-  begin(core: DocCore, { rid: origin, seq: from }: Dot, isForAll: boolean): void {
+  begin(core: DocCore, { rid: origin, seq: from }: Dot, isForAll: boolean, origins: readonly OriginEntry[]): void {
     const place = recordsIn(this.state)
     const text = place.content as TextContent
     const write = (rid: number, value: Value): void => {
@@ -140,11 +141,12 @@ export class Substitutes {
       this.read(text.markBetween({ start: startAnchor, end: endAnchor }, String(rid), value, false, lv))
     }
     const forgotten = [...this.byId.keys()].filter((rid) => this.countOf(rid) === 0)
-    write(core.replica, [origin, from, 1 + forgotten.length, Number(isForAll)])
+    write(core.replica, [origin, from, 1 + forgotten.length + Math.sign(origins.length), Number(isForAll)])
     for (const rid of forgotten) {
       write(rid, null)
       this.byId.delete(rid)
     }
+    if (origins.length > 0) recordOrigins(core, origins)
   }
 }
 

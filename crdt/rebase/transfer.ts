@@ -32,6 +32,8 @@ export interface Operation {
   readonly length: number
   /** Whether the target has the content that it refers to. */
   canPlace(): boolean
+  /** Notes the origins of an insertion, which a substitute records before its first edit. */
+  announce?(): void
   /** Calls {@link Transfer.write} for the events that still have an effect, in ascending order. */
   repeat(): void
 }
@@ -121,6 +123,17 @@ export class Transfer {
     return this.find(dot) === undefined && !this.isUncounted(dot)
   }
 
+  /** Whether the target has had a source's event, or may have had it among those of the writers that it has forgotten. */
+  mayHaveHad(dot: Dot): boolean {
+    if (this.find(dot) !== undefined) return true
+    const limit = this.targetRecords.forgottenUpTo
+    if (limit === undefined || !this.isUncounted(dot)) return false
+    if (limit.seq >= this.sourceRecords.countOf(limit.rid)) return this.outcomeOf(dot) === 0
+    const { graph } = this.from
+    const lv = graph.lvOf(dot.rid, dot.seq)
+    return lv < graph.base || !hasSeen(graph, lv, graph.lvOf(limit.rid, limit.seq))
+  }
+
   isMissingAt(lv: number): boolean {
     return lv >= 0 && this.isMissing(this.from.graph.dotOf(lv))
   }
@@ -190,7 +203,8 @@ export class Transfer {
     this.next = undefined
   }
 
-  private skipTo(lv: number): void {
+  /** Lets a substitute pass over the source's events before `lv`. */
+  skipTo(lv: number): void {
     if (this.next === undefined) return
     pad(this.into, lv - this.next)
     this.next = lv

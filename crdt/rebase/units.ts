@@ -1,7 +1,7 @@
 /**
  * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion keeps the order that it has in the
- * source towards every unit that both documents have. Among the others it goes where a merge would put it, or, if their events
- * are compacted, beside the text that it continues.
+ * source towards every unit that both documents have. Among the others it goes where a merge would put it, or, if their origins
+ * are forgotten, beside the text that it continues.
  */
 import { placeBeside } from '../doc/rebase-ids.ts'
 import { TextContent } from '../doc/sequence-types.ts'
@@ -13,7 +13,7 @@ import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
 import { HiddenStretch } from './hidden-stretch.ts'
 import { MarkRebase } from './marks.ts'
-import { MergeOrder } from './merge-order.ts'
+import type { OriginTransfer, PlacePair } from './origin-transfer.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
 import type { Operation, Transfer } from './transfer.ts'
 
@@ -21,16 +21,19 @@ export class UnitRebase {
   private readonly transfer: Transfer
   private readonly source: TextContent | ListContent
   private readonly history: SequenceHistory
-  private readonly order: MergeOrder
+  private readonly origins: OriginTransfer
+  private readonly places: PlacePair
   private readonly place: Place
   private readonly marks: MarkRebase | undefined
   private readonly hidden: Readonly<Record<1 | -1, HiddenStretch>>
 
-  constructor(transfer: Transfer, { content }: Place, place: Place) {
+  constructor(transfer: Transfer, own: Place, place: Place, origins: OriginTransfer) {
+    const { content } = own
     this.transfer = transfer
     this.source = content as TextContent | ListContent
     this.history = new SequenceHistory(transfer.from.graph, this.source)
-    this.order = new MergeOrder(transfer, this.history)
+    this.origins = origins
+    this.places = { source: own, target: place }
     this.place = place
     this.hidden = { 1: new HiddenStretch(this.history, 1), [-1]: new HiddenStretch(this.history, -1) }
     if (content instanceof TextContent) this.marks = new MarkRebase(transfer, content, this.history, place, this)
@@ -46,7 +49,8 @@ export class UnitRebase {
     for (const { kind, lv, length } of history.runsIn(start, end)) {
       if (kind === opKind.insert) {
         const canPlace = (): boolean => !history.originsOf(lv).every((unit) => transfer.isMissingAt(unit))
-        yield { lv, length, canPlace, repeat: () => this.insert(lv, lv, length) }
+        const announce = (): void => this.origins.announce(this.places, lv, length)
+        yield { lv, length, canPlace, announce, repeat: () => this.insertByOrigins(lv, lv + length) }
       } else {
         const repeat = (): void => {
           for (let at = lv; at < lv + length;)
@@ -68,12 +72,21 @@ export class UnitRebase {
     return false
   }
 
+  private insertByOrigins(start: number, end: number): void {
+    this.transfer.skipTo(start)
+    for (let lv = start; lv < end;) {
+      const { length, find } = this.origins.prepare(this.places, lv, end - lv)
+      this.insert(lv, lv, length, find)
+      lv += length
+    }
+  }
+
   /** Inserts the units from `unit` on, with the content that the operations from `lv` on carry. */
-  private insert(lv: number, unit: number, length: number): void {
+  private insert(lv: number, unit: number, length: number, findInMerge?: () => number | undefined): void {
     const { transfer, source, place, target } = this
     const first = source.log.contentOf(source.log.ordinalOf(lv))
     const content = source.contentOf(first, first + length)
-    const at = this.positionFor(unit, length, lv === unit ? this.order.place(unit, length, target) : undefined)
+    const at = this.positionFor(unit, length, findInMerge)
     transfer.write(lv, length, length, () => insertLocal(transfer.into, place, target, at, content, length))
     for (let i = 0; i < length; i++) this.appeared(unit + i)
   }
@@ -110,17 +123,19 @@ export class UnitRebase {
   }
 
   /** Where the source's units from `first` on belong in the target, which does not show them. */
-  positionFor(first: number, length: number, inMerge?: number): number {
+  positionFor(first: number, length: number, findInMerge?: () => number | undefined): number {
     const { history, target } = this
     const [left, right] = history.originsOf(first)
     const afterLeft = left < 0 ? 0 : (this.shownAt(left) ?? NaN) + 1
     if (afterLeft === (right < 0 ? target.length : this.shownAt(right))) return afterLeft
     const last = first + length - 1
+    const inMerge = findInMerge?.()
     // Repeated insertions in front of each other must not each search past all later ones.
     const isPrepended =
       right >= 0 && history.beside(last, 1).next().value === right && this.transfer.outcomes[right] !== 0
     const beforeRight = isPrepended && history.originsOf(right)[0] === left ? this.shownAt(right) : undefined
-    if (beforeRight !== undefined && !(beforeRight < afterLeft)) return beforeRight
+    if (beforeRight !== undefined && !(beforeRight < afterLeft) && beforeRight === (inMerge ?? beforeRight))
+      return beforeRight
     const at = inMerge === undefined ? this.positionBeside(first, last) : this.amongKnown(first, last, inMerge)
     if (at === afterLeft) return at
     // An earlier rebase may have given concurrent units another order than the source has. What the author saw comes first.

@@ -47,6 +47,24 @@ export function positionBetween(
   return prefix + shortest(target, slack, digits)
 }
 
+/**
+ * The same, followed by five digits that name the writer. Siblings with equal positions are ordered by their ids, which a
+ * rebase changes.
+ */
+export function ownPositionBetween(
+  writer: number,
+  left: string | undefined,
+  right: string | undefined,
+  share?: number,
+): string {
+  let position = positionBetween(left, right, share)
+  while (right?.startsWith(position) === true) position = positionBetween(left, position, share)
+  const digits = last - first
+  for (let power = 4; power >= 0; power--)
+    position += String.fromCharCode(first + 1 + (Math.floor(writer / digits ** power) % digits))
+  return position
+}
+
 /** The usual share: at the beginning and at the end, more siblings are expected to come on that side. */
 function usualShare(left: string | undefined, right: string | undefined): number {
   if (left === undefined) return right === undefined ? 1 / 2 : 63 / 64

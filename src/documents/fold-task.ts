@@ -3,7 +3,7 @@
  * can pass between threads.
  */
 import { messageOf } from '../../base/index.ts'
-import type { WriterRetention } from '../../crdt/internal.ts'
+import type { Retention } from '../../crdt/internal.ts'
 import { compareFold, foldDocument } from './fold.ts'
 import type { FoldResult } from './fold.ts'
 
@@ -14,7 +14,7 @@ export interface FoldTask {
   readonly updates: readonly Uint8Array[]
   /** Whether to discard all history. */
   readonly all: boolean
-  readonly retention?: WriterRetention | undefined
+  readonly retention?: Retention | undefined
   /** The folded document to compare with; undefined for a task to fold. */
   readonly folded: Uint8Array | undefined
 }

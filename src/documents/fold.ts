@@ -17,8 +17,8 @@
 import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { Doc, differenceOf, quietMoment } from '../../crdt/index.ts'
 import type { Version } from '../../crdt/index.ts'
-import { settleKeepingWriters } from '../../crdt/internal.ts'
-import type { WriterRetention } from '../../crdt/internal.ts'
+import { settleRetaining } from '../../crdt/internal.ts'
+import type { Retention } from '../../crdt/internal.ts'
 
 /**
  * `all` discards the whole history. Otherwise a history larger than `keepBytes` is cut to about half of `keepBytes`.
@@ -41,11 +41,11 @@ export function foldDocument(
   base: Uint8Array,
   updates: readonly Uint8Array[],
   how: FoldMode,
-  retention?: WriterRetention,
+  retention?: Retention,
 ): FoldResult {
   const doc = open(base, updates)
   const frontier = how === 'all' ? doc.version() : chooseFrontier(doc, how.keepBytes)
-  if (frontier !== undefined && retention !== undefined) settleKeepingWriters(doc, frontier, retention)
+  if (frontier !== undefined && retention !== undefined) settleRetaining(doc, frontier, retention)
   else if (frontier !== undefined) doc.settle(frontier)
   return { document: doc.encode(), historyBytes: historyOf(doc, doc.settledAt) }
 }

@@ -56,6 +56,7 @@ export class WorkingCopy {
   private guard(doc: Doc): void {
     const { core } = doc
     core.frozen = true
+    core.mayBeRebased = true
     core.valueBytesMax = valueBytesMax
     core.beforeFence = () => {
       if (!core.frozen) this.beforeFence ??= this.before(doc)

@@ -1,7 +1,7 @@
 /** The order of rebased insertions among concurrent ones. Two writers share their edits offline, and two others commit theirs. */
 import { expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
-import { Rebaser } from '../../crdt/internal.ts'
+import { Rebaser, settleRetaining } from '../../crdt/internal.ts'
 import { TextOrder } from '../documents/content/order.ts'
 import { diceOf } from './laws/history.ts'
 
@@ -62,7 +62,18 @@ test('the order is that of a merge if the target has the concurrent events', () 
   }
 })
 
-test('without those events, no insertion is split or leaves the place that its author gave it', () => {
+test('it is also that of a merge if folds have kept the order, and the devices return one by one', () => {
+  for (const seed of seeds) {
+    const { log, rebase, offline, merged } = play(seed, seed % 2 === 0)
+    for (const source of offline) {
+      settleRetaining(log, log.version(), { day: 1, writersMax: 0, orderBytesMax: Infinity })
+      rebase(source)
+    }
+    expect(textOf(log), `seed ${seed}`).toBe(merged)
+  }
+})
+
+test('without events or order, no insertion is split or leaves the place that its author gave it', () => {
   for (const seed of seeds) {
     const { order, log, rebase, offline, merged } = play(seed, seed % 2 === 0)
     for (const source of offline) {

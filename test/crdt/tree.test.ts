@@ -54,6 +54,18 @@ describe('siblings', () => {
     'at two places in turn': (size) => (size % 2 === 0 ? size >> 2 : size - (size >> 2)),
   }
 
+  test.each(Object.entries(orders))('take five bytes more with the writer in their positions: %s', (_name, at) => {
+    const doc = new Doc({ replica: 0xefff_ffff })
+    doc.core.mayBeRebased = true
+    const expected: string[] = []
+    for (let i = 0; i < count; i++) {
+      const index = at(i)
+      expected.splice(index, 0, doc.tree('t').create('', index))
+    }
+    expect(Doc.decode(doc.encode(), { replica: 1 }).tree('t').children()).toEqual(expected)
+    expect(doc.encode().length / count).toBeLessThan(21)
+  })
+
   test.each(Object.entries(orders))('take a few bytes each: %s, by one replica and by three at once', (_name, at) => {
     for (const replicas of [1, 3]) {
       const docs = Array.from({ length: replicas }, (_none, replica) => new Doc({ replica }))

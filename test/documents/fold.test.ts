@@ -131,7 +131,7 @@ test('a fold keeps a limited number of earlier writers, and notices a fold that 
   })
   const [first, later] = [updates.slice(0, 1_100), updates.slice(1_100)]
   const fold = (base: Uint8Array, more: Uint8Array[], writersMax?: number): Uint8Array => {
-    const { document } = foldDocument(base, more, 'all', writersMax && { day: 20_000, writersMax })
+    const { document } = foldDocument(base, more, 'all', writersMax && { day: 20_000, writersMax, orderBytesMax: 0 })
     expect(compareFold(base, more, document)).toBeUndefined()
     return document
   }

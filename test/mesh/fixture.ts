@@ -2,7 +2,7 @@
 import { ByteWriter, NitroError, silentLogger, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import type { Version } from '../../crdt/index.ts'
-import { settleKeepingWriters } from '../../crdt/internal.ts'
+import { settleRetaining } from '../../crdt/internal.ts'
 import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'
 import type { RelayConnection, RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { MemoryNetwork } from '../../net/index.ts'
@@ -212,8 +212,8 @@ export class MeshFixture {
 
   /** Compacts the document's history in the log, by default all of it. */
   forget(frontierOf = (doc: Doc): Version => doc.version()): void {
-    const retention = { day: Math.floor(this.time.wallMs() / 86_400_000), writersMax: Infinity }
-    this.log.fold('n', (doc) => settleKeepingWriters(doc, frontierOf(doc), retention))
+    const retention = { day: Math.floor(this.time.wallMs() / 86_400_000), writersMax: Infinity, orderBytesMax: 1 << 20 }
+    this.log.fold('n', (doc) => settleRetaining(doc, frontierOf(doc), retention))
   }
 
   /** Commits one change each of so many new writers, and compacts the history. */

@@ -29,6 +29,8 @@ import type { MachineDocuments } from './read-document.ts'
 const dayMs = 86_400_000
 /** An earlier writer takes about six bytes, so they fill at most a fifth of a document. */
 const documentBytesPerWriter = 32
+/** The room for the order of recent insertions. A fold must not grow a document beyond `foldedBytesMax`. */
+const orderRoom = { share: 1 / 32, bytesMax: 1 << 20 }
 
 /** One adapter is cached per machine, because watches ask for it constantly. */
 const adapters = new WeakMap<Machine, DocumentsAdapter>()
@@ -63,8 +65,10 @@ class DocumentsAdapter implements MachineDocuments, EventSource {
   get retention(): MachineDocuments['retention'] {
     const { activation, wallTime } = this.machine
     if (!activation.flagOn(flagNumbers.rebasedChanges)) return undefined
-    const writersMax = Math.floor((this.documentBytes ?? documentLimits.baseBytes) / documentBytesPerWriter)
-    return { day: Math.floor(wallTime / dayMs), writersMax }
+    const documentBytes = this.documentBytes ?? documentLimits.baseBytes
+    const writersMax = Math.floor(documentBytes / documentBytesPerWriter)
+    const orderBytesMax = Math.min(orderRoom.bytesMax, Math.floor(documentBytes * orderRoom.share))
+    return { day: Math.floor(wallTime / dayMs), writersMax, orderBytesMax }
   }
 
   get compactRevision(): number {

@@ -10,7 +10,7 @@ export interface FoldSource {
   /** The updates merged since that fold, in order. */
   readonly updates: readonly Uint8Array[]
   /** The cluster's date in days since 1970, and how many earlier writers a fold may keep. Undefined without flag 23. */
-  readonly retention?: { readonly day: number; readonly writersMax: number } | undefined
+  readonly retention?: { readonly day: number; readonly writersMax: number; readonly orderBytesMax: number } | undefined
 }
 
 export interface Folded {

@@ -1,7 +1,7 @@
 /**
  * `npm run sim:content -- [--runs <n>] [--from <seed>] [--bail] [--trace]`: compares documents that devices have edited under
- * faults with a reference that never drops history. `--trace` prints the changes of each device after each step. Ends with
- * `N passed, N failed`.
+ * faults with a reference that never drops history. `--trace` prints the changes of each device after each step. Every tenth
+ * seed runs once more, beside a device of an older release. Ends with `N passed, N failed`.
  */
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 import { ContentRun } from './run.ts'
@@ -15,17 +15,24 @@ const { values } = scriptArgs('test/documents/content/main.ts', {
   },
 })
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
-const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0 }
-for (let seed = Number(values.from); seed < Number(values.from) + Number(values.runs); seed++) {
-  const { failure, ...counts } = await new ContentRun(seed, values.trace ? print : undefined)
+const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0, swapped: 0 }
+const seeds = Array.from({ length: Number(values.runs) }, (_none, at) => Number(values.from) + at)
+const runs = seeds.flatMap((seed) =>
+  (seed % 10 === 6 ? [false, true] : [false]).map((hasOldDevice) => ({ seed, hasOldDevice })),
+)
+for (const { seed, hasOldDevice } of runs) {
+  const { failure, ...counts } = await new ContentRun(seed, hasOldDevice, values.trace ? print : undefined)
     .run()
     .catch((error: Error) => ({ failure: error.stack }))
   for (const [name, count] of Object.entries(counts)) total[name] += count
   total[failure === undefined ? 'passed' : 'failed']++
+  const beside = hasOldDevice ? ' (beside an older release)' : ''
+  if (counts['swapped'] > 0) print(`note  seed ${seed}: insertions have changed places${beside}`)
   if (failure === undefined) continue
-  print(`FAIL  seed ${seed}: ${failure}`)
+  print(`FAIL  seed ${seed}: ${failure}${beside}`)
   if (values.bail) break
 }
 print(`${total.changes} changes, ${total.leftOut} left out, ${total.rebases} requests with rebased changes`)
+print(`${total.swapped} runs in which insertions that crossed have changed places`)
 print(`${total.passed} passed, ${total.failed} failed`)
 if (total.failed > 0 || total.passed === 0) process.exitCode = 1

@@ -39,12 +39,12 @@ export const mutants = [
   {
     name: 'an insertion lands on the wrong side of its neighbour',
     file: 'crdt/rebase/units.ts',
-    find: 'return shown + 1',
-    replace: 'return Math.max(0, shown)',
+    find: 'this.shownAt(right))) return afterLeft',
+    replace: 'this.shownAt(right))) return Math.max(0, afterLeft - 1)',
   },
   {
     name: 'earlier writers are forgotten before 30 days have passed',
-    file: 'crdt/rebase/earlier-writers.ts',
+    file: 'crdt/rebase/reserved.ts',
     find: 'const daysKept = 31',
     replace: 'const daysKept = 29',
   },
@@ -56,9 +56,27 @@ export const mutants = [
   },
   {
     name: 'an insertion splits a concurrent one',
-    file: 'crdt/rebase/units.ts',
-    find: 'return shown + 1',
-    replace: 'return Math.min(shown + 2, this.firstShown(last, 1) ?? target.length)',
+    file: 'crdt/rebase/merge-order.ts',
+    find: 'if (at !== undefined) return at',
+    replace: 'if (at !== undefined) return Math.max(0, at - 1)',
+  },
+  {
+    name: 'a fold does not keep the order of insertions',
+    file: 'crdt/rebase/kept-order.ts',
+    find: 'keepInSnapshot(then, key, best)',
+    replace: '',
+  },
+  {
+    name: 'a rebased insertion forgets its origins',
+    file: 'crdt/rebase/origin-records.ts',
+    find: 'if (mark.key === key)',
+    replace: 'if (false)',
+  },
+  {
+    name: 'rebased siblings are ordered by their new ids',
+    file: 'src/documents/working-copy.ts',
+    find: 'core.mayBeRebased = true',
+    replace: '',
   },
   {
     name: 'a rebased value gets the time of the rebase',

@@ -1,6 +1,6 @@
 /**
- * Judges a text in which concurrent insertions meet. Two of them are *tied* if no lasting letter that both authors had is between
- * them. A merge orders those by writer ids and deleted letters, which compaction drops. Everything else is required:
+ * The rules that a text keeps even where its order is not that of a merge. Two concurrent insertions are *tied* if no lasting
+ * letter that both authors had is between them.
  *
  * 1. The text has exactly the right letters.
  * 2. An insertion keeps its order, and only authors who had it have written within it.
@@ -12,7 +12,6 @@ interface Insertion {
   readonly word: string
   /** The text that its author had afterwards. */
   readonly view: string
-  readonly missed: Set<string>
 }
 
 export class TextOrder {
@@ -26,30 +25,12 @@ export class TextOrder {
   }
 
   inserted(word: string, view: string): void {
-    const insertion = { change: this.seen.length - 1, word, view, missed: new Set<string>() }
+    const insertion = { change: this.seen.length - 1, word, view }
     for (const letter of word) this.byLetter.set(letter, insertion)
   }
 
   deleted(letter: string): void {
     this.deletions.push({ change: this.seen.length - 1, letter })
-  }
-
-  /** Notes the changes that a copy has. An insertion that was placed while its neighbour's change was lost is tied with that. */
-  shown(has: (change: number) => boolean): void {
-    for (const one of new Set(this.byLetter.values())) {
-      const at = one.view.indexOf(one.word)
-      for (const step of has(one.change) ? [-1, 1] : []) {
-        for (let next = step < 0 ? at - 1 : at + one.word.length; one.view[next] !== undefined; next += step) {
-          if (has(this.byLetter.get(one.view[next]).change)) break
-          one.missed.add(one.view[next])
-        }
-      }
-    }
-  }
-
-  /** Whether a text has such a neighbour again. */
-  hasRegained(text: string): boolean {
-    return [...this.byLetter.values()].some(({ missed }) => [...missed].some((letter) => text.includes(letter)))
   }
 
   /** Describes the first rule that the text of a document with these changes breaks. */
@@ -79,16 +60,14 @@ export class TextOrder {
     return intruder && `is split by ${intruder}`
   }
 
-  private misplaced({ word, view, missed }: Insertion, text: string): string | undefined {
+  private misplaced({ word, view }: Insertion, text: string): string | undefined {
     const [own] = common(word, text)
     if (own === undefined) return undefined
     const others = common(view, text).filter((letter) => !word.includes(letter))
     const isSwapped = (a: string, b: string): boolean =>
       view.indexOf(a) < view.indexOf(b) !== text.indexOf(a) < text.indexOf(b)
     // It has gone along with a letter of an earlier insertion. That is judged on its own, so a swap can begin only at a tie.
-    const wrong = others.find(
-      (other) => isSwapped(own, other) && !missed.has(other) && !others.some((third) => isSwapped(third, other)),
-    )
+    const wrong = others.find((other) => isSwapped(own, other) && !others.some((third) => isSwapped(third, other)))
     return wrong && `is on the wrong side of ${wrong}`
   }
 

@@ -1,15 +1,15 @@
 /**
  * A model of a document that never drops history, and the random edits that devices make. It shares no code with `crdt`.
  *
- * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once. The order of
- * concurrent insertions into one gap depends on random writer ids, so the edits of `body` avoid those and its order is compared
- * exactly. The edits of `notes` avoid nothing, and `order.ts` judges it.
+ * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once.
+ * The edits of `body` avoid concurrent insertions into one gap, and those of `notes` avoid nothing.
  */
 import { below } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
-import type { TreeNode } from '../../../crdt/index.ts'
+import type { Doc, TreeNode } from '../../../crdt/index.ts'
 import type { DocumentChanges, DocumentValues } from '../../../src/api/index.ts'
 import { TextOrder } from './order.ts'
+import { WholeText } from './whole-text.ts'
 
 /** A letter, key, element or node, with the changes that made and removed it. */
 interface Item {
@@ -17,6 +17,8 @@ interface Item {
   readonly madeBy: number
   readonly removedBy: number[]
   readonly parent?: string
+  /** For a node, the position and id that its author gave it. Siblings are sorted by those. */
+  readonly rank?: string
 }
 
 /** Each change sets one of these fields in turn, so that many writes are concurrent. */
@@ -36,7 +38,7 @@ export function contentOf(doc: DocumentValues) {
     notes: doc.text('notes').toString(),
     keys: [...doc.map('keys').keys()].sort(),
     cards: (doc.movableList('cards').values() as string[]).sort(),
-    outline: edges(doc.tree('outline').nodes(), '').sort(),
+    outline: edges(doc.tree('outline').nodes(), ''),
     title: doc.register('title').get(),
     fields: fields.map((field) => doc.map('fields').get(`${field}`)),
   }
@@ -45,7 +47,10 @@ export function contentOf(doc: DocumentValues) {
 export class Reference {
   /** For each change, the changes that its author's copy had. */
   readonly seen: ReadonlySet<number>[] = []
-  readonly texts = { body: new TextOrder(this.seen), notes: new TextOrder(this.seen) }
+  /** For each change, the writer that made it. */
+  readonly writers: number[] = []
+  readonly notesOrder = new TextOrder(this.seen)
+  readonly notes = new WholeText(this.seen)
   private readonly random: Random
   private readonly items = { body: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
   /** The changes that set the title, in the order of time. */
@@ -60,6 +65,7 @@ export class Reference {
   edit(doc: DocumentChanges): void {
     const change = this.seen.length
     this.seen.push(new Set([...countsIn(doc).keys(), change]))
+    this.writers.push((doc as Doc).replica)
     doc.map('counts').counter(String(change)).add(1)
     doc.map('fields').set(`${change % fields.length}`, change)
     if (change === 0) return ['body', 'notes'].forEach((name) => this.insert(doc, name, 0, 16))
@@ -77,8 +83,8 @@ export class Reference {
 
   private editOthers(doc: DocumentChanges, change: number): void {
     const [keys, cards, tree] = [doc.map('keys'), doc.movableList('cards'), doc.tree('outline')]
-    const add = (kind: string, parent?: string): string => {
-      this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent })
+    const add = (kind: string, parent?: string, rank?: string): string => {
+      this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent, rank })
       return `${change}`
     }
     const dice = this.below(6)
@@ -95,7 +101,9 @@ export class Reference {
       cards.insert(this.below(cards.length + 1), [add('cards')])
     } else if (dice === 4) {
       const parent = this.below(3) === 0 ? undefined : tree.nodes().at(-1)
-      tree.set(tree.create(parent?.id ?? ''), add('outline', (parent?.value as string) ?? ''))
+      const id = tree.create(parent?.id ?? '')
+      const { position } = tree['place'].content.place(id)
+      tree.set(id, add('outline', (parent?.value as string) ?? '', `${position}\0${id}`))
     }
   }
 
@@ -110,7 +118,9 @@ export class Reference {
       if (this.hasTie()) return void all.splice(place, length)
     }
     doc.text(name).insert(at, word.join(''))
-    this.texts[name].inserted(word.join(''), doc.text(name).toString())
+    if (name !== 'notes') return
+    this.notes.insert(word.join(''), left, this.writers[madeBy])
+    this.notesOrder.inserted(word.join(''), doc.text(name).toString())
   }
 
   private delete(doc: DocumentChanges, name: string, at: number): void {
@@ -121,7 +131,9 @@ export class Reference {
       if (this.hasTie()) return void removedBy.pop()
     }
     doc.text(name).delete(at, 1)
-    this.texts[name].deleted(letter)
+    if (name !== 'notes') return
+    this.notes.delete(letter)
+    this.notesOrder.deleted(letter)
   }
 
   /** Whether two concurrent letters have no lasting one between them that both authors had. */
@@ -141,21 +153,25 @@ export class Reference {
   }
 
   /** The content of a document that has exactly these changes. */
-  contentWith(has: (change: number) => boolean): Omit<ReturnType<typeof contentOf>, 'notes'> {
+  contentWith(has: (change: number) => boolean): ReturnType<typeof contentOf> {
     const left = (kind: string): string[] =>
-      this.items[kind]
-        .filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has))
-        .map(({ name, parent }) => (parent === undefined ? name : `${parent}/${name}`))
-    const [keys, cards, outline] = ['keys', 'cards', 'outline'].map((kind) => left(kind).sort())
+      this.items[kind].filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has)).map(({ name }) => name)
+    const edges = (above: string): string[] =>
+      this.items.outline
+        .filter(({ madeBy, parent }) => has(madeBy) && parent === above)
+        .sort((a, b) => (a.rank < b.rank ? -1 : 1))
+        .flatMap(({ name }) => [`${above}/${name}`, ...edges(name)])
+    const [keys, cards] = ['keys', 'cards'].map((kind) => left(kind).sort())
     const latest = fields.map((field) =>
       [...this.seen.keys()].findLast((one) => one % fields.length === field && has(one)),
     )
     return {
       fields: latest,
       body: left('body').join(''),
+      notes: this.notes.textWith(has),
       keys,
       cards,
-      outline,
+      outline: edges(''),
       title: this.titles.findLast(has),
     }
   }

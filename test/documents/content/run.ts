@@ -2,6 +2,7 @@
  * One seeded run of the content checker. Devices edit a document through partitions, crashes, folds, `forgetDoc`, long absences,
  * crowds of other writers and restores. In the end the document must equal the reference.
  * A change may be missing only after a restore or beside an older release, and only if it was reported.
+ * The order of text may differ only where changes have crossed (`crossings.ts`). That of the movable list is not compared.
  */
 import { below } from '../../../base/index.ts'
 import { Doc, quietMoment } from '../../../crdt/index.ts'
@@ -10,6 +11,7 @@ import { MemoryDisk } from '../../../src/documents/offline/memory.ts'
 import { MeshFixture } from '../../mesh/fixture.ts'
 import type { Device } from '../../mesh/fixture.ts'
 import { OldCourier } from './courier.ts'
+import { Crossings } from './crossings.ts'
 import { Reference, contentOf, countsIn } from './reference.ts'
 
 const dayMs = 86_400_000
@@ -25,12 +27,15 @@ export interface Verdict {
   readonly leftOut: number
   /** The requests with rebased changes. */
   readonly rebases: number
+  /** 1 if insertions that have crossed are in another order than the reference has. */
+  readonly swapped: number
 }
 
 export class ContentRun {
   private readonly seed: number
   private readonly shed: MeshFixture
   private readonly reference: Reference
+  private readonly crossings: Crossings
   private readonly courier: OldCourier | undefined
   private readonly trace: (line: string) => void
   private readonly devices = new Map<string, Device>()
@@ -43,13 +48,20 @@ export class ContentRun {
   private skippedMs = 0
   private failure: string | undefined
 
-  constructor(seed: number, trace: (line: string) => void = () => undefined) {
+  constructor(seed: number, hasOldDevice = false, trace: (line: string) => void = () => undefined) {
     this.seed = seed
     this.trace = trace
     this.shed = new MeshFixture(seed)
     this.reference = new Reference(this.shed.random)
-    this.courier = seed % 10 === 6 ? new OldCourier(this.shed) : undefined
-    const { time, disks } = this.shed
+    this.courier = hasOldDevice ? new OldCourier(this.shed) : undefined
+    this.crossings = new Crossings(this.reference.writers)
+    const { time, disks, log } = this.shed
+    const fold = log.fold.bind(log)
+    log.fold = (name, compact) =>
+      fold(name, (doc) => {
+        this.crossings.look(doc)
+        compact?.(doc)
+      })
     time.wallMs = () => dayMs + this.skippedMs + time.monotonicMs()
     disks.set('c', new MemoryDisk()).set('d', disks.get('c'))
   }
@@ -160,7 +172,7 @@ export class ContentRun {
   private look(what: string): void {
     const lines = [...this.devices].map(([host, { note }]) => {
       const counts = countsIn(note)
-      if (this.mayLeaveOut) for (const text of Object.values(this.reference.texts)) text.shown((one) => counts.has(one))
+      this.crossings.look(note['pipeline'].copy.doc)
       for (const [change, count] of counts) {
         if (count !== 1) this.failure ??= `${host} shows change ${change} ${count} times`
         if (host !== 'a') this.passedOn.add(change)
@@ -191,7 +203,6 @@ export class ContentRun {
     const reported = new Set(copies.flatMap((copy) => [...countsIn(copy).keys()]))
     const missing = [...this.receipts.keys()].filter((change) => !counts.has(change))
     const { mayLeaveOut } = this
-    const { texts } = this.reference
     if (!this.isSettled()) this.failure ??= 'the devices and the log do not come to agree'
     for (const change of missing) {
       const { state } = this.receipts[change]
@@ -200,16 +211,26 @@ export class ContentRun {
         this.failure ??= `change ${change} is missing; it is ${state}, and ${reported.has(change) ? '' : 'not '}reported`
     }
     if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
-    const found = contentOf(doc)
-    for (const [name, wanted] of Object.entries(this.reference.contentWith((change) => counts.has(change)))) {
-      if (name === 'body' && texts.body.hasRegained(found.body)) continue
+    const swapped = Number(this.compare(doc))
+    const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
+    return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases, swapped }
+  }
+
+  /** Compares the content with the reference. Returns whether insertions that have crossed are in another order. */
+  private compare(doc: Doc): boolean {
+    const { reference, crossings } = this
+    const counts = countsIn(doc)
+    const has = (change: number): boolean => counts.has(change)
+    const [found, { notes, ...others }] = [contentOf(doc), reference.contentWith(has)]
+    for (const [name, wanted] of Object.entries(others)) {
       if (String(found[name]) !== String(wanted))
         this.failure ??= `${name} is ${String(found[name])}, not ${String(wanted)}`
     }
-    for (const [name, text] of Object.entries(texts))
-      this.failure ??= text.faultOf(found[name], (change) => counts.has(change))
-    const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
-    return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases }
+    this.failure ??= reference.notesOrder.faultOf(found.notes, has)
+    crossings.look(doc)
+    const stretch = reference.notes.unexplained(notes, found.notes, (a, b) => crossings.has(a, b))
+    if (stretch !== undefined) this.failure ??= `notes is ${found.notes}, not ${notes}: see ${stretch}`
+    return found.notes !== notes
   }
 
   private below(bound: number): number {
