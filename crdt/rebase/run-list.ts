@@ -34,7 +34,9 @@ export interface Run extends Units {
 export class RunList {
   /** An empty run before all others. */
   readonly start: Run = runOf({ rid: -1, seq: 0, length: 0, origins: undefined, lv: -1, addedBy: -1, stamp: 0 })
-  readonly index: RunIndex<Run> = new RunIndex();
+  readonly index: RunIndex<Run> = new RunIndex()
+  /** The units that are the right origin of a run. */
+  private readonly rightOrigins = new Set<string>();
 
   *runs(): Generator<Run> {
     for (let run = this.start.next; run !== undefined; run = run.next) yield run
@@ -45,6 +47,7 @@ export class RunList {
     if (run.next !== undefined) run.next.previous = run
     previous.next = run
     this.index.add(run)
+    if (run.origins?.right !== undefined) this.rightOrigins.add(keyOf(run.origins.right))
     return run
   }
 
@@ -79,6 +82,9 @@ export class RunList {
     const end = right && this.beginningWith(right)
     const first = this.endingWith(left)
     if (first === undefined || (right !== undefined && end === undefined)) return undefined
+    // Repeated insertions in front of each other must not each pass all concurrent ones.
+    const isPrepended = end?.origins !== undefined && isSame(end.origins.left, left)
+    if (isPrepended && !this.rightOrigins.has(keyOf(end))) return end.previous
     const passed = new Set<Run | undefined>()
     let between: ReadonlySet<Run | undefined> | undefined
     let found = first
@@ -112,6 +118,10 @@ function runsFrom(first: Run, end: Run | undefined): Set<Run> {
   const runs = new Set<Run>()
   for (let run: Run | undefined = first; run !== undefined && run !== end; run = run.next) runs.add(run)
   return runs
+}
+
+function keyOf({ rid, seq }: Dot): string {
+  return `${rid}:${seq}`
 }
 
 export function isSame(a: Dot | undefined, b: Dot | undefined): boolean {

@@ -74,12 +74,14 @@ test('changes of a device that is gone, which the cluster can no longer take, ar
   c.online()
   c.type('office')
   b.type('last words')
+  const merged = b.note['pipeline'].copy.doc.fork(0)
+  merged.merge(c.note['pipeline'].copy.doc.fork(1))
   await shed.time.pass(5_000)
   await b.kill()
   shed.forget()
   a.online()
   await shed.time.pass(5_000)
-  expect([shed.log.value('n'), a.warnings]).toEqual([{ body: 'last wordsoffice' }, []])
+  expect([shed.log.value('n'), a.warnings]).toEqual([merged.value(), []])
 })
 
 test('a device without a cluster gets a document that is longer than a message of the mesh', async () => {
