@@ -66,9 +66,9 @@ export async function readWholeDocument(
   const first = documents()?.base(name)
   if (first === undefined || first.kind !== documentKinds.nitro) return undefined
   const { created, upTo: after } = first
-  const retention = documents()?.retention
   const base = await readStored(documents, scheduler, name, first.document)
   if (base === undefined) return undefined
+  const retention = retentionFor(documents(), base.length)
   const updates: Uint8Array[] = []
   for (let last = after; ;) {
     await nextTurn(scheduler)
@@ -83,6 +83,12 @@ export async function readWholeDocument(
     }
     if (!next.more) return { created, after, base, updates, retention, upTo: last }
   }
+}
+
+/** A document that is nearly full keeps no order of insertions, which would take room from its content. */
+function retentionFor(documents: MachineDocuments | undefined, baseBytes: number): FoldSource['retention'] {
+  const { retention, documentBytes = Infinity } = documents ?? {}
+  return retention !== undefined && baseBytes > 0.75 * documentBytes ? { ...retention, orderBytesMax: 0 } : retention
 }
 
 /** The new base that a fold carries, or that `maker` has uploaded for it. Undefined if there is no such upload. */
