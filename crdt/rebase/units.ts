@@ -1,7 +1,6 @@
 /**
- * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion keeps the order that it has in the
- * source towards every unit that both documents have. Among the others it goes where a merge would put it, or, if their origins
- * are forgotten, beside the text that it continues.
+ * Rebases operations on a text or plain list. A deletion finds its units by id. An insertion goes where a merge would put it.
+ * If the origins for that are forgotten, it keeps the order of the source, and goes beside the text that it continues.
  */
 import { placeBeside } from '../doc/rebase-ids.ts'
 import { TextContent } from '../doc/sequence-types.ts'
@@ -136,7 +135,7 @@ export class UnitRebase {
     const beforeRight = isPrepended && history.originsOf(right)[0] === left ? this.shownAt(right) : undefined
     if (beforeRight !== undefined && !(beforeRight < afterLeft) && beforeRight === (inMerge ?? beforeRight))
       return beforeRight
-    const at = inMerge === undefined ? this.positionBeside(first, last) : this.amongKnown(first, last, inMerge)
+    const at = inMerge ?? this.positionBeside(first, last)
     if (at === afterLeft) return at
     // An earlier rebase may have given concurrent units another order than the source has. What the author saw comes first.
     const least = (this.firstSeen(first, left, -1) ?? -1) + 1

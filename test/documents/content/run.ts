@@ -226,11 +226,12 @@ export class ContentRun {
       if (String(found[name]) !== String(wanted))
         this.failure ??= `${name} is ${String(found[name])}, not ${String(wanted)}`
     }
+    if (found.notes === notes) return false
     this.failure ??= reference.notesOrder.faultOf(found.notes, has)
     crossings.look(doc)
     const stretch = reference.notes.unexplained(notes, found.notes, (a, b) => crossings.has(a, b))
     if (stretch !== undefined) this.failure ??= `notes is ${found.notes}, not ${notes}: see ${stretch}`
-    return found.notes !== notes
+    return true
   }
 
   private below(bound: number): number {
