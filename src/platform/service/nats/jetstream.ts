@@ -6,7 +6,10 @@ import { parseHeaders } from './headers.ts'
 /** The values of `err_code` that we tell apart. */
 export const apiErrors = {
   noPeers: [10005],
+  noLeader: [10008],
   noSpace: [10002, 10023, 10028, 10047],
+  tooManyStreams: [10027],
+  noTier: [10120],
   noMessage: [10037],
   notDeleted: [10043, 10057],
   notEnabled: [10039, 10076],
@@ -17,9 +20,15 @@ export const apiErrors = {
   busy: [10158, 10163, 10167],
 } as const
 
+/** Servers of a cluster that are over their own limit stop replicating, and tell clients nothing of it. */
+const leaderAdvice = 'if that lasts, check that its servers run and are below their max_file_store'
+
 export interface StreamConfig {
   readonly name: string
   readonly max_bytes: number
+  readonly max_msgs: number
+  readonly discard: 'old' | 'new'
+  readonly num_replicas: number
   /** In nanoseconds, like `duplicate_window`. */
   readonly max_age: number
   readonly duplicate_window: number
@@ -33,8 +42,10 @@ export interface StreamInfo {
     readonly bytes: number
     readonly first_seq: number
     readonly last_seq: number
+    /** Those that match the request's `subjects_filter`. */
+    readonly subjects?: Readonly<Record<string, number>>
   }
-  readonly cluster?: { readonly leader?: string }
+  readonly cluster?: { readonly name?: string; readonly leader?: string }
 }
 
 export interface StoredMessage extends Message {
@@ -87,7 +98,10 @@ export class JetStream {
     const info = await unless(apiErrors.noStream, this.api<StreamInfo>(`STREAM.INFO.${stream}`))
     // Without a leader, a replica answers with what it has.
     if (info?.cluster !== undefined && !info.cluster.leader)
-      throw new NitroError('Unavailable', `the stream ${stream} at ${this.connection.address.shown} has no leader`)
+      throw new NitroError(
+        'Unavailable',
+        `the stream ${stream} at ${this.connection.address.shown} has no leader; ${leaderAdvice}`,
+      )
     return info
   }
 
@@ -135,12 +149,14 @@ export class JetStream {
   }
 
   private async request<T>(subject: string, message: Message): Promise<T> {
-    const [reply] = await this.connection.request(subject, message)
+    const [reply] = await this.connection.request(subject, message).catch((error: unknown) => {
+      throw isNitroError(error, 'Timeout') ? new NitroError('Timeout', `${error.message}; ${leaderAdvice}`) : error
+    })
     const { shown } = this.connection.address
     if (reply === undefined || reply.status !== 0)
       throw new NitroError(
         'Unavailable',
-        `no JetStream server of ${shown} takes ${subject}; it may be electing a leader`,
+        `no JetStream server of ${shown} takes ${subject}; it may be electing a leader; ${leaderAdvice}`,
       )
     const answer = JSON.parse(text(reply.data)) as T & { readonly error?: ApiError }
     if (answer.error !== undefined) throw errorOf(answer.error, `${shown} has refused ${subject}`)
@@ -153,16 +169,40 @@ function errorOf({ code, err_code: natsCode, description }: ApiError, what: stri
   const message = `${what}: ${description}`
   const details = { natsCode }
   if (is(apiErrors.noSpace) || /insufficient storage|no space left/.test(description))
-    return new NitroError('NoSpace', `${message}; give JetStream more storage, or purge a stream in NATS`, { details })
-  if (/maximum (bytes|messages) exceeded/.test(description))
-    return new NitroError('NoSpace', `${message}; let its groups catch up, or raise its limit in NATS`, { details })
+    return storageFull(message, details)
+  if (/maximum (bytes|messages) exceeded/.test(description)) {
+    const advice = 'let its groups catch up, lower its retainBytes, or raise its limit in NATS'
+    return new NitroError('NoSpace', `${message}; ${advice}`, { details })
+  }
+  if (is(apiErrors.tooManyStreams)) {
+    const advice = "raise the account's max_streams: offsets, delayed events and dead letters take streams too"
+    return new NitroError('InvalidArgument', `${message}; ${advice}`, { details })
+  }
+  if (is(apiErrors.noTier))
+    return new NitroError('InvalidArgument', `${message}; choose a number that the account allows with ?replicas=`, {
+      details,
+    })
   if (is(apiErrors.noStream)) return new NitroError('NotFound', message, { details })
   if (is(apiErrors.noPeers) || description.includes('replicas'))
     return new NitroError('Unavailable', `${message}; start the missing servers, or ask for fewer with ?replicas=1`, {
       details,
     })
-  if (code >= 500 || is(apiErrors.busy)) return new NitroError('Unavailable', message, { details, executed: 'maybe' })
+  if (code >= 500 || is(apiErrors.busy))
+    return new NitroError('Unavailable', is(apiErrors.noLeader) ? `${message}; ${leaderAdvice}` : message, {
+      details,
+      executed: 'maybe',
+    })
   return new NitroError('InvalidArgument', message, { details })
+}
+
+/** The error for a server or an account that is full, as opposed to one stream. */
+export function storageFull(what: string, details: { readonly natsCode?: number } = {}): NitroError {
+  const advice = 'let the groups catch up, lower retainBytes, or give JetStream more storage'
+  return new NitroError('NoSpace', `${what}; ${advice}`, { details: { ...details, resource: 'storage' } })
+}
+
+export function isStorageFull(error: unknown): error is NitroError & { readonly code: 'NoSpace' } {
+  return isNitroError(error, 'NoSpace') && error.details['resource'] === 'storage'
 }
 
 export function isApiError(error: unknown, codes: readonly number[]): boolean {

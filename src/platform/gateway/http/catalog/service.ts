@@ -33,7 +33,9 @@ export function isServed(service: KnownService | undefined): boolean {
 /** The error for a service of which no instance takes requests. */
 export function outageOf({ name, kind, wanted, reports }: KnownService, wallMs: number): NitroError {
   if (kind === 'worker') {
-    return new NitroError('EndpointNotFound', `${name} is a worker, which takes no calls`)
+    return new NitroError('EndpointNotFound', `${name} is a worker, which takes no calls`, {
+      details: { service: name },
+    })
   }
   const ready = reports.filter(({ state }) => state === 'ready').length
   const count = typeof wanted?.instances === 'number' ? wanted.instances : reports.length
@@ -58,6 +60,7 @@ function reasonOf(kind: Release['kind'], reports: readonly InstanceReport[], wal
   if (report === undefined) return 'no host runs it'
   const { state, last, since, release } = report
   if (state === 'ready') return kind === 'port' ? 'none can be reached' : 'none offers a service of this name'
+  if (report.isHung === true) return `hung for ${timeText(wallMs - since)}`
   if (state === 'unbuilt') return `release ${release} could not be installed`
   if (last !== undefined && (state === 'crashing' || state === 'starting')) {
     return `${endText(last)}, ${timeText(wallMs - last.at)} ago`

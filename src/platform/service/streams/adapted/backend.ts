@@ -12,7 +12,7 @@ import type {
   StreamSettings,
 } from '../../../../api/index.ts'
 import { pause } from '../../../../waiting/index.ts'
-import { repeated, repeatedWithin } from '../../adapter-requests.ts'
+import { adapterError, repeated, repeatedWithin } from '../../adapter-requests.ts'
 import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
@@ -50,6 +50,8 @@ export interface AdapterBackendPorts extends MemberPorts, Pick<StreamPorts, 'log
 export class AdapterBackend implements StreamBackend, StreamRequests {
   readonly namespace: string
   readonly streams: StreamRequests = this
+  /** The last failure after which a request was repeated, until one succeeds. */
+  requestFailure: NitroError | undefined
   private readonly adapter: StreamAdapter
   private readonly ports: AdapterBackendPorts
   private readonly logs: Logs
@@ -133,7 +135,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       if (stream === undefined) return undefined
       const names = group === undefined ? ((await groupNames(this.adapter, stream).load()).value ?? []) : [group]
       const groups = await Promise.all(names.map((one) => this.groupStatus(stream, one, group === undefined)))
-      const { first, next, bytes, partitions } = stream
+      const { first, next, bytes, partitions, retainMs = Infinity } = stream
       return {
         name,
         number: numberOf(stream),
@@ -141,6 +143,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         next,
         bytes,
         partitions,
+        retainMs,
         delayed: delayed?.count ?? 0,
         groups: groups.flat(),
       }
@@ -249,7 +252,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
             await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs),
             current,
           )
-          return this.store(deadName, id, deadLetterOf(current, event, burial))
+          return this.store(deadName, id, { ...deadLetterOf(current, event, burial), isMoved: true })
         })
       },
     })
@@ -360,7 +363,17 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
 
   private request<T>(options: RequestOptions, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { signal, timeoutMs = this.ports.timeoutMs } = options
-    return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, attempt)
+    return repeatedWithin(this.ports.scheduler, { timeoutMs, signals: [signal, this.closing.signal] }, async (stop) => {
+      try {
+        const result = await attempt(stop)
+        this.requestFailure = undefined
+        return result
+      } catch (thrown) {
+        const error = adapterError(thrown)
+        if (error.retryable && !stop.aborted) this.requestFailure = error
+        throw error
+      }
+    })
   }
 }
 
