@@ -145,6 +145,35 @@ export class MovableSequence {
     this.changed()
   }
 
+  /** For a rebase: deletes some slots of one element, by one operation each. */
+  deleteSlots(element: number, slots: readonly number[], lv: number): void {
+    const rest = this.moved.get(element)?.filter((slot) => !slots.includes(slot))
+    this.clear(
+      slots.map((slot) => this.slots.slotPosition(slot)).sort((a, b) => a - b),
+      lv,
+    )
+    if (rest === undefined) return
+    this.moved.set(element, rest)
+    this.hidden = this.hidden.filter((slot) => slot !== rest[0])
+  }
+
+  /** For a rebase: inserts a slot at a position among the slots. It hides the other slots of its element. */
+  insertSlot(at: number, held: readonly Value[], lv: number): void {
+    this.slots.insert(at, [held], lv)
+    if (this.slots.newMoves().length > 0) {
+      const element = this.slots.elementOf(lv)
+      const others = this.liveSlotsOf(element)
+      this.moved.set(element, [lv, ...others])
+      this.hidden.push(...others.slice(0, 1))
+    }
+    this.changed()
+  }
+
+  /** The slots of an element that are not deleted, the last mover's first. */
+  liveSlotsOf(element: number): readonly number[] {
+    return this.moved.get(element) ?? (this.slots.visibleRanges(element, element + 1).length > 0 ? [element] : [])
+  }
+
   /** Gives the element at a position another value, by one operation. */
   set(position: number, value: Value, lv: number): void {
     this.check(position, 1)

@@ -5,10 +5,13 @@
  * Each fold gives its rows a *stamp*, made of its day and its number within that day. The rows of the earliest folds go first.
  */
 import { checksum32, utf8 } from '../../base/index.ts'
-import { ListContent, TextContent } from '../doc/sequence-types.ts'
+import { MovableContent } from '../doc/sequence-types.ts'
+import type { ListContent, TextContent } from '../doc/sequence-types.ts'
 import type { DocState, Place } from '../doc/state.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import type { Dot } from '../kernel/dot.ts'
+import { SlotSequence } from '../list/slots.ts'
+import { depthOffsetOf } from './kept-depth.ts'
 import { MergeOrder } from './merge-order.ts'
 import type { OrderContext } from './merge-order.ts'
 import { decodeOrder, encodeOrder } from './order-codec.ts'
@@ -33,27 +36,27 @@ export class DocumentOrder implements OrderContext {
   readonly substitutes: Substitutes
   readonly records: OriginRecords
   readonly kept: KeptOrder
+  readonly depthOffset: number
   private readonly orders = new WeakMap<object, MergeOrder>()
 
   constructor(state: DocState) {
     this.graph = state.graph
     this.substitutes = Substitutes.of({ core: { state } })
     this.records = new OriginRecords(state)
-    this.kept = readFromSnapshot(state, key, decodeOrder) ?? new Map()
+    const offset = depthOffsetOf(state)
+    this.depthOffset = offset ?? 0
+    this.kept = (offset === undefined ? undefined : readFromSnapshot(state, key, decodeOrder)) ?? new Map()
   }
 
-  /** The current order of a place for which {@link hasOrder} holds. */
+  /** The current order of a text, a list, or the slots of a movable list. */
   of(place: Place): MergeOrder {
-    const sequence = place.content as TextContent | ListContent
+    const content = place.content as TextContent | ListContent | MovableContent
+    const sequence = content instanceof MovableContent ? content['slots'] : content
     const order = this.orders.get(sequence) ?? new MergeOrder(this, sequence, this.kept.get(hashOf(place)) ?? [])
     this.orders.set(sequence, order)
     order.follow()
     return order
   }
-}
-
-export function hasOrder(place: Place): boolean {
-  return (place.content instanceof TextContent || place.content instanceof ListContent) && !isReserved(place)
 }
 
 function hashOf(place: Place): number {
@@ -67,7 +70,7 @@ export function keepOrder(then: DocState, day: number, bytesMax: number): void {
   const stamp = Math.max(day * stampsPerDay, stampsOf(kept)[0] ?? 0) + 1
   const all = new Map<number, readonly Row[]>(kept)
   for (const [place] of then.sequences())
-    if (hasOrder(place)) all.set(hashOf(place), rowsOf(orders.of(place), then.graph, stamp))
+    if (!isReserved(place)) all.set(hashOf(place), rowsOf(orders.of(place), then.graph, stamp))
   const stamps = stampsOf(all)
   const sorted = [...all].sort(([a], [b]) => a - b)
   let best: Uint8Array | undefined
@@ -92,7 +95,7 @@ function stampsOf(kept: KeptOrder): number[] {
 
 /** All runs of a sequence. Those that its events have inserted or deleted get the stamp. */
 function rowsOf(order: MergeOrder, graph: CausalGraph, stamp: number): Row[] {
-  const { list } = order
+  const { list, sequence } = order
   const visible = new Set<Run>()
   const numbers = new Map<Run | undefined, number>()
   for (const run of list.runs()) {
@@ -106,10 +109,11 @@ function rowsOf(order: MergeOrder, graph: CausalGraph, stamp: number): Row[] {
     // Any writer can make a record, and name any origins in it.
     const isBetween = left < at && (right < 0 || right > at)
     // A visible unit may outlast the record of its substitute, so it is stored under its present id.
-    const { rid, seq } = isVisible ? graph.dotOf(run.lv) : run
+    const { rid, seq } = isVisible ? order.nameOf(run.lv) : run
+    const position = isVisible && sequence instanceof SlotSequence ? sequence.slotPosition(run.lv) : undefined
     const isChanged = run.addedBy >= 0 || run.lv >= graph.base || (run.lv >= 0 && !isVisible)
-    const origins = run.origins && isBetween ? { left, right, writer: run.origins.writer } : undefined
-    return { rid, seq, length: run.length, isVisible, stamp: isChanged ? stamp : run.stamp, origins }
+    const origins = run.origins && isBetween ? { ...run.origins, left, right } : undefined
+    return { rid, seq, length: run.length, isVisible, stamp: isChanged ? stamp : run.stamp, position, origins }
   })
 }
 
@@ -130,9 +134,9 @@ function rowsSince(rows: readonly Row[], earliest: number): OrderRow[] {
     followsDeleted = !isVisible
   }
   return [...numbers.keys()].map((at) => {
-    const { rid, seq, length, stamp, origins: old } = rows[at] as Row
-    if (stamp < earliest) return { rid, seq, length, stamp: 0, origins: undefined }
+    const { rid, seq, length, stamp, position, origins: old } = rows[at] as Row
+    if (stamp < earliest) return { rid, seq, length, stamp: 0, position, origins: undefined }
     const origins = old && { ...old, left: numbers.get(old.left) ?? -1, right: numbers.get(old.right) ?? -1 }
-    return { rid, seq, length, stamp, origins }
+    return { rid, seq, length, stamp, position, origins }
   })
 }

@@ -3,18 +3,21 @@
  * with what the snapshot has kept (`kept-order.ts`), and adds the later insertions: rebased ones by their recorded origins
  * (`origin-records.ts`), and the others by the neighbours that their authors had in this order.
  */
-import type { ListContent, TextContent } from '../doc/sequence-types.ts'
+import type { TextContent } from '../doc/sequence-types.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import { appendIds } from '../graph/snapshot.ts'
 import type { IdRun } from '../graph/snapshot.ts'
 import type { Dot } from '../kernel/dot.ts'
+import type { ListSequence } from '../list/list.ts'
+import { SlotSequence } from '../list/slots.ts'
 import { opKind } from '../text/op-log.ts'
 import type { OrderRow } from './order-codec.ts'
 import type { OriginRecords } from './origin-records.ts'
 import { shifted } from './run-index.ts'
-import { RunList, originsWithin } from './run-list.ts'
+import { RunList, isSame, originsWithin } from './run-list.ts'
 import type { Origins, Run } from './run-list.ts'
 import { SequenceHistory } from './sequence-history.ts'
+import { snapshotSlots } from './snapshot-slots.ts'
 import type { Substitutes } from './substitutes.ts'
 
 /** What the sequences of one document share. */
@@ -22,26 +25,34 @@ export interface OrderContext {
   readonly graph: CausalGraph
   readonly substitutes: Substitutes
   readonly records: OriginRecords
+  readonly depthOffset: number
 }
 
 export class MergeOrder {
   readonly list: RunList = new RunList()
-  private readonly sequence: TextContent | ListContent
+  readonly sequence: TextContent | ListSequence
   private readonly context: OrderContext
   private history: SequenceHistory
   /** The insertions before this local version are in the list. */
   private followed = 0
+  private slotIds: ReadonlyMap<number, Dot> | undefined
 
-  constructor(context: OrderContext, sequence: TextContent | ListContent, kept: readonly OrderRow[]) {
+  constructor(context: OrderContext, sequence: TextContent | ListSequence, kept: readonly OrderRow[]) {
     this.context = context
     this.sequence = sequence
     this.history = new SequenceHistory(context.graph, sequence)
     this.load(kept)
+    if (sequence instanceof SlotSequence) this.loadSlots(sequence, kept)
+  }
+
+  /** The id of the event that has inserted a unit into the document. */
+  nameOf(lv: number): Dot {
+    return this.slotIds?.get(lv) ?? this.context.graph.dotOf(lv)
   }
 
   /** The id by which the list knows a unit of the document. */
   idOf(lv: number): Dot {
-    return this.context.substitutes.originOf(this.context.graph.dotOf(lv))
+    return this.context.substitutes.originOf(this.nameOf(lv))
   }
 
   private load(rows: readonly OrderRow[]): void {
@@ -52,10 +63,31 @@ export class MergeOrder {
       const { rid, seq } = ids[at] as Dot
       const before = kept && rows[kept.left]
       const left = kept && before && shifted(ids[kept.left] as Dot, before.length - 1)
-      const origins = kept && { left, right: ids[kept.right], writer: kept.writer }
+      const origins = kept && { ...kept, left, right: ids[kept.right] }
       if (list.index.roomAt({ rid, seq }) >= length)
         last = list.insertAfter(last, { rid, seq, length, origins, stamp, lv: -1, addedBy: -1 })
     }
+  }
+
+  private loadSlots(slots: SlotSequence, rows: readonly OrderRow[]): void {
+    const { list } = this
+    const { graph, substitutes } = this.context
+    this.slotIds = snapshotSlots(slots, rows, (id) => list.index.get(substitutes.originOf(id)) !== undefined)
+    const lvs = [...this.slotIds.keys()]
+    let last = list.start
+    for (let at = 0; at < lvs.length; at += last.length) {
+      const lv = lvs[at] as number
+      const id = this.idOf(lv)
+      const known = list.beginningWith(id)
+      const room = known?.length ?? list.index.roomAt(id)
+      let length = 1
+      while (length < room && lvs[at + length] === lv + length && isSame(this.idOf(lv + length), shifted(id, length)))
+        length++
+      last = known ?? list.insertAfter(last, { ...id, length, origins: undefined, lv, addedBy: -1, stamp: 0 })
+      list.cut(last, length)
+      last.lv = lv
+    }
+    this.followed = graph.base
   }
 
   /** Adds the units that the document has got since the last call. */
@@ -98,14 +130,17 @@ export class MergeOrder {
 
   /** The right origin may be a deleted unit that the document has dropped. */
   private placeOfEvent(lv: number): readonly [Run, Origins | undefined] {
-    const { list } = this
+    const { list, sequence } = this
+    const { graph, depthOffset } = this.context
     const [before, behind] = this.history.originsOf(lv)
     const left = before < 0 ? undefined : this.idOf(before)
     const first = list.endingWith(left)
-    if (first === undefined || lv < this.context.graph.base) return [first ?? list.start, undefined]
+    if (first === undefined || lv < graph.base) return [first ?? list.start, undefined]
     let right = first.next
     while (right !== undefined && (behind < 0 || right.lv !== behind) && !this.wasKnown(right, lv)) right = right.next
-    const origins = { left, right: right && shifted(right, 0), writer: this.idOf(lv).rid }
+    const depth =
+      sequence instanceof SlotSequence && sequence.elementOf(lv) !== lv ? graph.depthOf(lv) + depthOffset : 0
+    const origins = { left, right: right && shifted(right, 0), writer: this.idOf(lv).rid, depth }
     return [list.predecessorOf(origins) ?? first, origins]
   }
 

@@ -1,16 +1,21 @@
 /**
  * Rebases operations on a movable list. The source has a move as deletions of the element's slots and one new slot, and these
- * are repeated together.
+ * are repeated together. The slots of concurrent moves stay. A new event would win against those, so a move that loses gets no slot.
  */
+import type { Value } from '../../base/index.ts'
 import type { DocMovableList } from '../doc/movable-handle.ts'
 import { handleAt } from '../doc/places.ts'
 import { placeBeside } from '../doc/rebase-ids.ts'
 import type { MovableContent } from '../doc/sequence-types.ts'
 import type { Place } from '../doc/state.ts'
 import type { Dot } from '../kernel/dot.ts'
-import { movedBy, setBy } from '../list/effects.ts'
+import { setBy } from '../list/effects.ts'
 import { hasContent, opKind } from '../text/op-log.ts'
+import type { MergeOrder } from './merge-order.ts'
+import type { OriginTransfer, PlacePair } from './origin-transfer.ts'
+import type { Origins } from './run-list.ts'
 import { SequenceHistory, sideEventsIn } from './sequence-history.ts'
+import { isMadeUp } from './snapshot-slots.ts'
 import type { Operation, Transfer } from './transfer.ts'
 
 /** Consecutive events about the slots of one element. */
@@ -32,13 +37,15 @@ export class MovableRebase {
   private readonly list: DocMovableList
   /** By element, the events that moved or restored it. A rebase may have repeated one of them by inserting a copy. */
   private readonly returns = new Map<number, number[]>()
-  /** By element, the concurrent moves that a rebased one has replaced. */
-  private readonly overruled = new Map<number, Dot[]>()
+  private readonly origins: OriginTransfer
+  private readonly places: PlacePair
 
-  constructor(transfer: Transfer, { content }: Place, place: Place) {
+  constructor(transfer: Transfer, own: Place, place: Place, origins: OriginTransfer) {
     const { graph } = transfer.from
     this.transfer = transfer
-    this.source = content as MovableContent
+    this.source = own.content as MovableContent
+    this.origins = origins
+    this.places = { source: own, target: place }
     this.history = new SequenceHistory(graph, this.source['slots'])
     this.place = place
     this.list = handleAt(transfer.into, place.parent, 'movableList', place.name) as DocMovableList
@@ -60,8 +67,16 @@ export class MovableRebase {
     for (const edit of this.editsIn(start, end)) {
       const { lv, length, element, slot } = edit
       const canPlace = (): boolean => !transfer.isAwaited(transfer.from.graph.dotOf(element))
+      const announce = (): void => this.origins.announce(this.places, edit.putBy, Number(slot === edit.putBy))
       if (element < 0) yield this.setAt(lv)
-      else yield { lv, length, canPlace, repeat: () => (slot === undefined ? this.delete(edit) : this.put(edit, slot)) }
+      else
+        yield {
+          lv,
+          length,
+          canPlace,
+          announce,
+          repeat: () => (slot === undefined ? this.delete(edit) : this.put(edit, slot)),
+        }
     }
     for (const lv of sideEventsIn(this.source['sets'], start, end)) yield this.setAt(lv)
   }
@@ -87,17 +102,23 @@ export class MovableRebase {
   }
 
   /** As in a merge, an element that others have moved in the meantime stays. */
-  private delete({ lv, length, element, slot, putBy }: SlotEdit): void {
+  private delete(edit: SlotEdit): void {
+    const { seen } = this.slotsFor(edit)
+    this.deleteSlots(edit, seen)
+  }
+
+  private deleteSlots({ lv, length, slot, putBy }: SlotEdit, slots: readonly number[]): void {
     const { transfer, target } = this
-    const at = this.indexOf(element)
-    if (at < 0 || this.concurrentMoves(lv, element, at).length > 0) return
     // After an undo that restores first, the deletion is the last event.
     const first = slot !== undefined && putBy === lv ? lv + 1 : lv
-    transfer.write(first, lv + length - first, target.deleteLength(at, 1), () => this.list.delete(at))
+    transfer.write(first, length - Number(slot !== undefined), slots.length, () => {
+      const element = target['slots'].elementOf(slots[0] as number)
+      target.deleteSlots(element, slots, transfer.into.startEdit(this.place, target, slots.length))
+    })
   }
 
   private put(edit: SlotEdit, slot: number): void {
-    const { transfer, target, history, list } = this
+    const { transfer, target, history } = this
     const { lv, length, element, putBy } = edit
     const undone = history.undoneBy(putBy)
     const id = transfer.idAt(element)
@@ -105,27 +126,56 @@ export class MovableRebase {
     // Others have deleted this slot too. An element that only the undone move has kept goes with it.
     if (undone >= 0 && transfer.wasSkipped(undone))
       return length > 1 && target.indexOf(id) < 0 ? this.delete(edit) : undefined
-    const gap = this.gapFor(slot, putBy)
-    if (from >= 0) {
-      if (this.losesTo(putBy, movedBy(target, from)[0])) return
-      this.overruled.set(element, this.concurrentMoves(lv, element, from))
-      const to = gap > from ? gap - 1 : gap
-      const count = target.moveLength(from)
-      // It also moves to where it is, since that outlasts a concurrent deletion.
-      const move = (): void => target.move(from, to, transfer.into.startEdit(this.place, target, count))
-      return transfer.write(lv, length, count, move)
-    }
-    if (undone >= 0 && length === 1 && this.hasDeletedAt(undone, gap) && transfer.undo(lv, undone, 1, this.place))
-      return
+    if (from >= 0) return this.move(edit, slot, target.nameAt(from))
+    const isOwnDeletion = undone >= 0 && length === 1 && this.hasDeletedAt(undone, this.gapFor(slot, putBy))
+    if (isOwnDeletion && transfer.undo(lv, undone, 1, this.place)) return
     // Its deletion by another writer was compacted, so every writer that has moved it would insert a copy.
     if (length > 1 && transfer.into.state.graph.itemOf(id.rid, id.seq) < 0) return
     const value = lv === element ? this.source['slots'].firstValue(element) : this.source['valueOfElement'](element)
-    transfer.write(putBy, 1, 1, () => list.insert(gap, [value]))
+    this.insertSlot(slot, putBy, [value])
   }
 
-  private concurrentMoves(lv: number, element: number, at: number): Dot[] {
-    const all = [...(this.overruled.get(element) ?? []), ...movedBy(this.target, at)]
-    return all.filter((by) => !this.transfer.hasSeen(lv, by))
+  /** It also moves an element to where it is, since that outlasts a concurrent deletion. */
+  private move(edit: SlotEdit, slot: number, { rid, seq }: Dot): void {
+    const { lv, length, putBy } = edit
+    const { seen, concurrent } = this.slotsFor(edit)
+    if (concurrent.some((rival) => this.isHiddenBy(slot, rival)))
+      return this.deleteSlots(edit, seen.slice(0, length - 1))
+    if (putBy === lv) this.insertSlot(slot, putBy, [rid, seq])
+    this.deleteSlots(edit, seen.slice(0, length - 1))
+    if (putBy !== lv) this.insertSlot(slot, putBy, [rid, seq])
+  }
+
+  private insertSlot(slot: number, lv: number, held: readonly Value[]): void {
+    const { transfer, target } = this
+    transfer.skipTo(lv)
+    const at = (slot === lv ? this.gapInMerge(slot) : undefined) ?? this.gapFor(slot, lv)
+    transfer.write(lv, 1, 1, () => target.insertSlot(at, held, transfer.into.startEdit(this.place, target, 1)))
+  }
+
+  /** The target's slots of the edited element, by whether the author had them. */
+  private slotsFor({ lv, element }: SlotEdit): { seen: number[]; concurrent: number[] } {
+    const all = this.slotsOf(element)
+    const seen = all.filter((slot) => this.transfer.hasSeen(lv, this.nameOf(slot)))
+    return { seen, concurrent: all.filter((slot) => !seen.includes(slot)) }
+  }
+
+  private slotsOf(element: number): readonly number[] {
+    const at = this.indexOf(element)
+    return at < 0 ? [] : this.target.liveSlotsOf(this.target['elementAt'](at))
+  }
+
+  /** The event that made a slot of the target or, if that is forgotten, its element. */
+  private nameOf(slot: number): Dot {
+    const name = this.origins.target.of(this.place).nameOf(slot)
+    return isMadeUp(name) ? this.transfer.into.state.graph.dotOf(this.target['slots'].elementOf(slot)) : name
+  }
+
+  /** Whether a slot of the source loses to a concurrent one of the target. */
+  private isHiddenBy(slot: number, rival: number): boolean {
+    const own = originsOf(this.origins.source.of(this.places.source), slot)
+    const other = originsOf(this.origins.target.of(this.place), rival)
+    return other !== undefined && (own === undefined || (own.depth - other.depth || own.writer - other.writer) < 0)
   }
 
   /** Whether the current writer has repeated a source's event by deleting a slot in this gap. */
@@ -134,7 +184,7 @@ export class MovableRebase {
     const at = transfer.repeatedAt(lv)
     if (at === undefined || target.log.isInsert(at)) return false
     const slot = new SequenceHistory(transfer.into.state.graph, target['slots']).unitOf(at)
-    return slot >= 0 && target['slots'].slotPosition(slot) === target['gap'](gap)
+    return slot >= 0 && target['slots'].slotPosition(slot) === gap
   }
 
   private setAt(lv: number): Operation {
@@ -160,18 +210,53 @@ export class MovableRebase {
     return rival >= graph.base && graph.compareWriters(lv, rival) < 0
   }
 
-  /** Where a slot of the source belongs. A neighbour counts only if the target has its element in that slot. */
-  private gapFor(slot: number, lv: number): number {
-    const { transfer, history, target } = this
-    const find = (other: number, isAfter: boolean): number | undefined => {
-      const at = this.indexOf(this.source['slots'].elementOf(other))
-      if (at < 0) return undefined
-      const [by] = movedBy(target, at) as [Dot]
-      const isThere = transfer.hasSeen(lv, by) ? history.wasVisible(other, lv) : transfer.sourceOf(by) === other
-      return isThere ? at + Number(isAfter) : undefined
+  /** Where a merge would put a new slot. The neighbours that its author saw come first, should the target have another order. */
+  private gapInMerge(slot: number): number | undefined {
+    const at = this.origins.prepare(this.places, slot, 1).find()
+    if (at === undefined) return undefined
+    const [left, right] = this.history.originsOf(slot)
+    const least = (this.firstSeen(slot, left, -1) ?? -1) + 1
+    return at <= least ? least : Math.max(least, Math.min(at, this.firstSeen(slot, right, 1) ?? at))
+  }
+
+  /** The position of the nearest slot, from one of its origins on, that the author of `slot` had and the target has. */
+  private firstSeen(slot: number, origin: number, step: 1 | -1): number | undefined {
+    if (origin < 0) return undefined
+    const others = this.history.beside(origin, step)
+    for (let other: number | void = origin; typeof other === 'number'; other = others.next().value) {
+      const at = other < slot && this.history.wasVisible(other, slot) ? this.positionOf(other, slot) : undefined
+      if (at !== undefined) return at
     }
-    const near = placeBeside(history.beside(slot, -1), history.beside(slot, 1), find)
-    return near ?? (history.originsOf(slot)[0] < 0 ? 0 : target.length)
+    return undefined
+  }
+
+  /** A position among the target's slots beside the nearest neighbour. */
+  private gapFor(slot: number, lv: number): number {
+    const { history } = this
+    const near = placeBeside(history.beside(slot, -1), history.beside(slot, 1), (other, isAfter) => {
+      const at = this.positionOf(other, lv)
+      return at === undefined ? undefined : at + Number(isAfter)
+    })
+    return near ?? (history.originsOf(slot)[0] < 0 ? 0 : this.target['slots'].length)
+  }
+
+  /** The position of a source's slot among those of the target, if its element is still there as far as the author of `lv` can tell. */
+  private positionOf(slot: number, lv: number): number | undefined {
+    const { transfer, history } = this
+    const { list } = this.origins.source.of(this.places.source)
+    const found = this.slotsOf(this.source['slots'].elementOf(slot)).find((one) => {
+      const name = this.nameOf(one)
+      const event = transfer.sourceOf(name)
+      const own =
+        event >= transfer.from.graph.base
+          ? event
+          : (list.beginningWith(transfer.targetRecords.originOf(name))?.lv ?? -1)
+      if (!transfer.hasSeen(lv, name)) return own === slot
+      // A snapshot may have forgotten which move made it.
+      const isKnown = own >= 0 && this.source.log.isInsert(own) && history.wasVisible(own, lv)
+      return isKnown ? own === slot : history.wasVisible(slot, lv)
+    })
+    return found === undefined ? undefined : this.target['slots'].slotPosition(found)
   }
 
   /** The index of a source's element in the target, or that of its copy; -1 for none. */
@@ -181,4 +266,8 @@ export class MovableRebase {
       at = Math.max(at, this.target.indexOf(this.transfer.idAt(lv)))
     return at
   }
+}
+
+function originsOf(order: MergeOrder, slot: number): Origins | undefined {
+  return order.list.index.get(order.idOf(slot))?.origins
 }

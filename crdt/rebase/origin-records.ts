@@ -77,7 +77,8 @@ function encode(entries: readonly OriginEntry[]): Uint8Array {
   writer.uint(numbers.size)
   for (const rid of numbers.keys()) writer.u32(rid)
   for (const { rid, seq, length, day, origins } of entries) {
-    for (const value of [numbers.get(rid), seq, length, day, numbers.get(origins.writer)]) writer.uint(value as number)
+    for (const value of [numbers.get(rid), seq, length, day, numbers.get(origins.writer), origins.depth])
+      writer.uint(value as number)
     for (const unit of [origins.left, origins.right]) {
       writer.uint(unit === undefined ? 0 : (numbers.get(unit.rid) as number))
       if (unit !== undefined) writer.uint(unit.seq)
@@ -97,7 +98,7 @@ function decode(reader: ByteReader): OriginEntry[] {
   const entries: OriginEntry[] = []
   while (reader.remaining > 0 && entries.length < entriesMax) {
     const [first, length, day] = [readUnit(), readSmall(reader), readSmall(reader)]
-    const origins = { writer: readWriter() ?? 0, left: readUnit(), right: readUnit() }
+    const origins = { writer: readWriter() ?? 0, depth: reader.uint(), left: readUnit(), right: readUnit() }
     if (first !== undefined) entries.push({ ...first, length, day, origins })
   }
   return entries

@@ -18,8 +18,8 @@ export interface PlacePair {
 
 export class OriginTransfer {
   private readonly transfer: Transfer
-  private readonly source: DocumentOrder
-  private readonly target: DocumentOrder
+  readonly source: DocumentOrder
+  readonly target: DocumentOrder
   private readonly entries: OriginEntry[] = []
   /** For deleted runs of the source that the target has forgotten, the next run of which that is not true. */
   private readonly successors = new Map<Run, Run | undefined>()
@@ -100,17 +100,19 @@ export class OriginTransfer {
     const inTarget = (unit: Dot): Dot | undefined => {
       const holder = source.list.index.get(unit)
       if (holder === undefined) return undefined
-      const name = holder.lv < 0 ? unit : transfer.from.graph.dotOf(holder.lv + unit.seq - holder.seq)
+      const name = holder.lv < 0 ? unit : source.nameOf(holder.lv + unit.seq - holder.seq)
       const ids = [transfer.targetRecords.originOf(transfer.idOf(name)), unit]
       const id = ids.find((one) => target.list.index.get(one) !== undefined)
-      if (id !== undefined || transfer.mayHaveHad(name)) return id
+      // A rebased move that has lost has left no slot.
+      const isMove = (holder.origins?.depth ?? 0) > 0
+      if (id !== undefined || (!isMove && transfer.mayHaveHad(name))) return id
       lacked.push(holder)
       return unit
     }
-    const { left, right, writer } = run.origins
+    const { left, right } = run.origins
     const before = left && inTarget(left)
     if (left !== undefined && before === undefined) return undefined
-    return { left: before, right: right && this.firstKept(source, right, run, inTarget), writer }
+    return { ...run.origins, left: before, right: right && this.firstKept(source, right, run, inTarget) }
   }
 
   /** A right origin that the target has forgotten is replaced by the next unit that the author had, as it is for the target's events. */

@@ -11,6 +11,8 @@ export interface Origins {
   readonly right: Dot | undefined
   /** The writer that first made it. */
   readonly writer: number
+  /** For the slot of a move, the depth that its event first had (`kept-depth.ts`); otherwise 0. */
+  readonly depth: number
 }
 
 /** Units that were inserted in a row. They have the ids of their original writer, not those of a substitute. */
@@ -107,7 +109,7 @@ export class RunList {
 
 /** The origins of the unit at an offset within a run. */
 export function originsWithin(first: Dot, origins: Origins, offset: number): Origins {
-  return offset === 0 ? origins : { ...origins, left: shifted(first, offset - 1) }
+  return offset === 0 ? origins : { ...origins, left: shifted(first, offset - 1), depth: 0 }
 }
 
 function runOf({ rid, seq, length, origins, lv, addedBy, stamp }: Units, previous?: Run): Run {

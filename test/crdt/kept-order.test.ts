@@ -68,6 +68,40 @@ test('more insertions than one record holds are placed as in a merge', () => {
   expect(textOf(log)).toBe(textOf(merged))
 })
 
+test.each([true, false])('a movable list is ordered as in a merge; by a substitute: %s', (how) => {
+  for (let seed = 0; seed < 60; seed++) {
+    const dice = diceOf(seed)
+    const edit = (doc: Doc): void => {
+      const list = doc.movableList('l')
+      for (let left = 1 + dice(3); left > 0; left--) {
+        if (list.length > 2 && dice(2) === 0) list.move(dice(list.length), dice(list.length))
+        else list.insert(dice(list.length + 1), [dice(1e6)])
+      }
+    }
+    const [log, merged] = [new Doc({ replica: 3 }), new Doc({ replica: 9 })]
+    const commit = (): void => {
+      const update = log.transact(edit)
+      if (update !== undefined) merged.apply(update)
+      fold(log)
+    }
+    commit()
+    const devices = [4, 2].map((replica) => {
+      commit()
+      const device = log.fork(replica)
+      edit(device)
+      device.movableList('l').push(replica)
+      merged.apply(device.since(log.version()))
+      return device
+    })
+    commit()
+    for (const device of devices) {
+      rebase(device, log, how)
+      fold(log)
+    }
+    expect(log.value(), `seed ${seed}`).toEqual(merged.value())
+  }
+})
+
 test('the order of a busy document is kept for 30 days, and then takes no room', () => {
   const [log, device] = apart()
   scribble(log, 2_000)

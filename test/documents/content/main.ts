@@ -15,7 +15,7 @@ const { values } = scriptArgs('test/documents/content/main.ts', {
   },
 })
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
-const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0, swapped: 0 }
+const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0, swapped: 0, moved: 0, exempt: 0 }
 const seeds = Array.from({ length: Number(values.runs) }, (_none, at) => Number(values.from) + at)
 const runs = seeds.flatMap((seed) =>
   (seed % 10 === 6 ? [false, true] : [false]).map((hasOldDevice) => ({ seed, hasOldDevice })),
@@ -28,11 +28,16 @@ for (const { seed, hasOldDevice } of runs) {
   total[failure === undefined ? 'passed' : 'failed']++
   const beside = hasOldDevice ? ' (beside an older release)' : ''
   if (counts['swapped'] > 0) print(`note  seed ${seed}: insertions have changed places${beside}`)
+  if (counts['moved'] > 0) print(`note  seed ${seed}: elements of the movable list have changed places${beside}`)
+  if (failure === undefined && counts['swapped'] + counts['moved'] > 0) total.exempt++
   if (failure === undefined) continue
   print(`FAIL  seed ${seed}: ${failure}${beside}`)
   if (values.bail) break
 }
 print(`${total.changes} changes, ${total.leftOut} left out, ${total.rebases} requests with rebased changes`)
-print(`${total.swapped} runs in which insertions that crossed have changed places`)
+print(`${total.swapped} texts and ${total.moved} movable lists are in another order than the reference`)
+print(
+  `${total.passed - total.exempt} runs equal the reference, and ${total.exempt} pass only by the exemption for changes that crossed a rebase`,
+)
 print(`${total.passed} passed, ${total.failed} failed`)
 if (total.failed > 0 || total.passed === 0) process.exitCode = 1

@@ -79,6 +79,18 @@ export const mutants = [
     replace: '',
   },
   {
+    name: 'a rebased element of a movable list goes beside its nearest neighbour',
+    file: 'crdt/rebase/movable.ts',
+    find: 'slot === lv ? this.gapInMerge(slot) : undefined',
+    replace: 'undefined',
+  },
+  {
+    name: 'a rebased move wins against all concurrent ones',
+    file: 'crdt/rebase/movable.ts',
+    find: 'this.isHiddenBy(slot, rival)',
+    replace: 'false',
+  },
+  {
     name: 'a rebased value gets the time of the rebase',
     file: 'crdt/rebase/cells.ts',
     find: 'op.key, op.value, op)',

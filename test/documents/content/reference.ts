@@ -8,10 +8,12 @@ import { below } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
 import type { Doc, TreeNode } from '../../../crdt/index.ts'
 import type { DocumentChanges, DocumentValues } from '../../../src/api/index.ts'
+import { Depths } from './depths.ts'
 import { TextOrder } from './order.ts'
+import { WholeList } from './whole-list.ts'
 import { WholeText } from './whole-text.ts'
 
-/** A letter, key, element or node, with the changes that made and removed it. */
+/** A letter, key or node, with the changes that made and removed it. */
 interface Item {
   readonly name: string
   readonly madeBy: number
@@ -37,7 +39,7 @@ export function contentOf(doc: DocumentValues) {
     body: doc.text('body').toString(),
     notes: doc.text('notes').toString(),
     keys: [...doc.map('keys').keys()].sort(),
-    cards: (doc.movableList('cards').values() as string[]).sort(),
+    cards: doc.movableList('cards').values() as string[],
     outline: edges(doc.tree('outline').nodes(), ''),
     title: doc.register('title').get(),
     fields: fields.map((field) => doc.map('fields').get(`${field}`)),
@@ -51,8 +53,10 @@ export class Reference {
   readonly writers: number[] = []
   readonly notesOrder = new TextOrder(this.seen)
   readonly notes = new WholeText(this.seen)
+  readonly cards = new WholeList(this.seen)
+  readonly depths = new Depths()
   private readonly random: Random
-  private readonly items = { body: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
+  private readonly items = { body: [], keys: [], outline: [] } as Record<string, Item[]>
   /** The changes that set the title, in the order of time. */
   private readonly titles: number[] = []
   private letters = 0
@@ -82,7 +86,7 @@ export class Reference {
   }
 
   private editOthers(doc: DocumentChanges, change: number): void {
-    const [keys, cards, tree] = [doc.map('keys'), doc.movableList('cards'), doc.tree('outline')]
+    const [keys, tree] = [doc.map('keys'), doc.tree('outline')]
     const add = (kind: string, parent?: string, rank?: string): string => {
       this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent, rank })
       return `${change}`
@@ -96,15 +100,29 @@ export class Reference {
       keys.delete(key)
       this.find('keys', key).removedBy.push(change)
     } else if (dice <= 2) keys.set(add('keys'), true)
-    else if (dice === 3) {
-      if (cards.length > 1) cards.move(this.below(cards.length), this.below(cards.length))
-      cards.insert(this.below(cards.length + 1), [add('cards')])
-    } else if (dice === 4) {
+    else if (dice === 3) this.editCards(doc as Doc, change)
+    else if (dice === 4) {
       const parent = this.below(3) === 0 ? undefined : tree.nodes().at(-1)
       const id = tree.create(parent?.id ?? '')
       const { position } = tree['place'].content.place(id)
       tree.set(id, add('outline', (parent?.value as string) ?? '', `${position}\0${id}`))
     }
+  }
+
+  private editCards(doc: Doc, change: number): void {
+    const cards = doc.movableList('cards')
+    const note = (at: number): void => {
+      const [card, next] = cards.values().slice(at) as string[]
+      this.cards.put({ card, change, writer: doc.replica, depth: this.depths.of(doc.core.state.graph) }, next)
+    }
+    if (cards.length > 1) {
+      const [from, to] = [this.below(cards.length), this.below(cards.length)]
+      cards.move(from, to)
+      if (from !== to) note(to)
+    }
+    const at = this.below(cards.length + 1)
+    cards.insert(at, [`${change}`])
+    note(at)
   }
 
   private insert(doc: DocumentChanges, name: string, at: number, length: number): void {
@@ -153,7 +171,7 @@ export class Reference {
   }
 
   /** The content of a document that has exactly these changes. */
-  contentWith(has: (change: number) => boolean): ReturnType<typeof contentOf> {
+  contentWith(has: (change: number) => boolean): Omit<ReturnType<typeof contentOf>, 'cards'> {
     const left = (kind: string): string[] =>
       this.items[kind].filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has)).map(({ name }) => name)
     const edges = (above: string): string[] =>
@@ -161,7 +179,6 @@ export class Reference {
         .filter(({ madeBy, parent }) => has(madeBy) && parent === above)
         .sort((a, b) => (a.rank < b.rank ? -1 : 1))
         .flatMap(({ name }) => [`${above}/${name}`, ...edges(name)])
-    const [keys, cards] = ['keys', 'cards'].map((kind) => left(kind).sort())
     const latest = fields.map((field) =>
       [...this.seen.keys()].findLast((one) => one % fields.length === field && has(one)),
     )
@@ -169,8 +186,7 @@ export class Reference {
       fields: latest,
       body: left('body').join(''),
       notes: this.notes.textWith(has),
-      keys,
-      cards,
+      keys: left('keys').sort(),
       outline: edges(''),
       title: this.titles.findLast(has),
     }

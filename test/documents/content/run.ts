@@ -2,7 +2,7 @@
  * One seeded run of the content checker. Devices edit a document through partitions, crashes, folds, `forgetDoc`, long absences,
  * crowds of other writers and restores. In the end the document must equal the reference.
  * A change may be missing only after a restore or beside an older release, and only if it was reported.
- * The order of text may differ only where changes have crossed (`crossings.ts`). That of the movable list is not compared.
+ * The order of text and of the movable list may differ only where changes have crossed (`crossings.ts`).
  */
 import { below } from '../../../base/index.ts'
 import { Doc, quietMoment } from '../../../crdt/index.ts'
@@ -29,6 +29,8 @@ export interface Verdict {
   readonly rebases: number
   /** 1 if insertions that have crossed are in another order than the reference has. */
   readonly swapped: number
+  /** The same for the elements of the movable list. */
+  readonly moved: number
 }
 
 export class ContentRun {
@@ -60,7 +62,9 @@ export class ContentRun {
     log.fold = (name, compact) =>
       fold(name, (doc) => {
         this.crossings.look(doc)
+        const { graph } = doc.core.state
         compact?.(doc)
+        this.reference.depths.folded(graph, doc.core.state.graph)
       })
     time.wallMs = () => dayMs + this.skippedMs + time.monotonicMs()
     disks.set('c', new MemoryDisk()).set('d', disks.get('c'))
@@ -211,9 +215,10 @@ export class ContentRun {
         this.failure ??= `change ${change} is missing; it is ${state}, and ${reported.has(change) ? '' : 'not '}reported`
     }
     if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
-    const swapped = Number(this.compare(doc))
+    this.crossings.look(doc)
+    const [swapped, moved] = [Number(this.compare(doc)), Number(this.compareCards(doc))]
     const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
-    return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases, swapped }
+    return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases, swapped, moved }
   }
 
   /** Compares the content with the reference. Returns whether insertions that have crossed are in another order. */
@@ -228,9 +233,20 @@ export class ContentRun {
     }
     if (found.notes === notes) return false
     this.failure ??= reference.notesOrder.faultOf(found.notes, has)
-    crossings.look(doc)
     const stretch = reference.notes.unexplained(notes, found.notes, (a, b) => crossings.has(a, b))
     if (stretch !== undefined) this.failure ??= `notes is ${found.notes}, not ${notes}: see ${stretch}`
+    return true
+  }
+
+  /** The same for the movable list. */
+  private compareCards(doc: Doc): boolean {
+    const { cards } = this.reference
+    const counts = countsIn(doc)
+    const [found, wanted] = [contentOf(doc).cards, cards.cardsWith((change) => counts.has(change))]
+    if (String(found) === String(wanted)) return false
+    const unsettled = cards.unsettled((a, b) => this.crossings.has(a, b))
+    const summaryOf = (all: string[]): string => String([all.toSorted(), all.filter((card) => !unsettled.has(card))])
+    if (summaryOf(found) !== summaryOf(wanted)) this.failure ??= `cards is ${String(found)}, not ${String(wanted)}`
     return true
   }
 
