@@ -11,7 +11,7 @@ import type { DocState, Place } from '../doc/state.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { SlotSequence } from '../list/slots.ts'
-import { depthOffsetOf } from './kept-depth.ts'
+import { depthOffsetOf, keepDepth } from './kept-depth.ts'
 import { MergeOrder } from './merge-order.ts'
 import type { OrderContext } from './merge-order.ts'
 import { decodeOrder, encodeOrder } from './order-codec.ts'
@@ -85,6 +85,7 @@ export function keepOrder(then: DocState, day: number, bytesMax: number): void {
   }
   records.keep(then, day, (unit) => substitutes.find(unit, substitutes) !== undefined)
   keepInSnapshot(then, key, best)
+  if (all.size > 0) keepDepth(then)
 }
 
 /** The latest comes first. */

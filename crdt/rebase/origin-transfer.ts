@@ -62,9 +62,10 @@ export class OriginTransfer {
     if (run === undefined || origins === undefined) return { length, find: () => undefined }
     const { replica } = transfer.into
     const id = transfer.targetRecords.originOf({ rid: replica, seq: this.target.graph.nextSeq(replica) })
+    const entry = { ...id, length, origins, day: 0 }
+    // The rest of this rebase needs it even if a substitute's record had no room for it.
+    this.target.records.add(entry)
     if (id.rid === replica) {
-      const entry = { ...id, length, origins, day: 0 }
-      this.target.records.add(entry)
       // Otherwise each keystroke would cost a record. Nobody else had the unit that it continues.
       const continues = origins.left?.rid === replica && isSame(run.origins?.left, shifted(run, -1))
       if (!continues) this.entries.push(entry)

@@ -2,7 +2,6 @@
 import type { Doc } from '../doc/doc.ts'
 import type { VersionVector } from '../graph/graph.ts'
 import { keepWriters } from './earlier-writers.ts'
-import { keepDepth } from './kept-depth.ts'
 import { keepOrder } from './kept-order.ts'
 
 /** Beyond its limits the earliest entries are forgotten sooner, so that they cannot fill the document. */
@@ -17,7 +16,6 @@ export interface Retention {
 export function settleRetaining(doc: Doc, stable: VersionVector, { day, writersMax, orderBytesMax }: Retention): void {
   doc['settleWith'](stable, (then) => {
     keepOrder(then, day, orderBytesMax)
-    keepDepth(then)
     keepWriters(then, day, writersMax)
   })
 }
