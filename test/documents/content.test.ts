@@ -6,7 +6,8 @@ import { root } from '../sources.ts'
 import { mutants } from './content/mutants.ts'
 import { ContentRun } from './content/run.ts'
 
-test.each([0, 3])('the document equals a reference that never drops history: seed %i', async (seed) => {
+// In 597 a device hears of a rival of substitutes that it does not know to be committed.
+test.each([0, 3, 597])('the document equals a reference that never drops history: seed %i', async (seed) => {
   expect((await new ContentRun(seed).run()).failure).toBeUndefined()
 })
 

@@ -2,9 +2,10 @@
  * Lets devices that have rebased the same changes go on working together without the cluster. The one whose substitute has
  * the higher id takes the other's, and rebases the rest onto it. The log accepts only one of them in any case.
  */
-import { Substitutes, hasPastOf, spansIn, substitutesIn } from '../../../crdt/internal.ts'
+import { Substitutes, hasPastOf, paddingWriters, spansIn, substitutesIn } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import { openState } from '../log.ts'
+import type { Writer } from '../pending-changes.ts'
 import { committedStateOf, rebuildCopy } from '../recovery.ts'
 import { hasRival, isShared, keepShared } from '../shared-changes.ts'
 
@@ -27,7 +28,13 @@ export function giveWay(pipeline: CommitPipeline, update: Uint8Array, isPlain: b
   const state = committedStateOf(pipeline)
   const doc = openState(state, { replica: 0 })
   const rest = changes.all.filter((change) => isShared(change) && !losers.has(change.writer.replica))
-  keepShared(copy.doc, rest, doc)
+  const kept = keepShared(copy.doc, rest, doc)
+  // A writer outside the mesh has built on our substitute, so the log has that. Its changes could not be rebased either.
+  const inMesh = paddingWriters(copy.doc.core.state)
+  const isOutside = ({ replica, isForeign }: Writer): boolean =>
+    isForeign && !inMesh.has(replica) && records.get(replica) === undefined
+  const mayReachAll = [...losers].some((ours) => records.get(ours)?.isForAll === true)
+  if (!mayReachAll && rest.some((change) => !kept.has(change) && isOutside(change.writer))) return false
   if (!hasPastOf(doc, spansIn(update)) || hasRival(doc, [update])) return false
   rebuildCopy(pipeline, state, { rival: { update, losers }, isForAll })
   return true
