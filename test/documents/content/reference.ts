@@ -1,22 +1,26 @@
 /**
  * A model of a document that never drops history, and the random edits that devices make. It shares no code with `crdt`.
  *
- * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once. The order of
- * concurrent insertions into one gap depends on random writer ids, so the edits of `body` avoid those and its order is compared
- * exactly. The edits of `notes` avoid nothing, and `order.ts` judges it.
+ * Every change adds 1 to a counter of its own, which shows how often a document has it. Every letter is used once.
+ * The edits of `body` avoid concurrent insertions into one gap, and those of `notes` avoid nothing.
  */
 import { below } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
-import type { TreeNode } from '../../../crdt/index.ts'
+import type { Doc, TreeNode } from '../../../crdt/index.ts'
 import type { DocumentChanges, DocumentValues } from '../../../src/api/index.ts'
+import { Depths } from './depths.ts'
 import { TextOrder } from './order.ts'
+import { WholeList } from './whole-list.ts'
+import { WholeText } from './whole-text.ts'
 
-/** A letter, key, element or node, with the changes that made and removed it. */
+/** A letter, key or node, with the changes that made and removed it. */
 interface Item {
   readonly name: string
   readonly madeBy: number
   readonly removedBy: number[]
   readonly parent?: string
+  /** For a node, the position and id that its author gave it. Siblings are sorted by those. */
+  readonly rank?: string
 }
 
 /** Each change sets one of these fields in turn, so that many writes are concurrent. */
@@ -35,8 +39,8 @@ export function contentOf(doc: DocumentValues) {
     body: doc.text('body').toString(),
     notes: doc.text('notes').toString(),
     keys: [...doc.map('keys').keys()].sort(),
-    cards: (doc.movableList('cards').values() as string[]).sort(),
-    outline: edges(doc.tree('outline').nodes(), '').sort(),
+    cards: doc.movableList('cards').values() as string[],
+    outline: edges(doc.tree('outline').nodes(), ''),
     title: doc.register('title').get(),
     fields: fields.map((field) => doc.map('fields').get(`${field}`)),
   }
@@ -45,9 +49,14 @@ export function contentOf(doc: DocumentValues) {
 export class Reference {
   /** For each change, the changes that its author's copy had. */
   readonly seen: ReadonlySet<number>[] = []
-  readonly texts = { body: new TextOrder(this.seen), notes: new TextOrder(this.seen) }
+  /** For each change, the writer that made it. */
+  readonly writers: number[] = []
+  readonly notesOrder = new TextOrder(this.seen)
+  readonly notes = new WholeText(this.seen)
+  readonly cards = new WholeList(this.seen)
+  readonly depths = new Depths()
   private readonly random: Random
-  private readonly items = { body: [], keys: [], cards: [], outline: [] } as Record<string, Item[]>
+  private readonly items = { body: [], keys: [], outline: [] } as Record<string, Item[]>
   /** The changes that set the title, in the order of time. */
   private readonly titles: number[] = []
   private letters = 0
@@ -60,6 +69,7 @@ export class Reference {
   edit(doc: DocumentChanges): void {
     const change = this.seen.length
     this.seen.push(new Set([...countsIn(doc).keys(), change]))
+    this.writers.push((doc as Doc).replica)
     doc.map('counts').counter(String(change)).add(1)
     doc.map('fields').set(`${change % fields.length}`, change)
     if (change === 0) return ['body', 'notes'].forEach((name) => this.insert(doc, name, 0, 16))
@@ -76,9 +86,9 @@ export class Reference {
   }
 
   private editOthers(doc: DocumentChanges, change: number): void {
-    const [keys, cards, tree] = [doc.map('keys'), doc.movableList('cards'), doc.tree('outline')]
-    const add = (kind: string, parent?: string): string => {
-      this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent })
+    const [keys, tree] = [doc.map('keys'), doc.tree('outline')]
+    const add = (kind: string, parent?: string, rank?: string): string => {
+      this.items[kind].push({ name: `${change}`, madeBy: change, removedBy: [], parent, rank })
       return `${change}`
     }
     const dice = this.below(6)
@@ -90,13 +100,29 @@ export class Reference {
       keys.delete(key)
       this.find('keys', key).removedBy.push(change)
     } else if (dice <= 2) keys.set(add('keys'), true)
-    else if (dice === 3) {
-      if (cards.length > 1) cards.move(this.below(cards.length), this.below(cards.length))
-      cards.insert(this.below(cards.length + 1), [add('cards')])
-    } else if (dice === 4) {
+    else if (dice === 3) this.editCards(doc as Doc, change)
+    else if (dice === 4) {
       const parent = this.below(3) === 0 ? undefined : tree.nodes().at(-1)
-      tree.set(tree.create(parent?.id ?? ''), add('outline', (parent?.value as string) ?? ''))
+      const id = tree.create(parent?.id ?? '')
+      const { position } = tree['place'].content.place(id)
+      tree.set(id, add('outline', (parent?.value as string) ?? '', `${position}\0${id}`))
     }
+  }
+
+  private editCards(doc: Doc, change: number): void {
+    const cards = doc.movableList('cards')
+    const note = (at: number): void => {
+      const [card, next] = cards.values().slice(at) as string[]
+      this.cards.put({ card, change, writer: doc.replica, depth: this.depths.of(doc.core.state.graph) }, next)
+    }
+    if (cards.length > 1) {
+      const [from, to] = [this.below(cards.length), this.below(cards.length)]
+      cards.move(from, to)
+      if (from !== to) note(to)
+    }
+    const at = this.below(cards.length + 1)
+    cards.insert(at, [`${change}`])
+    note(at)
   }
 
   private insert(doc: DocumentChanges, name: string, at: number, length: number): void {
@@ -110,7 +136,9 @@ export class Reference {
       if (this.hasTie()) return void all.splice(place, length)
     }
     doc.text(name).insert(at, word.join(''))
-    this.texts[name].inserted(word.join(''), doc.text(name).toString())
+    if (name !== 'notes') return
+    this.notes.insert(word.join(''), left, this.writers[madeBy])
+    this.notesOrder.inserted(word.join(''), doc.text(name).toString())
   }
 
   private delete(doc: DocumentChanges, name: string, at: number): void {
@@ -121,7 +149,9 @@ export class Reference {
       if (this.hasTie()) return void removedBy.pop()
     }
     doc.text(name).delete(at, 1)
-    this.texts[name].deleted(letter)
+    if (name !== 'notes') return
+    this.notes.delete(letter)
+    this.notesOrder.deleted(letter)
   }
 
   /** Whether two concurrent letters have no lasting one between them that both authors had. */
@@ -141,21 +171,23 @@ export class Reference {
   }
 
   /** The content of a document that has exactly these changes. */
-  contentWith(has: (change: number) => boolean): Omit<ReturnType<typeof contentOf>, 'notes'> {
+  contentWith(has: (change: number) => boolean): Omit<ReturnType<typeof contentOf>, 'cards'> {
     const left = (kind: string): string[] =>
-      this.items[kind]
-        .filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has))
-        .map(({ name, parent }) => (parent === undefined ? name : `${parent}/${name}`))
-    const [keys, cards, outline] = ['keys', 'cards', 'outline'].map((kind) => left(kind).sort())
+      this.items[kind].filter(({ madeBy, removedBy }) => has(madeBy) && !removedBy.some(has)).map(({ name }) => name)
+    const edges = (above: string): string[] =>
+      this.items.outline
+        .filter(({ madeBy, parent }) => has(madeBy) && parent === above)
+        .sort((a, b) => (a.rank < b.rank ? -1 : 1))
+        .flatMap(({ name }) => [`${above}/${name}`, ...edges(name)])
     const latest = fields.map((field) =>
       [...this.seen.keys()].findLast((one) => one % fields.length === field && has(one)),
     )
     return {
       fields: latest,
       body: left('body').join(''),
-      keys,
-      cards,
-      outline,
+      notes: this.notes.textWith(has),
+      keys: left('keys').sort(),
+      outline: edges(''),
       title: this.titles.findLast(has),
     }
   }
