@@ -47,6 +47,21 @@ describe('following a service in an external registry', () => {
     expect(watch.now).toMatchObject({ instances: [b], state: 'live' })
   })
 
+  test('a registry that comes back with its old list, and then finds the leases expired, does not leave a service empty', async () => {
+    const { time, registry, follow } = setUp()
+    const lease = await registry.adapter('shop').register([a], 1e9)
+    const watch = await follow()
+    registry.stop()
+    await time.pass(60_000)
+    registry.start()
+    await time.pass(6_000)
+    await lease.revoke()
+    await time.pass(5_000)
+    expect(watch.now).toMatchObject({ instances: [a], state: 'live' })
+    await time.pass(15_000)
+    expect(watch.now.instances).toEqual([])
+  })
+
   test('a second outage does not use up the time that missing instances have to return', async () => {
     const { time, registry, follow } = setUp()
     await registry.adapter('shop').register([a], 1e9)

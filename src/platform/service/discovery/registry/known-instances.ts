@@ -104,12 +104,15 @@ export class KnownInstances implements InstanceWatch {
     this.missing = this.instances ?? []
     this.missingTimer = this.ports.scheduler.after(ttlMs, () => {
       this.missing = []
+      this.missingTimer = undefined
       this.publish()
     })
   }
 
   private publish(): void {
     const listed = [...this.listed.values()]
+    // After a restart, Consul first lists its old entries, and marks them as expired a moment later.
+    if (listed.length === 0 && this.missingTimer !== undefined) this.missing = this.instances ?? []
     // An instance that is back has its old address. Another instance at that address has replaced it.
     const addresses = new Set(listed.map(({ address }) => address))
     this.missing = this.missing.filter(({ id, address }) => !this.listed.has(id) && !addresses.has(address))
