@@ -20,7 +20,7 @@ Examples:
   nitrostate helloworld call --help       # list the fields of an endpoint
   nitrostate -o json shop order --address.city Bern --item tea --item milk
   nitrostate call shop order --json order.json
-  nitrostate call --gateway https://api.example helloworld call --name Jane`
+  nitrostate call --gateway https://api.example helloworld call`
 
 export function callCommand(context: CliContext): Command {
   return addServiceArgument(addCallOptions(declareCommand('call', 'may change')), '<service>', String)

@@ -69,6 +69,7 @@ test('each promise about nodes and clients has a checker', () => {
     'nothing left behind',
     'permissions hold',
     'due times run once',
+    'crashing releases are rolled back',
     'jobs are handed over',
     'wall clock ends no grant',
     'items have one owner',

@@ -1,6 +1,15 @@
 /** A connection to NATS that lasts until it is closed. A client that ends is replaced, and its subscriptions are made again. */
 import type { Msg, NatsConnection, ServerInfo, Subscription } from '@nats-io/transport-node'
-import { NitroError, fraction, hex, isNitroError, messageOf, plainBytes, untraced } from '../../../../base/index.ts'
+import {
+  NitroError,
+  fraction,
+  hex,
+  isError,
+  isNitroError,
+  messageOf,
+  plainBytes,
+  untraced,
+} from '../../../../base/index.ts'
 import { inTime, nextTurn, pause } from '../../../waiting/index.ts'
 import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { Dialer } from './dial.ts'
@@ -245,7 +254,7 @@ export class Connection {
       if (status.type === 'error') this.refused(status.error)
     }
     const error = await client.closed()
-    const reason = error instanceof Error ? error.message : undefined
+    const reason = isError(error) ? error.message : undefined
     this.client = undefined
     const message = `the connection to ${this.address.shown} was lost${reason === undefined ? '' : ` (${reason})`}`
     this.failAll(new NitroError('ConnectionClosed', message))
