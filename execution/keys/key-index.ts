@@ -245,8 +245,7 @@ export class KeyIndex {
   /** The shortest prefix of `upper` that is above `lower`. */
   private separatorBetween(lower: KeyId, upper: KeyId): Separator {
     const length = this.keys.sharedLength(lower, upper) + 1
-    const start = this.keys.start(upper)
-    return { data: viewOf(this.keys.bytes(upper).slice(start, start + length)), length }
+    return { data: viewOf(this.keys.view(upper).slice(0, length)), length }
   }
 
   /** Every key between two separators begins with what these share. */

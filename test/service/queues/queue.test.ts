@@ -147,9 +147,10 @@ test('idle workers write nothing, and a new job wakes them', async () => {
 test.each([{}, { key: 'k' }, { delayMs: 1e6 }])(
   'taking jobs visits no more keys behind a long backlog with %o',
   async (options) => {
-    const { app, answer } = await begin()
     const visits = []
     for (const count of [10, 600]) {
+      // The watch of an earlier worker would look at keys too.
+      const { app, answer } = await begin()
       const queue = app.queue(`q${count}`)
       await answer(queue.addMany([...many(count, options), ...many(2)]))
       const view = vi.spyOn(KeyTable.prototype, 'view')
