@@ -1,6 +1,6 @@
 /** The dashboard's port in an encrypted cluster with authentication enabled. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { NitroError, systemScheduler, text, utf8 } from '../../../base/index.ts'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { systemScheduler, text, utf8 } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { hedgedCall } from '../../../src/client/login/hedged-call.ts'
 import { nodePlatform } from '../../../src/client/node-client.ts'
@@ -11,7 +11,6 @@ import { bytesOf, hostsPrefix } from '../../../src/platform/runner/codec.ts'
 import { addNamespace, developerRole } from '../../../src/platform/runner/deploy/index.ts'
 import type { DeployPorts } from '../../../src/platform/runner/deploy/index.ts'
 import { service } from '../../../src/platform/service/index.ts'
-import { ManualTimers } from '../../net/schedulers.ts'
 import { startIssuer } from '../../support/issuer.ts'
 import type { Issuer } from '../../support/issuer.ts'
 import { GatewayWorld, ask } from './world.ts'
@@ -151,23 +150,6 @@ test('who may not read logs hears nothing of runners that are gone, and can foll
   expect(await Promise.all(tokens.map(answers))).toEqual(['200 gone,200 gone', '403,403', '401,401', '401,401'])
   await store.delete(`${hostsPrefix}gone`)
   expect((await ask(at, '/v1/logs?namespace=shop&name=cart&follow')).status).toBe(401)
-})
-
-test('a followed log outlasts an outage of the cluster, and ends when its token has expired', async () => {
-  const scheduler = new ManualTimers()
-  const client = await world.trust.client(world.node, identity)
-  const { dashboardAddress } = await world.gateway({
-    client,
-    scheduler,
-    dashboard: { listen: '127.0.0.1:0', folder: '.' },
-  })
-  const { token } = await world.node.auth.authenticate('ada', 'secret')
-  const headers = { authorization: `Bearer ${token}` }
-  const who = vi.spyOn(client.auth, 'who').mockResolvedValueOnce({ user: 'ada' })
-  for (const code of ['Unavailable', 'InvalidAuthToken']) who.mockRejectedValueOnce(new NitroError(code, 'why'))
-  const log = ask({ address: dashboardAddress }, '/v1/logs?namespace=shop&name=cart&follow', { headers })
-  for (let checks = 0; checks < 2; checks += scheduler.fire(4_000)) await client.store.get(hostsPrefix)
-  expect((await log).text).toBe('{"error":{"code":"InvalidAuthToken","message":"why"}}\n')
 })
 
 test('pages of other machines are served only while permissions are in force', async () => {

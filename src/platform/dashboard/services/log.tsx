@@ -35,8 +35,6 @@ async function follow(session: Session, name: string, { signal, show }: Feed<Log
     const whole = (rest + text).split('\n')
     rest = whole.pop() ?? ''
     for (const item of whole.map((one) => JSON.parse(one) as DashboardLogs)) {
-      // The next request has the renewed token, or else the login has ended.
-      if ('error' in item && item.error.code === 'InvalidAuthToken') return
       if ('error' in item) throw new Error(item.error.message)
       if ('silent' in item) silent.set(item.silent.host, item.silent.message)
       for (const { host } of 'lines' in item ? item.lines : []) silent.delete(host)

@@ -4,14 +4,13 @@
  */
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { NitroError, asNitroError, isNitroError } from '../../../../../base/index.ts'
+import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import type { DashboardLogs, DashboardSilence, DashboardStats } from '../../../../api/index.ts'
 import { fetchLogs, fetchStats } from '../../../runner/client.ts'
 import type { RunnerClient, RunnerFailure } from '../../../runner/client.ts'
 import { logsKey, logsDenied } from '../../../runner/codec.ts'
 import type { LogsQuery, ServiceId } from '../../../runner/codec.ts'
 import { headerOf, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
-import { pause } from '../../../../waiting/index.ts'
 import { withLoginHint } from '../catalog/callers.ts'
 import { isName } from '../catalog/namespace.ts'
 import type { GatewayPorts } from '../catalog/ports.ts'
@@ -19,7 +18,6 @@ import { Relays } from '../sites/relays.ts'
 import { remoteAddressOf } from './remote-address.ts'
 
 const timeoutMs = 3_000
-const tokenCheckMs = 4_000
 const defaultTail = 100
 const tailMax = 1_000
 /** Limits concurrent queries, because each buffers a batch of lines from every runner. */
@@ -54,9 +52,7 @@ export class RunnerProxy {
       const token = tokenOf(headerOf(request, 'authorization'))
       await this.mustBeReader(token, place)
       const asker = await this.clientFor(token)
-      await (what === 'logs'
-        ? this.logs(asker, questionOf(place, query), response, token)
-        : stats(asker, place, response))
+      await (what === 'logs' ? this.logs(asker, questionOf(place, query), response) : stats(asker, place, response))
     } catch (error) {
       throw withLoginHint(asNitroError(error))
     } finally {
@@ -95,12 +91,7 @@ export class RunnerProxy {
     return { app: await this.relays.runners(timeoutMs), store: client.store, timeoutMs, headers }
   }
 
-  private async logs(
-    asker: RunnerClient,
-    question: LogsQuery,
-    response: ServerResponse,
-    token: string | undefined,
-  ): Promise<void> {
+  private async logs(asker: RunnerClient, question: LogsQuery, response: ServerResponse): Promise<void> {
     const { clock, scheduler } = this.ports
     const stop = new AbortController()
     const { signal } = stop
@@ -116,7 +107,7 @@ export class RunnerProxy {
       return response.write(`${JSON.stringify(item)}\n`)
     }
     const take = async (lines: Extract<DashboardLogs, { lines: unknown }>['lines']): Promise<void> => {
-      if (!signal.aborted && !send({ lines })) await once(response, 'drain', { signal })
+      if (!send({ lines })) await once(response, 'drain', { signal })
     }
     const silent = (one: RunnerFailure): void => void send({ silent: silenceOf(one) })
     // Heartbeats for a quiet service: proxies close idle responses, and the dashboard needs to know that the stream is
@@ -126,11 +117,6 @@ export class RunnerProxy {
       timer = scheduler.after(heartbeatMs, beat)
     }
     let timer = scheduler.after(timeoutMs, beat)
-    const expired = ({ code, message }: NitroError): void => {
-      send({ error: { code, message } })
-      end()
-    }
-    if (token !== undefined && question.follow) void this.watchToken(token, signal, expired)
     try {
       await fetchLogs({ ...asker, clock, scheduler, signal, take, silent }, question)
     } catch (thrown) {
@@ -143,19 +129,6 @@ export class RunnerProxy {
     }
     begin()
     response.end()
-  }
-
-  /** Runners end a log for a revoked token, but not for one that has expired. While the cluster is silent, the log goes on. */
-  private async watchToken(token: string, signal: AbortSignal, expired: (error: NitroError) => void): Promise<void> {
-    const { client, scheduler } = this.ports
-    while (!signal.aborted) {
-      await pause(scheduler, tokenCheckMs, signal)
-      try {
-        await client.auth.who(token, { timeoutMs, signal })
-      } catch (error) {
-        if (isNitroError(error, 'InvalidAuthToken') && !signal.aborted) return expired(error)
-      }
-    }
   }
 
   close(): Promise<void> {
