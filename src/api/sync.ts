@@ -202,7 +202,7 @@ export interface OnceOptions extends Omit<
    *
    * A run is long if it lasts as long as the interval to the next time. With either setting, one run stands for all due
    * times if the clock has jumped over them by more than a minute, or if the job is over 1,000 intervals behind.
-   * After a crash of all instances, the times within `ttlMs` and five seconds before the next start may still run.
+   * After a crash of all instances, the times within twice `ttlMs` and five seconds before the next start may still run.
    */
   readonly missed?: 'skip' | 'run' | undefined
   /**

@@ -21,7 +21,9 @@ const takeoverSlackMs = 5_000
 export class JobPlan {
   readonly description: string
   /** How long after the death of a runner another instance has taken over. */
-  readonly takeoverMs: number
+  private readonly takeoverMs: number
+  /** The same with an outage in between, which is just too short for the waiters to lose their sessions. */
+  readonly delayedTakeoverMs: number
   private readonly schedule: Schedule
   private readonly runsMissed: boolean
 
@@ -29,7 +31,9 @@ export class JobPlan {
     this.description = describeSchedule(options)
     this.schedule = schedule
     this.runsMissed = options.missed === 'run'
-    this.takeoverMs = (options.ttl ?? timeToLiveMs) + takeoverSlackMs
+    const ttlMs = options.ttl ?? timeToLiveMs
+    this.takeoverMs = ttlMs + takeoverSlackMs
+    this.delayedTakeoverMs = this.takeoverMs + ttlMs
   }
 
   /** The next time to run, or Infinity if there is none. */

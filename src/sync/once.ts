@@ -179,8 +179,8 @@ export class ScheduledJob implements OnceJob {
   /**
    * Updates `sinceMs` from the age of this instance and from the waiters, and returns the time. The holder may have died long ago.
    *
-   * So may the waiters ahead of this instance, since leases stand still during an outage and in a backup. They therefore count only for
-   * as long as a takeover lasts. The waiters that a runner sees have queued after it, so they count in full.
+   * So may the waiters, since leases stand still during an outage and in a backup. A waiter that outlives a long outage loses its
+   * session and queues again. So one that has queued lately counts in full, and the others only for as long as a takeover can last.
    */
   private async learnSince(plan: JobPlan, clock: ClusterClock): Promise<number> {
     const { resource, options } = this.facts
@@ -190,11 +190,12 @@ export class ScheduledJob implements OnceJob {
     this.noticeJump(nowMs)
     const ageMs = this.acquirer.ports.clock.monotonicMs() - this.createdMs
     const startedMs = Math.max(0, Math.floor(nowMs - ageMs))
-    const earliestMs = this.isRunner ? 0 : Math.floor(startedMs - plan.takeoverMs)
+    const earliestMs = Math.floor(startedMs - plan.delayedTakeoverMs)
     this.sinceMs = Math.min(this.sinceMs, startedMs)
-    for (const { value } of waiters) {
+    for (const { value, sinceMs: queuedMs } of waiters) {
       const [, schedule, since] = /^(.*) since (\d+)$/.exec(text(value)) ?? []
-      if (schedule === plan.description) this.sinceMs = Math.min(this.sinceMs, Math.max(earliestMs, Number(since)))
+      const upSinceMs = queuedMs >= earliestMs ? Number(since) : Math.max(earliestMs, Number(since))
+      if (schedule === plan.description) this.sinceMs = Math.min(this.sinceMs, upSinceMs)
     }
     return nowMs
   }

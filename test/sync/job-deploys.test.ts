@@ -186,6 +186,34 @@ test.each([
   expect(runs).toEqual([...late, 80_000])
 })
 
+test.each([7_000, 9_000, 60_000])(
+  'the times of an outage of %i ms run if a waiter outlives it, and is replaced before it takes over',
+  async (outageMs) => {
+    const options = { ...report, ttlMs: 12_000 }
+    const runs = []
+    const record = ({ scheduledMs }) => runs.push(scheduledMs)
+    const runner = await world.connect('solo')
+    runner.sync.once(options, record)
+    await world.until(() => runs.length === 1)
+    const client = await world.connect('solo')
+    const waiter = client.sync.once(options, record)
+    await world.pass(200)
+    await node.close()
+    void runner.close()
+    await world.pass(outageMs)
+    node = await world.open('solo')
+    await node.ready()
+    await world.pass(10_000)
+    node.sync.once(options, record)
+    await world.pass(100)
+    expect(runs).toHaveLength(1)
+    await waiter.stop()
+    await world.until(() => runs.length > 10)
+    expect(runs).toEqual(runs.map((_, at) => runs[0] + at * 1_000))
+    await client.close()
+  },
+)
+
 test('only a schedule that never falls due gives a warning', () => {
   warn.mockClear()
   for (const cron of ['0 0 31 2 *', '0 0 29 2 *']) node.sync.once({ name: cron, cron }, nothing)

@@ -136,8 +136,12 @@ export class DueTimes implements Picture, SyncListener {
       (one) => one.everyMs === by.everyMs && one.fromMs < scheduledMs + roundingMs,
     )
     if (started.length === 0) return 'although its schedule came later'
+    // An instance that starts soon after the time cannot tell whether a waiter in the queue was still alive then.
+    const isInDoubt = [...this.instances.values()].some(
+      (one) => one.fromMs > scheduledMs && one.fromMs < scheduledMs + 2 * this.ttlMs + takeoverSlackMs + roundingMs,
+    )
     const wasUp = started.some((one) =>
-      [one, ...this.placesOf(one)].some(({ toMs }) => toMs > scheduledMs - roundingMs),
+      [one, ...(isInDoubt ? this.placesOf(one) : [])].some(({ toMs }) => toMs > scheduledMs - roundingMs),
     )
     return wasUp || missed === 'run' ? undefined : 'although no instance was up'
   }
