@@ -1,6 +1,7 @@
 /**
  * Uses keys, locks, watches, documents, streams and services of an encrypted cluster at a steady rate, while members
- * restart and backups run. It shows whether memory, disk, descriptors and latency level off. Linux only.
+ * restart and backups run, and the example shop beside it. It shows whether memory, disk, descriptors and latency
+ * level off. Linux only.
  *
  *   npm run e2e -- soak [--minutes 60]
  *
@@ -14,6 +15,7 @@ import type { Client } from '../../src/client/index.ts'
 import { expect, main, sleep, writeCounterProgram } from './harness/index.ts'
 import type { Cluster, Report } from './harness/index.ts'
 import { hangTimeoutMs } from './harness/wait.ts'
+import type { Deployment } from './shop/deployment.ts'
 import { Backups } from './soak/backups.ts'
 import { followEditors } from './soak/documents.ts'
 import { Figures } from './soak/figures.ts'
@@ -25,6 +27,7 @@ import { measure, probeEnvironment } from './soak/measure.ts'
 import { startApps } from './soak/processes.ts'
 import { restartMember } from './soak/restarts.ts'
 import { startCalls } from './soak/services.ts'
+import { restartReplica, startCustomers, startShop } from './soak/shop.ts'
 import { startWatches } from './soak/watches.ts'
 import { identityBy } from './trust/identity.ts'
 import { SecureCluster, names } from './trust/secure-cluster.ts'
@@ -56,17 +59,23 @@ await main('soak', async ({ report, directory }) => {
   try {
     const apps = await startApps(secure, environment)
     const context = await connectClients(secure)
-    const loads = [await startWatches(context), followEditors(context, apps.editors), await startCalls(context)]
+    await using shop = await startShop(join(directory, 'shop'), environment)
+    const loads = [
+      await startCustomers(shop, context.latencies),
+      await startWatches(context),
+      followEditors(context, apps.editors),
+      await startCalls(context),
+    ]
     const figures = new Figures(join(directory, 'samples.jsonl'), rounds)
 
     report.section(`${rounds} rounds of ${Math.round(roundMs / 1000)} s, each with a restart`)
     const startMs = performance.now()
     for (let round = 1; round <= rounds; round++) {
       const hasPassed = await report.check(`round ${round}`, async () => {
-        const remark = await runRound(context, round, startMs + round * roundMs)
+        const remark = await runRound(context, shop, round, startMs + round * roundMs)
         for (const { loops } of loads) loops.expectNoFailure()
         await backups.expectRecent(cluster, 2 * roundMs)
-        const sample = await measure(context, apps, backups.folder)
+        const sample = await measure(context, apps, shop, backups.folder)
         figures.add((performance.now() - startMs) / 60_000, sample)
         return remark
       })
@@ -96,12 +105,14 @@ async function connectClients({ cluster, owner, asOwner }: SecureCluster): Promi
 }
 
 /** The checkers of keys and locks need a whole history. They get a new one in each round, which bounds their memory. */
-async function runRound(context: LoadContext, round: number, endMs: number): Promise<string> {
+async function runRound(context: LoadContext, shop: Deployment, round: number, endMs: number): Promise<string> {
   const finishers = [await startKeys(context, round), startLocks(context, round)]
   const restartAndWait = async (): Promise<string> => {
     // The random moment lets restarts meet backups and folds in any phase.
     await sleep(Math.max(0, (Math.random() * (endMs - performance.now())) / 2))
-    const remark = await context.latencies.duringRestart(() => restartMember(context, round))
+    const [remark] = await context.latencies.duringRestart(() =>
+      Promise.all([restartMember(context, round), restartReplica(shop, round)]),
+    )
     await sleep(Math.max(0, endMs - performance.now()))
     return remark
   }

@@ -13,12 +13,14 @@ export class Crowd {
   offer = 'pot'
   limitedVisitors = 0
   private isOver = false
+  private readonly waiting: number[]
   private readonly random = seededRandom()
   private readonly balancer: Balancer
 
   constructor(balancer: Balancer, users: number) {
     this.balancer = balancer
     this.customers = Array.from({ length: users }, (_, at) => new Customer(balancer, `user${at}`))
+    this.waiting = [...this.customers.keys()]
   }
 
   /** The answered and pending requests of the customers. */
@@ -28,23 +30,24 @@ export class Crowd {
 
   /** Keeps the traffic up until `events` has ended, or an answer is wrong. */
   async during(events: () => Promise<void>): Promise<void> {
-    const waiting = [...this.customers.keys()]
-    const shop = async (): Promise<void> => {
-      const at = waiting.shift() ?? 0
-      await this.act(this.customers[at], at % 2 === 0)
-      waiting.push(at)
-    }
     const repeat = async (step: () => Promise<void>): Promise<void> => {
       while (!this.isOver) await step()
     }
     const tasks = [
       events(),
-      ...Array.from({ length: 64 }, () => repeat(shop)),
+      ...Array.from({ length: 64 }, () => repeat(() => this.visit())),
       ...Array.from({ length: 4 }, () => repeat(() => this.exceedLimit())),
     ]
     const first = Promise.race(tasks).finally(() => (this.isOver = true))
     await Promise.allSettled([first, ...tasks])
     await Promise.all([first, ...tasks])
+  }
+
+  /** Lets the customer act who has waited longest. */
+  async visit(): Promise<void> {
+    const at = this.waiting.shift() ?? 0
+    await this.act(this.customers[at], at % 2 === 0)
+    this.waiting.push(at)
   }
 
   /** Waits until the customers have made so many requests. */

@@ -41,6 +41,10 @@ export class Deployment {
     return deployment
   }
 
+  get dataDirs(): string[] {
+    return this.replicas.map(({ DATA_DIR }) => DATA_DIR)
+  }
+
   get serving(): Instance[] {
     return this.instances.filter(({ isServing }) => isServing)
   }
@@ -90,7 +94,7 @@ export class Deployment {
     this.instances.pop()
   }
 
-  private async stopReplica(at: number): Promise<void> {
+  async stopReplica(at: number): Promise<void> {
     const instance = this.instances[at]
     instance.isServing = false
     instance.process.signal('SIGTERM')

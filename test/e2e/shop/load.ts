@@ -64,12 +64,7 @@ export async function load(report: Report, directory: string, isShort: boolean):
     const wanted = new Set([idler, ...customers].map(({ email }) => email))
     expect(isDeepStrictEqual(stored, wanted), `${wanted.size} addresses have ${stored.size} accounts`)
   })
-  await report.check('each account has got its welcome mail', async () => {
-    const lines = shop.log.filter((line) => line.includes('a mail would be sent'))
-    const sent = new Set(lines.map((line) => JSON.parse(line).to.toLowerCase()))
-    const missing = [...(await shop.valuesOf('accounts/')).keys()].filter((email) => !sent.has(email))
-    expect(missing.length === 0, `no mail went to ${missing.join(', ')}`)
-  })
+  await report.check('each account has got its welcome mail', () => checkMails(shop))
   await report.check('exactly the confirmed orders are stored, and nothing is oversold', () =>
     checkStock(shop, customers, delivered),
   )
@@ -109,7 +104,7 @@ async function causeFaults(
 }
 
 /** Writes a product as another tool would, and waits until the catalogue of every replica shows it. */
-async function putProduct(shop: Deployment, balancer: Balancer, id: string, stock: number): Promise<void> {
+export async function putProduct(shop: Deployment, balancer: Balancer, id: string, stock: number): Promise<void> {
   await using client = await shop.connect()
   await client.store.collection<Product>('products/').put(id, { name: `New ${id}`, cents: 100, stock })
   await until(`every catalogue has ${id}`, async () => {
@@ -118,7 +113,14 @@ async function putProduct(shop: Deployment, balancer: Balancer, id: string, stoc
   })
 }
 
-async function checkStock(
+export async function checkMails(shop: Deployment): Promise<void> {
+  const lines = shop.log.filter((line) => line.includes('a mail would be sent'))
+  const sent = new Set(lines.map((line) => JSON.parse(line).to.toLowerCase()))
+  const missing = [...(await shop.valuesOf('accounts/')).keys()].filter((email) => !sent.has(email))
+  expect(missing.length === 0, `no mail went to ${missing.join(', ')}`)
+}
+
+export async function checkStock(
   shop: Deployment,
   customers: readonly Customer[],
   delivered: ReadonlyMap<string, number>,

@@ -9,6 +9,7 @@ import { soak } from '../../../bench/budgets/limits.ts'
 import { median } from '../../../bench/harness/spread.ts'
 import { expect, root, until } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
+import type { Deployment } from '../shop/deployment.ts'
 import { directoryBytes, sizesOf } from '../volume/sizes.ts'
 import type { Measurement } from './growth.ts'
 import { inRestart } from './loops.ts'
@@ -30,6 +31,7 @@ export async function probeEnvironment(directory: string): Promise<Record<string
 export async function measure(
   { cluster, latencies }: LoadContext,
   { services, editors }: Apps,
+  shop: Deployment,
   backupFolder: string,
 ): Promise<Measurement[]> {
   const sample = [...latencies.take()].flatMap(([kind, durations]) => ofLatency(kind, durations))
@@ -38,6 +40,9 @@ export async function measure(
   sample.push(...(await ofChild('editors', editors, () => editors.err)))
   for (const [at, service] of services.entries())
     sample.push(...(await ofChild(`service ${at + 1}`, service, () => service.err)))
+  const replica = shop.serving[0].process
+  sample.push(...(await ofChild('shop', replica, () => replica.err)))
+  sample.push({ name: 'disk, shop (MiB)', budget: soak.disk, value: directoryBytes(shop.dataDirs[0]) / mebibyte })
   // The buffers that one collection finds are only freed by the start of the next.
   collectGarbage()
   collectGarbage()
