@@ -121,7 +121,7 @@ export interface NodeCard {
   readonly epoch: number
   /** 32 bytes: the public key that the node was started with as `operator`, if any. */
   readonly operator?: Uint8Array
-  /** The verifiable history of the members and operators. Undefined unless the node is a BFT member, and up to release 0.2.0. */
+  /** The verifiable history of the members and operators. Undefined unless the node is a BFT member, and in early releases. */
   readonly proof?: Uint8Array
 }
 

@@ -140,9 +140,9 @@ export interface NodeStatus {
   /** Event loop lag: how late the last tick ran, in milliseconds. `worstLateMs` is the maximum over the last minute. */
   readonly lateMs: number
   readonly worstLateMs: number
-  /** How long the oldest write to the disk that has not ended has been running. Absent up to release 0.2.0. */
+  /** How long the oldest write to the disk that has not ended has been running. Absent in early releases. */
   readonly pendingWriteMs?: number
-  /** Committed entries that the node is known not to have applied yet. Absent up to release 0.2.0. */
+  /** Committed entries that the node is known not to have applied yet. Absent in early releases. */
   readonly lagEntries?: number
   readonly uptimeMs: number
   readonly ready: boolean
@@ -155,16 +155,16 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
-  /** On BFT clusters, who signs changes, with public keys in hexadecimal. Undefined on Raft, and up to release 0.2.0. */
+  /** On BFT clusters, who signs changes, with public keys in hexadecimal. Undefined on Raft, and in early releases. */
   readonly operators?: readonly { readonly name: string; readonly key: string }[]
   /**
-   * Undefined on Raft, and up to release 0.2.0. A BFT member reports itself as `leader` while it is connected to a
+   * Undefined on Raft, and in early releases. A BFT member reports itself as `leader` while it is connected to a
    * quorum, and its view as `term`.
    */
   readonly quorum?: QuorumStatus
   /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
-  /** Undefined while the node has no state. Releases before 0.3.0 lack this field and the following ones. */
+  /** Undefined while the node has no state. Early releases lack this field and the following ones. */
   readonly space?: SpaceStatus
   /** Undefined if the node does not measure its disk, for example because it keeps its data in memory. */
   readonly disk?: DiskStatus

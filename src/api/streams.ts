@@ -23,12 +23,12 @@ export interface NewStreamEvent {
   readonly id?: BytesLike | undefined
   /**
    * The producer's W3C `traceparent`, optionally followed by a space and its `tracestate`. It is dropped if it exceeds
-   * 1,024 bytes, if it would make the request too large, and until flag 11 is on.
+   * 1,024 bytes, if it would make the request too large, and until the cluster is upgraded.
    */
   readonly traceContext?: string | undefined
-  /** Keeps the event out of the stream for this long, in ms by the cluster's wall clock. Needs flag 13 unless it is 0. */
+  /** Keeps the event out of the stream for this long, in ms by the cluster's wall clock. */
   readonly delayMs?: number | undefined
-  /** Keeps the event out of the stream until this time, in ms since 1970. Needs flag 13. */
+  /** Keeps the event out of the stream until this time, in ms since 1970. */
   readonly dueAtMs?: number | undefined
 }
 
@@ -36,7 +36,7 @@ export interface NewStreamEvent {
 export interface StreamAppendOptions extends RequestOptions {
   /**
    * The settings with which the append creates the stream. An existing stream takes only the limits that were never set
-   * for it, and lower ones only before its first event. Ignored until flag 21 is on.
+   * for it, and lower ones only before its first event. Ignored until the cluster is upgraded.
    */
   readonly streamSettings?: Partial<StreamSettings> | undefined
 }
@@ -126,7 +126,7 @@ export interface StreamMove {
   readonly next: number
   /** Default 0. */
   readonly attempts?: number | undefined
-  /** Leaves the partition's waiting keys behind. Otherwise every event before `next` counts as handled. Needs flag 13. */
+  /** Leaves the partition's waiting keys behind. Otherwise every event before `next` counts as handled. */
   readonly keepsWaiting?: boolean | undefined
   /**
    * A key that begins to wait at an event which this move passes, advances, or ends its wait by reaching `next`. Implies
@@ -179,7 +179,7 @@ export interface StreamSettings {
   /** The retention limit in bytes. Default 64 MiB. Appends drop the oldest events, about 64 KiB at a time. */
   readonly retainBytes: number
   /**
-   * The retention period in ms. Default 7 days. Events are dropped as for `retainBytes`, and with flag 13 also while
+   * The retention period in ms. Default 7 days. Events are dropped as for `retainBytes`, and also while
    * the stream is idle.
    */
   readonly retainMs: number
@@ -266,15 +266,15 @@ export interface EventStreams {
   /**
    * Sets a group's offsets in all partitions, backwards or forwards, and forgets its waiting keys. From then on, moves
    * under a grant that was taken earlier fail with `NotHeld`. Returns the new offset, which is at least the oldest
-   * retained event. Throws `NotFound`, `InvalidArgument` beyond the end, and `UnknownProgram` until flag 13 is on.
+   * retained event. Throws `NotFound`, `InvalidArgument` beyond the end, and `UnknownProgram` until the cluster is upgraded.
    */
   rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number>
   /**
    * Sets whether `retainBytes` spares the events that a group has not handled. Returns false if nothing changed. Throws
-   * `NotFound`, and `UnknownProgram` until flag 13 is on.
+   * `NotFound`, and `UnknownProgram` until the cluster is upgraded.
    */
   retainBacklog(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean>
-  /** Returns the keys of a partition that wait for a retry, or undefined until flag 13 is on. Throws `NotFound`. */
+  /** Returns the keys of a partition that wait for a retry, or undefined until the cluster is upgraded. Throws `NotFound`. */
   waitingKeys(
     stream: string,
     group: string,

@@ -83,7 +83,7 @@ export interface Trust {
    * revoked user or service close within a second. Throws `NotFound` for an unknown invite.
    */
   revoke(what: string | number, options?: RequestOptions): Promise<void>
-  /** Lists the devices of a person. Throws `NotFound` for an unknown user, and `UnsupportedVersion` without flag 17. */
+  /** Lists the devices of a person. Throws `NotFound` for an unknown user, and `UnsupportedVersion` until the cluster is upgraded. */
   devices(user: string, options?: RequestOptions): Promise<readonly DeviceInfo[]>
   /**
    * Revokes the certificates and keys of one device, and the user's login tokens. The user's other devices go on working.

@@ -16,6 +16,10 @@ test('what is in force is said once, and the loss of the majority in words', asy
   await Promise.all(nodes.map((node) => node.ready()))
   await world.pass(1_000)
   expect(lines.filter((line) => line === 'programs and flags in force')).toHaveLength(nodes.length)
+  expect(lines.filter((line) => line.endsWith(' leader')).toSorted()).toEqual([
+    'elected as leader',
+    'following a leader',
+  ])
   world.network.partition('a', 'b', 'blackhole')
   await world.pass(3_000)
   expect(lines).toContain('leads no longer: it did not hear from a majority of the voters')

@@ -413,7 +413,11 @@ export class Group implements MemberStatus {
       if (leaderId !== 0) {
         metrics.add('nitrostate_server_leader_changes_total')
         if (this.ordering.isBft) logger.info({ view: term }, 'connected to a quorum')
-        else logger.info({ leader: this.nameOf(leaderId), term }, 'following a leader')
+        else
+          logger.info(
+            { leader: this.nameOf(leaderId), term },
+            role === 'leader' ? 'elected as leader' : 'following a leader',
+          )
         this.reads.leaderChanged()
       }
     }

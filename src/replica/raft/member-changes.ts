@@ -191,11 +191,13 @@ export class MemberChanges {
   private reviewActive(): void {
     const active = this.options.memberStatus.machine?.activation.active
     if (active === this.active) return
-    const names = namesOf(active ?? emptyProgramSet)
-    const isNew = names.join() !== namesOf(this.active ?? emptyProgramSet).join()
+    const { programs, flags } = active ?? emptyProgramSet
+    const isNew = namesOf({ programs, flags }).join() !== namesOf(this.active ?? emptyProgramSet).join()
     this.active = active
     this.options.peers.review()
-    if (isNew) this.options.ports.logger.info({ active: names }, 'programs and flags in force')
+    if (!isNew) return
+    const fields = { programs: namesOf({ programs, flags: [] }), flags: flags.join() }
+    this.options.ports.logger.info(fields, 'programs and flags in force')
   }
 
   /** The table after `entry`. If the change fits the table before, the core puts it in force; otherwise the table stays. */

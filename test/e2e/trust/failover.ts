@@ -90,7 +90,9 @@ async function leaderAmong(cluster: Cluster, rest: readonly string[]): Promise<n
 /** The terms in which one of these servers has logged a leader. */
 function termsWithLeader(cluster: Cluster, servers: readonly string[]): number[] {
   const lines = servers.flatMap((name) => cluster.server(name).stderr.split('\n'))
-  const terms = lines.filter((line) => line.includes('following a leader')).map((line) => Number(JSON.parse(line).term))
+  const terms = lines
+    .filter((line) => /elected as leader|following a leader/.test(line))
+    .map((line) => Number(JSON.parse(line).term))
   return [...new Set(terms)]
 }
 
