@@ -162,16 +162,19 @@ export function newAsyncContext(): AsyncContext {
 
 /**
  * Browsers have no setImmediate. A channel message arrives as quickly, whereas nested timers wait 4 ms, and a second in
- * hidden pages.
+ * hidden pages. The channel is made at its first use, because some hosts of the state machine have none.
  */
 function laterInPage(): Scheduler['endOfTurn'] {
   const waiting: (() => void)[] = []
-  const { port1, port2 } = new MessageChannel()
-  port1.addEventListener('message', () => waiting.shift()?.())
-  port1.start()
+  let channel: InstanceType<typeof MessageChannel> | undefined
   return (run) => {
+    if (channel === undefined) {
+      channel = new MessageChannel()
+      channel.port1.addEventListener('message', () => waiting.shift()?.())
+      channel.port1.start()
+    }
     waiting.push(run)
-    port2.postMessage(0)
+    channel.port2.postMessage(0)
   }
 }
 

@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm'
 import { build } from 'esbuild'
 import { expect, test } from 'vitest'
 import { exportedSources } from '../../scripts/entries.ts'
@@ -25,3 +26,16 @@ test.each(['execution', 'execution/wasm', 'consensus', 'crdt'])(
     expect(outside).toEqual([])
   },
 )
+
+// The package's entry points share chunks, so a user's bundler cannot drop the modules of base that an entry does not use.
+test('base loads in a host that has no timers or message channels', async () => {
+  const { outputFiles } = await build({
+    entryPoints: ['base/index.ts'],
+    absWorkingDir: root,
+    bundle: true,
+    write: false,
+    globalName: 'base',
+  })
+  const base = runInNewContext(`${outputFiles[0].text}; base`, { TextEncoder, TextDecoder })
+  expect(base.text(base.utf8('loaded'))).toBe('loaded')
+})
