@@ -235,9 +235,13 @@ describe('removing and replacing', () => {
     expect(upsert).toEqual([{ id: 4, name: 'n2', address: 'n2:1', incarnation: unclaimed, target: 'voter' }])
   })
 
-  test('the successor of a learner becomes what the learner was to become', () => {
-    const plan = planReplace(view(withLearner({ target: 'learner' })), 'n4', 'moved:1')
-    expect(decodeMemberChange(plan.context).upsert[0]).toMatchObject({ target: 'learner', address: 'moved:1' })
+  test.each(['voter', 'learner'] as const)('the successor of a learner becomes a %s if it is started so', (target) => {
+    const replaced = planReplace(view(withLearner({ target: 'learner' })), 'n4', 'moved:1')
+    const [slot] = decodeMemberChange(replaced.context).upsert
+    expect(slot).toMatchObject({ id: 5, address: 'moved:1' })
+    const table = { ...founded(3), members: [...founded(3).members, slot] }
+    const joined = planJoin(view(table), { ...joining, name: 'n4', place: 5, target })
+    expect(decodeMemberChange(joined.context).upsert).toMatchObject([{ id: 5, target }])
   })
 
   test('of two members of one name the newer is meant', () => {

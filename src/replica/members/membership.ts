@@ -175,7 +175,7 @@ export function planRemove(view: MembershipView, name: string, id?: number): Con
 
 /**
  * Removes the old process of a name and reserves a slot for its successor, in one joint change. The successor joins as
- * a learner and becomes a voter when it has caught up, unless the old process was meant to stay a learner. Throws like
+ * a learner and becomes a voter when it has caught up, unless it is started or invited as a learner. Throws like
  * {@link planRemove}.
  */
 export function planReplace(
@@ -187,8 +187,7 @@ export function planReplace(
   const old = known(view, name, oldId)
   requireQuorumWithout(view, old)
   const id = view.configuration.nextId
-  const target = memberRole(view.configuration, old.id) === 'learner' ? old.target : 'voter'
-  const successor: Member = { id, name, address: address ?? old.address, incarnation: unclaimed, target }
+  const successor: Member = { id, name, address: address ?? old.address, incarnation: unclaimed, target: 'voter' }
   return change(
     [
       { type: 'removeNode', nodeId: old.id },
