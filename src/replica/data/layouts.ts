@@ -1,11 +1,11 @@
 /**
- * Keeps a node from starting empty beside the data that it was meant to have. A worker, which is a replica without `listen`,
+ * Finds the data that a node was meant to have before it starts empty. A worker, which is a replica without `listen`,
  * has its files in `dataDir/PORT`, and any other node in `dataDir` itself.
  *
- * A start is refused only for an unused backup. The files of a member cause a warning: they may be another node's, and a replica
+ * Data in another folder only causes a warning: it may be a trial restore or another node's, and a replica
  * that changes its layout in a rolling deploy gets its data from the others.
  */
-import { NitroError, isNitroError, silentLogger, systemWarn } from '../../../base/index.ts'
+import { isNitroError, silentLogger, systemWarn } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { memberFileNames, memberFiles } from './member-files.ts'
@@ -73,42 +73,29 @@ async function checkFirstWorker(
   own: string,
   listed: readonly number[],
 ): Promise<void> {
-  if (holdsMember(names))
-    warn(ports, refusal(own, root, `stop the node and put those files in the place of ${own}`).message)
+  if (holdsMember(names)) warn(ports, unusedData(own, root, `stop the node and put those files in the place of ${own}`))
   if (!names.includes('identity')) await checkNotAwaitingRestore(ports.files, root, names)
   const unlisted = names.filter((name) => !listed.includes(Number(name)))
-  for (const { path, isBackup } of await dataBelow(ports.files, root, unlisted)) {
-    const error = refusal(own, path, 'name that folder after a port of discover')
-    if (isBackup) throw error
-    warn(ports, error.message)
-  }
+  for (const path of await dataBelow(ports.files, root, unlisted))
+    warn(ports, unusedData(own, path, `stop the node and put that folder in the place of ${own}`))
 }
 
-/** Call before an identity is made in `directory`, which has the entries `names`. Throws `InvalidArgument`. */
+/** Call before an identity is made in `directory`, which has the entries `names`. */
 export async function checkEmptyStart(ports: Ports, directory: string, names: readonly string[]): Promise<void> {
   if (names.includes(seedName) || names.includes('set-aside')) return
   const advice = 'give that as the data directory'
-  for (const { path, isBackup } of await dataBelow(ports.files, directory, names)) {
-    const error = refusal(directory, path, advice)
-    if (isBackup) throw error
-    warn(ports, error.message)
-  }
+  for (const path of await dataBelow(ports.files, directory, names)) warn(ports, unusedData(directory, path, advice))
   const parent = /^(.+)[/\\][^/\\]+[/\\]*$/.exec(directory)?.[1]
   if (parent !== undefined && holdsBackup(await namesIn(ports.files, parent)))
-    warn(ports, refusal(directory, parent, advice).message)
+    warn(ports, unusedData(directory, parent, advice))
 }
 
-interface Folder {
-  readonly path: string
-  readonly isBackup: boolean
-}
-
-async function dataBelow(files: Files, directory: string, names: readonly string[]): Promise<readonly Folder[]> {
-  const found: Folder[] = []
+async function dataBelow(files: Files, directory: string, names: readonly string[]): Promise<readonly string[]> {
+  const found: string[] = []
   for (const name of names.filter((one) => !Object.hasOwn(memberFiles, one.replace(/\.tmp$/, '')))) {
     const path = `${directory}/${name}`
     const inside = await namesIn(files, path)
-    if (holdsBackup(inside) || holdsMember(inside)) found.push({ path, isBackup: holdsBackup(inside) })
+    if (holdsBackup(inside) || holdsMember(inside)) found.push(path)
   }
   return found
 }
@@ -118,9 +105,8 @@ function namesIn(files: Files, path: string): Promise<readonly string[]> {
   return files.list(path).catch(() => [])
 }
 
-function refusal(directory: string, path: string, advice: string): NitroError {
-  const message = `dataDir: this node has no data in ${directory}, but ${path} holds some. To use it, ${advice}; otherwise move it elsewhere`
-  return new NitroError('InvalidArgument', message, { details: { option: 'dataDir', path } })
+function unusedData(directory: string, path: string, advice: string): string {
+  return `dataDir: this node has no data in ${directory}, but ${path} holds some. To use it, ${advice}; otherwise move it elsewhere`
 }
 
 function warn({ logger }: Ports, reason: string): void {

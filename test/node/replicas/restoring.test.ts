@@ -68,11 +68,11 @@ describe('a restored backup', () => {
 })
 
 describe('a node that would start empty', () => {
-  it('refuses beside a backup in a folder that it does not use, and frees its port', async () => {
+  it.each(['single node', 'worker'])('warns as a %s beside a backup in a folder that it does not use', async (kind) => {
     const world = await restored(workers, 'data/n1')
-    for (const name of ['x', 'y'])
-      await expect(worker(world, name)).rejects.toThrow('data/7411, but data/n1 holds some')
-    await expect(world.start('a', alone)).rejects.toThrow('data/n1 holds some')
+    await (kind === 'single node' ? world.start('a', alone) : worker(world, 'x'))
+    expect(world.lines.join()).toContain('data/n1 holds some')
+    expect(await world.disk('a').list('data/n1')).toContain('seed')
   })
 
   it('warns as a worker beside the files of a single node', async () => {
@@ -82,10 +82,10 @@ describe('a node that would start empty', () => {
     expect(world.lines.join()).toContain('put those files in the place of data/7411')
   })
 
-  it('refuses as a worker beside an unfinished recovery', async () => {
+  it('refuses as a worker beside an unfinished recovery, and frees its port', async () => {
     const world = new Replicas(workers)
     await world.disk('a').makeDirectory('data/recovery.tmp')
-    await expect(worker(world, 'x')).rejects.toThrow('has not finished')
+    for (const name of ['x', 'y', 'z']) await expect(worker(world, name)).rejects.toThrow('has not finished')
   })
 
   it.each(['single node', 'worker of another list'])('warns as a %s beside the folder of a worker', async (kind) => {
