@@ -19,8 +19,11 @@ interface Settings {
 
 type Labels = Readonly<Record<string, string>>
 
+const failingApp = `import { createApp } from 'nitrostate/service'
+await createApp({ name: 'failing' }).handle({ work: () => Promise.reject(new Error('no luck')) }).run()`
+
 export async function scraping(report: Report, image: Image): Promise<void> {
-  report.section('Prometheus: real processes, and a service that crashes')
+  report.section('Prometheus: real processes, a website that crashes, and an app whose calls fail')
   const [node = 0, gateway = 0, runner = 0, calls, web] = await freePorts(5)
   const home = image.volume('prometheus')
   const units = new Units(image, 'scraping')
@@ -42,14 +45,19 @@ export async function scraping(report: Report, image: Image): Promise<void> {
       start('gateway', `--listen 127.0.0.1:${calls} --dashboard-listen off --metrics-listen 127.0.0.1:${gateway}`),
       start('runner', `--metrics-listen 127.0.0.1:${runner} --end-services`),
     ])
-    const visitors = ['role add visitors', 'role grant-permission visitors read default/broken --service']
+    const visitors = [
+      'role add visitors',
+      'role grant-permission visitors read default/broken --service',
+      'role grant-permission visitors readwrite default/failing --service',
+    ]
     const letIn = async (): Promise<void> => {
       for (const line of [...visitors, 'user add public --no-password', 'user grant-role public visitors'])
         await owner(line)
     }
     const run = ['run', units.worker('broken', 'process.exit(1)'), '--name', 'broken', '--kind', 'port']
     await Promise.all([letIn(), runToExit(image.launch(['nitrostate', ...run, '--data-dir', n1.directory]))])
-    await check(report, prometheus, `http://127.0.0.1:${web}`, `http://127.0.0.1:${calls}/broken/`)
+    await owner(`run ${units.worker('failing', failingApp)} --name failing --kind app`)
+    await check(report, prometheus, `http://127.0.0.1:${web}`, `http://127.0.0.1:${calls}`)
   } finally {
     await prometheus?.stop('SIGKILL')
     await units.close()
@@ -69,7 +77,7 @@ function startPrometheus(home: string, address: string, ports: Readonly<Record<s
   return new RunningProcess({ words: ['prometheus', ...flags], cwd: home }, join(home, 'log'))
 }
 
-async function check(report: Report, prometheus: RunningProcess, url: string, broken: string): Promise<void> {
+async function check(report: Report, prometheus: RunningProcess, url: string, gateway: string): Promise<void> {
   const get = async <T>(path: string): Promise<T> =>
     ((await (await fetch(`${url}/api/v1/${path}`)).json()) as { data: T }).data
   const query = async (text: string): Promise<Labels[]> =>
@@ -82,9 +90,11 @@ async function check(report: Report, prometheus: RunningProcess, url: string, br
   })
   await report.check('the alerts about services take notice, and name the service', async () => {
     const wanted = [/^NitroStateServicesNotReady: .* 127\.0\.0\.1:\d+ /, /^NitroStateServicesFailed: .* main /]
-    wanted.push(/^NitroStateCallsFail: .* default\/broken /)
+    wanted.push(/^NitroStateCallsFail: .* default\/broken /, /^NitroStateCallsFail: .* default\/failing /)
     await prometheus.until(`alerts match ${wanted.join(', ')}`, async () => {
-      await (await fetch(broken)).arrayBuffer()
+      await (await fetch(`${gateway}/broken/`)).arrayBuffer()
+      const call = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' }
+      await (await fetch(`${gateway}/failing/work`, call)).arrayBuffer()
       const { alerts } = await get<{ alerts: { labels: Labels; annotations: Labels }[] }>('alerts')
       const lines = alerts.map(({ labels, annotations }) => `${labels['alertname']}: ${annotations['summary']}`)
       return wanted.every((pattern) => lines.some((line) => pattern.test(line)))
