@@ -1,5 +1,5 @@
 /** Reads and writes sessions so that a request which is still running cannot undo a logout. */
-import { isNitroError, systemClock } from '../../base/index.ts'
+import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import type { Condition } from '../api/index.ts'
 import { key, put } from '../store/index.ts'
 import { leaseMs, unexpired } from './expiry.ts'
@@ -105,8 +105,14 @@ export class SessionRecords {
   }
 
   #deadline({ cookie }: Session): number {
-    const atMs = cookie?.expires ? new Date(cookie.expires).getTime() : NaN
-    return Number.isNaN(atMs) ? systemClock.wallMs() + this.#ttlMs : atMs
+    if (!cookie?.expires) return systemClock.wallMs() + this.#ttlMs
+    const atMs = new Date(cookie.expires).getTime()
+    if (!Number.isNaN(atMs)) return atMs
+    // After a successful save, Fastify would throw in its callback, which ends the process.
+    throw new NitroError(
+      'InvalidArgument',
+      "the session's expiry is not a valid date; cookie.maxAge must be a finite number of milliseconds",
+    )
   }
 
   /** Resolves with whether the session was written. */

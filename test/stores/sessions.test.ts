@@ -279,3 +279,11 @@ test.each(['[object Object]', 'null', '{"cookie":{},"user":"ann"}'])(
     expect([await user(), await call(sessionStore(store), 'length')]).toEqual(['nobody', 0])
   },
 )
+
+// compasjs/compas#267
+test.each(['session', '60000', Infinity])('a maxAge of %s fails the request, and not the process', async (maxAge) => {
+  const { store, keyCount } = await begin()
+  const send = await onFastify(store, { maxAge })
+  expect((await send('/?user=ann')).text).toContain('cookie.maxAge must be')
+  expect(await keyCount()).toBe(0)
+})
