@@ -2,6 +2,7 @@
  * The entry point of a node's storage: the write-ahead log and its witness (hard-state file), the identity file, the
  * state database and snapshots, with real and in-memory implementations of the disk ports.
  */
+export { absolutePath } from './adapters/absolute-path.ts'
 export { copyDirectory, holdDirectory, isWithin } from './adapters/directory-copy.ts'
 export { scratchCipher } from './adapters/scratch-cipher.ts'
 export { temporaryFolder } from './adapters/temporary-folder.ts'

@@ -107,7 +107,7 @@ export const long = [
   'test/node/interruptions/cluster.test.ts',
   'test/sim/replay/*.test.ts',
   'test/sim/backup/*.test.ts',
-  'test/node/backups/{archive,continuous,files}.test.ts',
+  'test/node/backups/{archive,continuous,files,paths}.test.ts',
   'test/sim/scrubbing.test.ts',
   'test/node/draws/*.test.ts',
   'test/node/replicas/{archive,archive-tokens}.test.ts',

@@ -1,7 +1,7 @@
 /** Runs the operator's command that ships a backup elsewhere. */
 import { spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
-import { resolve as absolute } from 'node:path'
+import { absolutePath } from '../../storage/index.ts'
 
 /** How a command has ended. */
 export interface CommandResult {
@@ -27,7 +27,7 @@ const lastOutputMs = 200
 export const runShellCommand: RunCommand = (command, file, signal, moreArguments = []) =>
   new Promise((resolve, reject) => {
     signal.throwIfAborted()
-    const path = absolute(file)
+    const path = absolutePath(file)
     const { NITROSTATE_JOIN_SECRET_VALUE: _, ...inherited } = process.env
     const child = spawn('/bin/sh', ['-c', command, 'backup-command', path, ...moreArguments], {
       env: { ...inherited, NITROSTATE_BACKUP_FILE: path },

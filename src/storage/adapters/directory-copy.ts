@@ -1,11 +1,12 @@
 /** Copies the data directory of a stopped node, and changes nothing in it. */
 import { constants, existsSync } from 'node:fs'
 import { access, cp, chmod, readdir, realpath, symlink } from 'node:fs/promises'
-import { basename, dirname, join, resolve, sep } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 import { NitroError, equalBytes, isNitroError } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
 import { lockName } from '../lock.ts'
 import { witnessName } from '../log/witness.ts'
+import { absolutePath } from './absolute-path.ts'
 import { isOpenHere, levelFactory } from './level.ts'
 import { diskError } from './disk-error.ts'
 import { nodeFiles } from './node-files.ts'
@@ -20,7 +21,7 @@ const stateLock = `state/${lockName}`
  */
 export async function holdDirectory(directory: string, scratch: string): Promise<Kv | undefined> {
   if (await isOpenHere(`${directory}/${stateLock}`)) throw inUse(directory)
-  const file = resolve(directory, stateLock, 'LOCK')
+  const file = join(absolutePath(directory), stateLock, 'LOCK')
   try {
     await access(file, constants.W_OK)
   } catch {
@@ -40,15 +41,16 @@ export async function copyDirectory(directory: string, names: readonly string[],
   const witness = async (): Promise<Uint8Array> =>
     (await nodeFiles.readFile(`${directory}/log/${witnessName}`).catch(() => undefined)) ?? new Uint8Array()
   const before = await witness()
+  const [from, to] = [absolutePath(directory), absolutePath(copy)]
   // Closing any descriptor of the lock file would release this process's lock.
-  const filter = (path: string): boolean => path !== resolve(directory, stateLock)
+  const filter = (path: string): boolean => path !== join(from, stateLock)
   await nodeFiles.makeDirectory(copy)
   try {
-    for (const name of names.filter((one) => existsSync(join(directory, one)))) {
+    for (const name of names.filter((one) => existsSync(join(from, one)))) {
       const options = { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE, filter }
-      await cp(resolve(directory, name), join(copy, name), options)
+      await cp(join(from, name), join(to, name), options)
     }
-    await makeWritable(copy)
+    await makeWritable(to)
   } catch (error) {
     throw diskError(error, 'copy', `${directory} to ${copy}`)
   }
@@ -70,7 +72,7 @@ export async function isWithin(path: string, directory: string): Promise<boolean
 }
 
 function resolved(path: string): Promise<string> {
-  const absolute = resolve(path)
+  const absolute = absolutePath(path)
   // On Windows even a root can be missing.
   if (dirname(absolute) === absolute) return Promise.resolve(absolute)
   return realpath(absolute).catch(async () => join(await resolved(dirname(absolute)), basename(absolute)))

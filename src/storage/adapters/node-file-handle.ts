@@ -1,6 +1,6 @@
 /** An open file of `nodeFiles`. Callback functions are used on hot paths: they cost less CPU than fs.promises. */
 import * as fs from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname } from 'node:path'
 import type { FileHandle } from '../../../base/index.ts'
 import { copyPrefix } from '../log/segment.ts'
 import type { BlockingThread } from './blocking-thread.ts'
@@ -189,7 +189,7 @@ export class NodeFileHandle implements FileHandle {
    */
   private async continueInCopy(thread: BlockingThread, queued: Promise<void>, change: Change): Promise<void> {
     const { descriptor: old, path } = this
-    const copyPath = join(dirname(path), copyPrefix + basename(path))
+    const copyPath = `${dirname(path)}/${copyPrefix}${basename(path)}`
     let copy: number | undefined
     try {
       const [named, open] = await Promise.all([

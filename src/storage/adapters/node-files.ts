@@ -3,6 +3,7 @@ import * as fs from 'node:fs'
 import { dirname, resolve as absolute } from 'node:path'
 import type { FileHandle, Files, OpenFileOptions } from '../../../base/index.ts'
 import { NitroError } from '../../../base/index.ts'
+import { absolutePath, hasParentSegment } from './absolute-path.ts'
 import type { BlockingThread } from './blocking-thread.ts'
 import { retryWhileBusy } from './busy-files.ts'
 import { withDescriptors } from './descriptor-shortage.ts'
@@ -87,12 +88,16 @@ export const nodeFiles: Files = {
       return names.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
     } catch (thrown) {
       const error = diskError(thrown, 'list', directory)
-      if (error.code === 'NotFound') return []
-      throw error
+      if (error.code !== 'NotFound') throw error
+      // Making `missing/../x` leads to the files of `x`, so it must not pass for empty before.
+      return hasParentSegment(directory) ? nodeFiles.list(absolutePath(directory)) : []
     }
   },
 
-  makeDirectory: (directory) => attempt('make directory', directory, () => makeDirectories(absolute(directory))),
+  makeDirectory: (directory) =>
+    attempt('make directory', directory, () =>
+      makeDirectories(hasParentSegment(directory) ? directory : absolute(directory)),
+    ),
 
   rename: (from, to) => attempt('rename', from, () => retryWhileBusy(() => rename(from, to))),
 
@@ -158,7 +163,7 @@ async function makeDirectories(path: string): Promise<void> {
     await fs.promises.mkdir(path, { mode: 0o700 })
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    // Another caller has made the directory in the meantime.
+    // Another caller has made the directory in the meantime, or the path ends in `..`.
     if (code === 'EEXIST' && (await isDirectory(path))) return
     if (code === 'ENOENT' || code === 'EEXIST') throw unusable(path, `no directory can be made at ${path}`, error)
     throw error

@@ -1,8 +1,7 @@
 /** Copies the archive into a folder, with the operator's commands or functions. */
-import { resolve as absolute } from 'node:path'
 import { NitroError, fromLatin1, latin1, messageOf, replaceFile } from '../../../../base/index.ts'
 import type { ArchiveRequest, ReplicaPorts } from '../../../replica/index.ts'
-import { piecesOf } from '../../../storage/index.ts'
+import { absolutePath, piecesOf } from '../../../storage/index.ts'
 import { pause, unlessAborted } from '../../../waiting/index.ts'
 import { runShellCommand } from '../command.ts'
 import { parseNames } from '../names.ts'
@@ -92,7 +91,7 @@ export class Download {
       await this.inTime((signal) => unlessAborted(Promise.resolve(fetch(folder, signal, names)), signal))
     if (fetchCommand !== undefined) {
       if (names !== undefined) await replaceFile(files, scratch, 'wanted', fromLatin1(`${names.join('\n')}\n`))
-      await this.command(fetchCommand, folder, names && [absolute(`${scratch}/wanted`)])
+      await this.command(fetchCommand, folder, names && [absolutePath(`${scratch}/wanted`)])
     }
     if (!(await files.list(scratch)).includes('archive')) throw invalid('the fetch has removed its folder')
     return files.list(folder)
