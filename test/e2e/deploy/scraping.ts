@@ -48,7 +48,7 @@ export async function scraping(report: Report, image: Image): Promise<void> {
     const visitors = [
       'role add visitors',
       'role grant-permission visitors read default/broken --service',
-      'role grant-permission visitors readwrite default/failing --service',
+      'role grant-permission visitors read default/failing --service',
     ]
     const letIn = async (): Promise<void> => {
       for (const line of [...visitors, 'user add public --no-password', 'user grant-role public visitors'])
