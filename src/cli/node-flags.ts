@@ -7,19 +7,16 @@
 
 /** Releases of Node that were tested. A later release may have dropped a flag, and would not start with it. */
 const testedVersions = /^2[0-6]\./
-/** Those of them that have V8's quick compiler, Maglev, switched on. */
-const versionsWithMaglev = /^2[4-6]\./
 
 /**
  * A young generation that fits the processor's caches, room for garbage before a full collection, and no objects of requests in
- * the old generation. The slow compiler is kept for very hot code, because its work delays requests (ADR 0021). Sizes are in MiB.
+ * the old generation (ADR 0021). Sizes are in MiB.
  */
 export const serverFlags: readonly string[] = [
   '--max-semi-space-size=16',
   ...(testedVersions.test(process.versions.node)
     ? ['--initial-old-space-size=128', '--no-allocation-site-pretenuring']
     : []),
-  ...(versionsWithMaglev.test(process.versions.node) ? ['--invocation-count-for-turbofan=30000'] : []),
 ]
 
 /**
