@@ -399,13 +399,9 @@ export class Member {
     const damaged = /\b(LogDamaged|IdentityLost)\b/.exec(reason)?.[1]
     if (damaged !== undefined) this.world.failed(this.name, damaged)
     // The disk may have room again when the node has closed, so the error text is checked. A disk that fills up visibly
-    // gives another text, since it is no reason to end, unless a start finds neither room nor a reserve. A first start
-    // lasts until the node has made the files of a member.
-    const isStarting = this.node === undefined || this.node.status().clusterId === ''
+    // gives another text, since it is no reason to end, unless a start finds neither room nor a reserve.
     const couldNotStart =
-      isStarting &&
-      /^(?:could not be opened: )?DiskFull/.test(reason) &&
-      this.world.time.nowMs - this.disk.exhaustedMs < 1_000
+      reason.startsWith('could not be opened: DiskFull') && this.world.time.nowMs - this.disk.exhaustedMs < 1_000
     if (reason.includes(syncError) || reason.includes(fullError) || couldNotStart) {
       this.world.gaveUp(this.name, reason.includes(syncError) ? 'sync' : 'full')
       this.crash()

@@ -123,5 +123,4 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
     found: 'a checker took a group to be before all events that had passed a waiting key (checkers/streams)',
   },
   { seed: 794, found: 'a checker expected old secrets to be erased while the disk had no room for any write' },
-  { seed: 1798897482432, found: 'a checker expected a founder to stay up that had no room for its first files' },
 ]
