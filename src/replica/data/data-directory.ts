@@ -52,7 +52,7 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from './call-journal.ts'
 import { saveOrigin } from './origin.ts'
 import { checkProtocol } from './protocol.ts'
-import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
+import { checkNotAwaitingRestore, hasSeed, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { revisionGapOf, warnIfAheadOfClock } from './seed-revision.ts'
 import { type SmallFiles, smallFilesIn } from './small-files.ts'
 import { LoadProgress } from './load-progress.ts'
@@ -61,6 +61,9 @@ import { createVoteLog, voteLogLocation } from './vote-log-files.ts'
 
 const incarnationBytes = 16
 const dataNames = memberFileNames(({ madeBy }) => madeBy === 'entry')
+
+/** Writes the first content of a new member's state and log. */
+type Fill = (machine: Machine, state: StateDirectory, log: DurableLog) => Promise<DurablePosition>
 
 /** One open data directory. */
 export class DataDirectory {
@@ -199,7 +202,7 @@ export class DataDirectory {
     const clusterId = this.ports.crypto.sha256(foundingBytes(founders))
     const configuration = foundingConfiguration(clusterId, founders)
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
-    const data = await this.create(raftId, async (machine, state, log) => {
+    const data = await this.create(raftId, configuration, async (machine, state, log) => {
       const isRestored = machine.appliedIndex > 0
       if (isRestored) {
         await saveOrigin(this.ports, this.options.dataDir, machine)
@@ -224,9 +227,6 @@ export class DataDirectory {
       await log.write({ entries: [], hardState: { term, vote: 0, commit: index }, snapshot: { index, term } })
       return { index, term, revision: machine.revision, configuration }
     })
-    const { index, term } = data.position
-    await this.smallFiles.membership.write(encodeMembership({ index, term, configuration }))
-    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
     await removeSeed(this.ports.files, this.options.dataDir)
     return { ...data, isFounded: true }
@@ -234,19 +234,34 @@ export class DataDirectory {
 
   /** Makes the empty log and state of an admitted member, which gets all its state by snapshot. */
   async admit(configuration: Configuration, raftId: number): Promise<MemberData> {
-    const data = await this.create(raftId, () =>
+    const data = await this.create(raftId, configuration, () =>
       Promise.resolve({ index: 0, term: 0, revision: 0, configuration: { ...configuration, confState: noVoters } }),
     )
-    await this.smallFiles.membership.write(encodeMembership({ index: 0, term: 0, configuration }))
-    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId: configuration.clusterId, raftId })
     return data
   }
 
-  private async create(
-    raftId: number,
-    fill: (machine: Machine, state: StateDirectory, log: DurableLog) => Promise<DurablePosition>,
-  ): Promise<MemberData> {
+  /** On a full disk, waits for room and begins anew. A restore fails instead, since its backup may never fit. */
+  private async create(raftId: number, configuration: Configuration, fill: Fill): Promise<MemberData> {
+    try {
+      return await this.createFiles(raftId, configuration, fill)
+    } catch (error) {
+      if (!isNitroError(error, 'DiskFull') || (await hasSeed(this.ports.files, this.options.dataDir))) throw error
+      return this.space.retryWithRoom(error, async () => {
+        await this.abandonFiles()
+        return this.createFiles(raftId, configuration, fill)
+      })
+    }
+  }
+
+  /** Closes the files of a failed attempt. Errors do not matter, since the next attempt removes these files. */
+  private async abandonFiles(): Promise<void> {
+    const opened = [this.state, this.log, this.journal]
+    this.state = this.log = this.journal = undefined
+    for (const one of opened) await one?.close().catch(() => undefined)
+  }
+
+  private async createFiles(raftId: number, configuration: Configuration, fill: Fill): Promise<MemberData> {
     const { files } = this.ports
     const { dataDir } = this.options
     for (const name of dataNames) await files.remove(`${dataDir}/${name}`)
@@ -258,7 +273,11 @@ export class DataDirectory {
     const position = await fill(machine, state, log)
     await state.verified()
     if (this.keepsJournal) await files.remove(`${dataDir}/${journalName}`)
-    return this.withJournal({ raftId, log, state, machine, position }, undefined)
+    const data = await this.withJournal({ raftId, log, state, machine, position }, undefined)
+    const { index, term } = position
+    await this.smallFiles.membership.write(encodeMembership({ index, term, configuration }))
+    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
+    return data
   }
 
   private get keepsJournal(): boolean {

@@ -22,6 +22,10 @@ export const recoveryName = 'recovery.tmp'
 /** The folder into which a replica fetches the archive. While it exists, the seed beside it is a fetched one. */
 export const fetchedName = 'fetched-archive'
 
+export async function hasSeed(files: Files, directory: string): Promise<boolean> {
+  return (await files.list(directory)).includes(seedName)
+}
+
 /** Throws `InvalidArgument` if a new, empty member in this directory would look like a loss of data to its operator. */
 export async function checkNotAwaitingRestore(
   files: Files,
@@ -89,7 +93,7 @@ export async function loadSeed(
   machine: Machine,
   state: StateDirectory,
 ): Promise<void> {
-  if (!(await ports.files.list(directory)).includes(seedName)) return machine.finishLoad()
+  if (!(await hasSeed(ports.files, directory))) return machine.finishLoad()
   const deactivated = await readDeactivated(ports.files, directory)
   const receiver = new SnapshotReceiver(ports.crypto, {
     records: (batch) => {
@@ -105,7 +109,7 @@ export async function loadSeed(
 
 /** Removes the seed: the cluster has formed. */
 export async function removeSeed(files: Files, directory: string): Promise<void> {
-  if (!(await files.list(directory)).includes(seedName)) return
+  if (!(await hasSeed(files, directory))) return
   await files.remove(`${directory}/${seedName}`)
   await files.remove(`${directory}/${deactivatedName}`)
   await files.remove(`${directory}/${minRevisionName}`)

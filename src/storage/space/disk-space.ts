@@ -157,6 +157,8 @@ export class DiskSpace {
         if (!isNitroError(error, 'DiskFull') || this.timer === undefined) throw error
         await this.refresh()
         if (this.level === 'ok' && ++unexplained === unexplainedFailuresMax) throw error
+        if (error === failure && this.waitingWrites === 1)
+          this.ports.logger.warn({ reason: error.message }, 'the disk is full: waiting for room')
         if (!(await this.waitForRoom())) throw error
         try {
           return await again()

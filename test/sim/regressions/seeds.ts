@@ -123,4 +123,5 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
     found: 'a checker took a group to be before all events that had passed a waiting key (checkers/streams)',
   },
   { seed: 794, found: 'a checker expected old secrets to be erased while the disk had no room for any write' },
+  { seed: 1798897482432, found: 'a founder ended when its disk filled up before it had a reserve (data-directory.ts)' },
 ]
