@@ -122,10 +122,10 @@ test.each([undefined, 17])(
 )
 
 test('a lease that release 0.3.0 has imported is renewed with a valid token during the upgrade', async () => {
-  const { node, post, protect } = await open(true, { flagsUpTo: 17 })
+  const { node, post, protect, time } = await open(true, { flagsUpTo: 17 })
   const [original, ID] = [2n ** 60n, String(2n ** 60n)]
   const ids = EtcdLeaseIds.of([original])
-  for (const one of ids.encode()) await node.store.put(one.key, one.value)
+  for (const one of ids.encode()) await time.until(node.store.put(one.key, one.value))
   await node.leases.grant({ id: ids.toStore(original), ttlMs: 600_000 })
   expect(await post('lease/keepalive', { ID }, await protect())).toMatchObject({ TTL: '600' })
   expect(await post('lease/keepalive', { ID }, 'old.53')).toBe(invalid)
