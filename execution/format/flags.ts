@@ -70,7 +70,7 @@ export const expiryFlag = flagNumbers.expiry
 /** Job queues. */
 export const queuesFlag = flagNumbers.queues
 
-/** Settings in appends, inherited retention of dead letters, and fencing the consumers of a removed group. */
+/** Settings in appends, the inherited size limit of dead letters, and fencing the consumers of a removed group. */
 export const streamSettingsFlag = flagNumbers.streamSettings
 
 /** Methods log without guards, and their results may have fields that are `undefined`. */
@@ -154,7 +154,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: streamSettingsFlag,
     summary:
-      'An append can carry the settings of its stream, dead letters inherit the retention of their stream, and a group that is created again refuses the offsets of its earlier consumers.',
+      'An append can carry the settings of its stream, dead letters inherit the size limit of their stream, and a group that is created again refuses the offsets of its earlier consumers.',
   },
   {
     number: lenientMethodsFlag,

@@ -1,6 +1,6 @@
 /**
  * Decides the settings of a stream. A limit of retention that somebody has set for it stays. Any other can follow the
- * stream's producer or, for dead letters, the stream that they came from.
+ * stream's producer, and the size limit of dead letters follows the stream that they came from.
  */
 import { streamDefaults } from '../format/stream-event-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'

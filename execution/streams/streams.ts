@@ -355,10 +355,13 @@ export class Streams {
     this.heads.changed(stream)
   }
 
-  /** Raises the limits of dead letters to those of their stream. They are stored, so that they outlast its removal. */
+  /**
+   * Raises the size limit of dead letters to that of their stream. It is stored, so that it outlasts the stream's
+   * removal. The time limit is not inherited, since programs may rely on dead letters being gone after it.
+   */
   private inherit(dead: Stream): void {
     const origin = dead.origin !== undefined && this.hasSettingsFlag() ? this.find(dead.origin) : undefined
-    const changes = origin && adoptedLimits(dead, origin.settings, false)
+    const changes = origin && adoptedLimits(dead, { ...origin.settings, retainMs: 0 }, false)
     if (changes !== undefined) this.change(dead, changes, 0)
   }
 

@@ -10,6 +10,7 @@ import { StreamHarness } from './streams-harness.ts'
 
 const dayMs = 86_400_000
 const generous = { retainBytes: 2 ** 30, retainMs: 30 * dayMs }
+const inherited = { retainBytes: generous.retainBytes, retainMs: 7 * dayMs }
 const events = [{ value: 'x' }]
 
 function start() {
@@ -24,31 +25,33 @@ function start() {
   return { box, streams, upgrade, bury }
 }
 
-test('dead letters from before the flag inherit while idle, except a limit of their own', async () => {
+test('dead letters from before the flag inherit the size limit unless they have their own, and expire as before', async () => {
   const { box, streams, upgrade, bury } = start()
   await streams.set('n/s', generous)
   for (const group of 'gh') await bury(group)
-  await streams.set('n/s.dead.h', { retainMs: dayMs })
+  await streams.set('n/s.dead.h', { retainBytes: 1_000, retainMs: 9 * dayMs })
   expect(await streams.status('n/s.dead.g')).toMatchObject(streamDefaults)
   upgrade()
+  for (const group of 'gh') await bury(group)
   box.logTime = 8 * dayMs
   await streams.append('n/other', events)
-  expect(await streams.status('n/s.dead.g')).toMatchObject({ ...generous, first: 1 })
-  expect(await streams.status('n/s.dead.h')).toMatchObject({ ...generous, retainMs: dayMs, first: 2 })
+  expect(await streams.status('n/s.dead.g')).toMatchObject({ ...inherited, first: 3 })
+  expect(await streams.status('n/s.dead.h')).toMatchObject({ retainBytes: 1_000, retainMs: 9 * dayMs, first: 1 })
 })
 
 test('inherited limits only rise, and a restart does not confuse them with those that were set', async () => {
   const { box, streams, upgrade, bury } = start()
   upgrade()
   await streams.set('n/s', generous)
-  await bury('g')
-  expect(await streams.status('n/s.dead.g')).toMatchObject(generous)
-  await streams.set('n/s.dead.g', { retainMs: 7 * dayMs })
+  for (const group of 'gh') await bury(group)
+  expect(await streams.status('n/s.dead.g')).toMatchObject(inherited)
+  await streams.set('n/s.dead.h', { retainBytes: streamDefaults.retainBytes })
   box.flush()
   box.machine = box.load()
   for (const retainBytes of [2 ** 31, 1]) await streams.set('n/s', { retainBytes })
   await streams.remove('n/s')
   expect(await streams.status('n/s.dead.g')).toMatchObject({ retainBytes: 2 ** 31, retainMs: 7 * dayMs })
+  expect(await streams.status('n/s.dead.h')).toMatchObject(streamDefaults)
 })
 
 test('the settings of an append are neither sent nor accepted before the flag', async () => {

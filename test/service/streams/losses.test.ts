@@ -118,21 +118,24 @@ describe.each([
     expect(await settings('s.dead.g')).toBeUndefined()
   })
 
-  test('dead letters follow the limits of their stream, except one that was set for them', async () => {
+  test('dead letters follow the size limit of their stream unless they have their own, and keep their time limit', async () => {
     const { start, answer, pass, settings } = await begin()
     const { app } = await start()
     const stream = app.stream('s', { partitions: 1, ...generous })
     const week = { retainMs: 7 * 86_400_000 }
-    await answer(app.stream('s.dead.h', week).append(0))
+    const own = { retainBytes: 64 << 20, retainMs: 9 * 86_400_000 }
+    await answer(app.stream('s.dead.h', own).append(0))
     for (const group of 'gh') stream.consume(group, fail, { ...earliest, attempts: 1 })
     await answer(stream.append(1))
     await pass(1_000)
-    expect(await settings('s.dead.g')).toMatchObject(generous)
-    const longer = { retainMs: 2 * generous.retainMs }
-    await answer(app.stream('s', longer).append(2, { delayMs: 1e9 }))
+    expect(await settings('s.dead.g')).toMatchObject({ ...generous, ...week })
+    const larger = { retainBytes: 2 * generous.retainBytes }
+    // An adapter takes the limit over in its next pass of retention, before it drops anything.
     await pass(6_000)
-    expect(await settings('s.dead.g')).toMatchObject({ ...generous, ...longer })
-    expect(await settings('s.dead.h')).toMatchObject({ ...generous, ...week })
+    await answer(app.stream('s', larger).append(2))
+    await pass(6_000)
+    expect(await settings('s.dead.g')).toMatchObject({ ...larger, ...week })
+    expect(await settings('s.dead.h')).toMatchObject(own)
   })
 
   test('a consumer that takes over an idle partition does not warn of expired events of the others', async () => {

@@ -21,7 +21,7 @@ export interface StoredStream {
   readonly bytes: number
   /** As `create` or `retain` has set it. The adapter only remembers it: apps apply it by `trim`, and spare unfinished jobs. */
   readonly retainBytes: number
-  /** As `create` or `retain` has set it. If it is left out, dead letters do not inherit it. */
+  /** As `create` or `retain` has set it. If it is left out, the stream's status shows no time limit. */
   readonly retainMs?: number | undefined
   /** The size of the largest value that can be appended together with 10 KiB of headers. */
   readonly valueBytesMax: number

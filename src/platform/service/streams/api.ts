@@ -12,11 +12,14 @@ export interface StreamOptions<In = unknown, Out = In> {
    * can't be changed later.
    */
   readonly partitions?: number | undefined
-  /** The retention limit in bytes. Default for a new stream: 64 MiB. */
+  /**
+   * The retention limit in bytes. Default for a new stream: 64 MiB. Dead letters inherit the highest limit that their
+   * stream has had, unless you set their own.
+   */
   readonly retainBytes?: number | undefined
   /**
    * The retention period in milliseconds. Default for a new stream: 7 days. It also drops events that a group has not
-   * handled. Dead letters inherit each higher limit that their stream has had, unless you set their own.
+   * handled. Dead letters have their own period, with the same default.
    */
   readonly retainMs?: number | undefined
 }

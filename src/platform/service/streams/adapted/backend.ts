@@ -27,7 +27,7 @@ import type {
 import { deadLettersName, originOf } from '../derived-names.ts'
 import { effective, lowestOf } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
-import { inheritLimits, stopInheriting } from './dead-limits.ts'
+import { inheritSizeLimit, stopInheriting } from './dead-limits.ts'
 import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
@@ -105,7 +105,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       checkPartitions(name.slice(name.indexOf('/') + 1), settings, stream.partitions)
       this.settings.set(name, { ...this.settings.get(name), ...settings })
       if (Object.keys(limits).length === 0) return
-      if (originOf(name) !== undefined) await stopInheriting(this.adapter, stream, limits)
+      if (originOf(name) !== undefined && limits.retainBytes !== undefined) await stopInheriting(this.adapter, stream)
       await this.adapter.retain(stream, limits)
       this.limited.set(name, stream.id)
     })
@@ -247,7 +247,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
         return this.request({ signal }, async () => {
           const current = await this.logs.existing(stream.name, undefined, recentMs)
-          await inheritLimits(
+          await inheritSizeLimit(
             this.adapter,
             await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs),
             current,

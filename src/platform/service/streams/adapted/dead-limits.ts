@@ -1,39 +1,31 @@
-/** Raises the retention of dead letters on an adapter to that of their stream, except limits that were set for them. */
-import type { StreamSettings } from '../../../../api/index.ts'
+/** Raises the size limit of dead letters on an adapter to that of their stream, unless one was set for them. */
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { defaultSettings } from './logs.ts'
 import { SharedValue } from './shared-value.ts'
 
-const limits = ['retainBytes', 'retainMs'] as const
-type Limit = (typeof limits)[number]
-
 /**
- * The values of a limit that nobody has chosen; without a record, that is its default. A limit that an older release
+ * The values of the limit that nobody has chosen; without a record, that is its default. A limit that an older release
  * or an operator has set is thus recognized too. They are texts, because JSON has no Infinity.
  */
-function inheritedValues(adapter: StreamAdapter, dead: StoredStream, limit: Limit): SharedValue<readonly string[]> {
-  return new SharedValue(adapter, dead, `inherited.${limit}`)
+function inheritedValues(adapter: StreamAdapter, dead: StoredStream): SharedValue<readonly string[]> {
+  return new SharedValue(adapter, dead, 'inherited.retainBytes')
 }
 
-/** Notes that these limits were set for the dead letters themselves. */
-export async function stopInheriting(
+/** Notes that a size limit was set for the dead letters themselves. */
+export async function stopInheriting(adapter: StreamAdapter, dead: StoredStream): Promise<void> {
+  await inheritedValues(adapter, dead).update((values) => (values?.length === 0 ? undefined : []))
+}
+
+export async function inheritSizeLimit(
   adapter: StreamAdapter,
   dead: StoredStream,
-  given: Partial<StreamSettings>,
+  origin: StoredStream,
 ): Promise<void> {
-  for (const limit of limits.filter((one) => given[one] !== undefined)) {
-    await inheritedValues(adapter, dead, limit).update((values) => (values?.length === 0 ? undefined : []))
-  }
-}
-
-export async function inheritLimits(adapter: StreamAdapter, dead: StoredStream, origin: StoredStream): Promise<void> {
-  for (const limit of limits) {
-    const [has, wanted] = [dead[limit], origin[limit]]
-    if (has === undefined || wanted === undefined || wanted <= has) continue
-    // Both values count, in case the change fails.
-    const noted = await inheritedValues(adapter, dead, limit).update((values = [String(defaultSettings[limit])]) =>
-      values.includes(String(has)) ? [has, wanted].map(String) : undefined,
-    )
-    if (noted !== undefined) await adapter.retain(dead, { [limit]: wanted })
-  }
+  const { retainBytes } = origin
+  if (retainBytes <= dead.retainBytes) return
+  // Both values count, in case the change fails.
+  const noted = await inheritedValues(adapter, dead).update((values = [String(defaultSettings.retainBytes)]) =>
+    values.includes(String(dead.retainBytes)) ? [dead.retainBytes, retainBytes].map(String) : undefined,
+  )
+  if (noted !== undefined) await adapter.retain(dead, { retainBytes })
 }

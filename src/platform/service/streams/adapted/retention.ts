@@ -7,13 +7,13 @@ import { messageOf, untraced } from '../../../../../base/index.ts'
 import { atMost } from '../../../../waiting/index.ts'
 import type { StoredStream } from '../adapter.ts'
 import type { StreamPorts } from '../backend.ts'
-import { deadLettersName, originOf } from '../derived-names.ts'
+import { originOf } from '../derived-names.ts'
 import { lowestOf } from './checkpoint.ts'
-import { inheritLimits } from './dead-limits.ts'
+import { inheritSizeLimit } from './dead-limits.ts'
 import { delayedName } from './delays.ts'
 import { endOfExcess } from './excess.ts'
 import { groupNames, groupState, loadCheckpoints } from './group-values.ts'
-import { defaultSettings, numberOf } from './logs.ts'
+import { numberOf } from './logs.ts'
 import type { Logs } from './logs.ts'
 import { measured, retainedFrom, segmentShare } from './segments.ts'
 import type { Sizes } from './segments.ts'
@@ -41,8 +41,6 @@ export class Retention {
   private appliedMs = -Infinity
   private appendedBytes = 0
   private warnedMs = -Infinity
-  /** The age limit that the stream's dead letters were last given. */
-  private passedOnMs = defaultSettings.retainMs
 
   constructor(name: string, ports: RetentionPorts) {
     this.name = name
@@ -86,7 +84,7 @@ export class Retention {
     const { value: stored, version } = await shared.load()
     const originName = originOf(this.name)?.stream
     const origin = originName === undefined ? undefined : await logs.describe(originName)
-    if (origin !== undefined) await inheritLimits(logs.adapter, await describe(), origin)
+    if (origin !== undefined) await inheritSizeLimit(logs.adapter, await describe(), origin)
     let stream = await describe()
     let sizes = measured(stored, stream)
     const end = stream.next
@@ -100,19 +98,6 @@ export class Retention {
     } while (isLarge(stream) && stream.first < end)
     // This comes last, because a broker that is full refuses it.
     if (sizes.next !== stored?.next || sizes.first !== stored.first) await shared.save(sizes, version)
-    await this.passOnLimits(stream)
-  }
-
-  /** The broker drops dead letters by age also while no app appends any. */
-  private async passOnLimits(stream: StoredStream): Promise<void> {
-    const { logs } = this.ports
-    const { retainMs = 0 } = stream
-    if (retainMs <= this.passedOnMs) return
-    for (const group of (await groupNames(logs.adapter, stream).load()).value ?? []) {
-      const dead = await logs.describe(deadLettersName(this.name, group))
-      if (dead !== undefined) await inheritLimits(logs.adapter, dead, stream)
-    }
-    this.passedOnMs = retainMs
   }
 
   /** The sequence before which events can be dropped now. */
