@@ -1,4 +1,4 @@
-/** Compares sequences of random requests. A failing sequence is shrunk to a minimal one. */
+/** Compares sequences of random requests. A failing sequence is shrunk to a shorter one. */
 import fc from 'fast-check'
 import { messageOf } from '../../../base/index.ts'
 import { CheckFailed, expect } from '../harness/index.ts'
@@ -8,6 +8,20 @@ import { Pair } from './pair.ts'
 import { request } from './requests.ts'
 import type { Request } from './requests.ts'
 import { requestOfUser } from './users.ts'
+
+/** A sequence with users takes seconds, so shrinking to the end could outlast the scenario and hide the difference. */
+const shrinksMax = 40
+
+function withFewShrinks<T>(check: (value: T) => Promise<void>): (value: T) => Promise<void> {
+  let left = Infinity
+  return async (value) => {
+    fc.pre(left-- > 0)
+    await check(value).catch((error: unknown) => {
+      left = Math.min(left, shrinksMax)
+      throw error
+    })
+  }
+}
 
 export async function compareRandom(report: Report, directory: string, { numRuns, seed, hasUsers }) {
   const pair = await Pair.start(directory)
@@ -41,7 +55,7 @@ export async function compareRandom(report: Report, directory: string, { numRuns
       size: 'max',
     })
     try {
-      await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed })
+      await fc.assert(fc.asyncProperty(requests, withFewShrinks(compare)), { numRuns, seed })
     } catch (error) {
       throw new CheckFailed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
     }
