@@ -46,7 +46,8 @@ export class OidcUsers {
    */
   async verify(token: string, mayBeExpired: boolean): Promise<void> {
     if (this.userNow(token, mayBeExpired) !== undefined) return
-    const login = await this.options.tokens.check(token, mayBeExpired)
+    // Verifying a signature waits for the thread pool, and services keep their last decision if a refusal comes too late.
+    const login = this.known.get(token) ?? (await this.options.tokens.check(token, mayBeExpired))
     const { user } = login
     if (!this.exists(user)) await this.options.catchUp()
     this.mustNotBeRevoked(login)

@@ -1,5 +1,5 @@
 /** Logins with the tokens of an OIDC provider. */
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { OidcVerifier } from '../../../src/identity/index.ts'
@@ -223,6 +223,17 @@ test('an expired token that the member has never seen keeps a call open until a 
   expect([await auth.userList(), (await auth.userGet('ada')).roles]).toEqual([['ada', 'root'], ['app']])
   await trust.revoke('ada')
   expect(await check(token, { user: 'ada' })).toBe('InvalidAuthToken')
+})
+
+test('the refusal of a revoked token that the member knows does not wait for the thread pool', async () => {
+  const { auth, trust } = await open()
+  const token = await issuer.token('ada')
+  const verify = vi.spyOn(crypto.subtle, 'verify')
+  onTestFinished(() => verify.mockRestore())
+  await auth.principalOf(token)
+  await trust.revoke('ada')
+  await expect(auth.who(token)).rejects.toMatchObject({ code: 'InvalidAuthToken', details: { reason: 'ended' } })
+  expect(verify).toHaveBeenCalledOnce()
 })
 
 test("a connection's login outlasts the member's cache of tokens", async () => {
