@@ -133,10 +133,12 @@ test('a principal has only its own permissions, and the owner has all', async ()
   await expect(ann.admin.snapshot().next()).rejects.toMatchObject(denied)
   await expect(ann.auth.roleAdd('more')).rejects.toMatchObject(denied)
   expect(() => auth.requireRoot(principal)).toThrow('only root')
-  expect(auth.loginKeys()).toEqual([])
+  // The authority that signs logins is created in the background.
+  await expect.poll(() => auth.loginKeys()).toMatchObject([{ alg: 'ES256', use: 'sig' }])
   expect(auth.devices.challenge('device')).toEqual(expect.any(String))
   expect(() => auth.callerOf({})).toThrow('another thread')
   await auth.disable()
+  expect(auth.loginKeys()).toEqual([])
 })
 
 test.each([
