@@ -59,7 +59,7 @@ const deletedUsers = {
   'records av': 10_000,
   'Auth.revocations': 10_000,
   'HashedRecords.stored': 10_000,
-  'RecordChecksums.checksums': 10_000,
+  'RecordChecksums.maps[]': 10_000,
 }
 
 /** The copy keeps the cache of tokens from holding the result. */
