@@ -1,10 +1,12 @@
 /** Sends the same requests to an etcd server and a NitroState server, and compares their responses and events. */
 import { answerText } from './answers.ts'
 import { Client } from './client.ts'
+import { withoutReversedRanges } from './requests.ts'
 import type { Fields, Request } from './requests.ts'
 import { Servers } from './servers.ts'
 
 const everything = { key: '\0', range_end: '\0' }
+const permissionDenied = 7
 
 /** Two responses that differ. */
 export interface Difference {
@@ -51,6 +53,9 @@ export class Pair {
   /** Sends a request to both servers. Resolves with undefined if they agree. */
   async ask(request: Request, began: number): Promise<(Difference & { readonly error: string }) | undefined> {
     const replies = await Promise.all(this.clients.map((client) => client.ask(request, began)))
+    // Whether etcd finds the permission for a reversed range depends on the user's other permissions.
+    if (replies[0].code === permissionDenied && replies[1].code !== permissionDenied)
+      replies[0] = await this.clients[0].ask(withoutReversedRanges(request), began)
     const [etcd, ours] = replies.map((reply) => answerText(request.path, reply, reply.response))
     return etcd === ours ? undefined : { etcd, ours, error: replies[1].text }
   }

@@ -36,7 +36,7 @@ export async function compareRandom(report: Report, directory: string, { numRuns
       if (difference === undefined) continue
       expect(
         isKnown(one, difference, requests.slice(0, at)),
-        () => `began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`,
+        () => `request ${at + 1} of a run that began at ${began}\netcd: ${difference.etcd}\nours: ${difference.ours}`,
       )
       // If only one server has made a change, the two differ from here on.
       const isRead = /(\/Range|Get|List|Status|Watch|KeepAlive|TimeToLive|Leases)$/.test(one.path)

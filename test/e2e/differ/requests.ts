@@ -21,6 +21,14 @@ export interface Request {
   readonly user?: string
 }
 
+/** The same request, in which each range that ends before its key ends at its key. Both forms contain no keys. */
+export function withoutReversedRanges(one: Request): Request {
+  const fields = JSON.parse(JSON.stringify(one.fields), (_, value) =>
+    value.range_end > '\0' && value.range_end < value.key ? { ...value, range_end: value.key } : value,
+  )
+  return { ...one, fields }
+}
+
 const keys = ['a', 'b', 'c', 'ab', 'a\0', 'd', '\u00ff', '\u00ff\u00ff']
 const ends = ['\0', 'b', 'c', 'z', 'a', 'ac', '\u00ff']
 const leases = [1, 2, 3]
