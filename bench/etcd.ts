@@ -178,7 +178,9 @@ async function race(directory: string, builds: Builds): Promise<void> {
       const able = subjects.filter(({ name }) => isWanted(load, name))
       if (!able.some(({ name }) => protocols.has(name))) continue
       results.push({ load, rounds: await inRounds(able, load) })
-      if (writes(load)) for (const { leaderAddress } of clusters) await compactHistory(await leaderAddress())
+      // A cluster that took no part has nothing to compact, and would refuse.
+      const loaded = clusters.filter(({ target }) => able.some((subject) => subject.target === target))
+      if (writes(load)) for (const { leaderAddress } of loaded) await compactHistory(await leaderAddress())
     }
     printTables()
     if (only === undefined) await printMemory(clusters)
