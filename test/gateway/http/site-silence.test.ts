@@ -164,9 +164,14 @@ test('a slow reader over HTTP/2 gets its whole answer', async () => {
   const { time, http2 } = await start()
   site.once('request', (_incoming, response) => response.end(Buffer.alloc(2 << 20)))
   const stream = http2({ ':path': '/here/' })
+  const windowBytes = 65_535
   let bytes = 0
+  let nextPauseBytes = 0
   for await (const part of stream) {
     bytes += part.length
+    // The size of a part differs between versions of Node, so the reader's pace is measured in bytes.
+    if (bytes < nextPauseBytes) continue
+    nextPauseBytes = bytes + windowBytes
     await turns()
     await time.pass(patienceMs * 0.9)
   }
