@@ -21,9 +21,11 @@ export function cronOf({ cron: given = '', timeZone = 'UTC' }: OnceOptions): Sch
     const fields = pattern.getPattern()?.trim().split(/\s+/)
     // Croner does not check where a step such as `70/5` starts, and would search a thousand years for that minute.
     if (fields !== undefined) new Cron(fields.join(' ').replaceAll(/(\d)\/\d+/g, '$1')).stop()
+    // `Cron` takes null for the zone of the machine, but `CronDate` refuses it.
+    const zone = pattern.options.timezone ?? undefined
     const next =
       fields !== undefined && hasFixedTimes(fields)
-        ? onceForEach(timesOf(new Cron(cron, { utcOffset: 0, sloppyRanges: true })), pattern.options.timezone)
+        ? onceForEach(timesOf(new Cron(cron, { utcOffset: 0, sloppyRanges: true })), zone)
         : timesOf(pattern)
     // An unknown time zone throws only at the first use.
     next(0)

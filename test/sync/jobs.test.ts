@@ -1,6 +1,6 @@
 /** Scheduled jobs that run once per cluster, and work items that are assigned among its members. */
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -10,6 +10,7 @@ import { scheduleOf } from '../../src/sync/schedule.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
 import { members } from '../support/protocol.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 const world = new World()
 let nodes: Node[]
@@ -48,6 +49,27 @@ describe('a schedule', () => {
       '2026-03-28T08:00:00.000Z',
       '2026-03-29T07:00:00.000Z',
     ])
+  })
+
+  test.each([
+    [{ cron: '0 3 * * *', timeZone: '' }, ['time zone of each machine']],
+    [{ cron: '0 3 * * *', timeZone: null }, ['time zone of each machine']],
+    [{ every: 86_400_000, timeZone: 'Asia/Tokyo' }, ['no effect on everyMs']],
+    [{ cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }, []],
+    [{ cron: '0 3 * * *' }, []],
+    [{ every: 86_400_000, timeZone: 'UTC' }, []],
+    [{ every: 86_400_000 }, []],
+  ])('of %j warns of %j', (options, expected) => {
+    const warnings = captureWarnings()
+    scheduleOf({ name: 'x', ...options }, cronOf)
+    expect(warnings()).toEqual(expected.map((text) => expect.stringContaining(text)))
+  })
+
+  test.each([null, ''])('with the time zone %j goes by the zone of the machine, as in release 0.3.0', (timeZone) => {
+    onTestFinished(() => void vi.unstubAllEnvs())
+    vi.stubEnv('TZ', 'Asia/Tokyo')
+    const next = cronOf({ name: 'x', cron: '0 3 * * *', timeZone })
+    expect(next(Date.parse('2026-01-01T00:00:00Z'))).toBe(Date.parse('2026-01-01T18:00:00Z'))
   })
 
   test('that is none is refused', () => {
