@@ -9,10 +9,10 @@
  * A new runner makes the runs that fell due while it waited. Waiters tell each other since when they are up, so it also
  * makes those that fell due while others waited.
  */
-import { NitroError, equalBytes, isNativePromise, isNitroError, messageOf, untraced, utf8 } from '../../base/index.ts'
+import { NitroError, equalBytes, isNativePromise, isNitroError, untraced, utf8 } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import type { JobRun, OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
-import { Reporter, onAbort, pause } from '../waiting/index.ts'
+import { Reporter, onAbort, pause, reasonOf } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
@@ -312,7 +312,7 @@ export class ScheduledJob implements OnceJob {
       return undefined
     } catch (error) {
       this.reporter.error(error, 'a scheduled job has failed')
-      return messageOf(error).slice(0, errorLengthMax)
+      return reasonOf(error).slice(0, errorLengthMax)
     }
   }
 }

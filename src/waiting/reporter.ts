@@ -2,6 +2,8 @@
 import { messageOf, silentLogger, stackOf, systemWarn } from '../../base/index.ts'
 import type { BasicLogger, LogFields } from '../../base/index.ts'
 
+const fieldLengthMax = 200
+
 /** No method throws or leaves a rejected promise behind, whatever the handler or the logger does. */
 export class Reporter {
   private readonly logger: BasicLogger
@@ -26,7 +28,7 @@ export class Reporter {
     const { onError } = this
     catching(
       () => onError?.(error),
-      (thrown) => this.write('error', { ...fieldsOf(thrown), handling: messageOf(error) }, 'onError has failed'),
+      (thrown) => this.write('error', { ...fieldsOf(thrown), handling: reasonOf(error) }, 'onError has failed'),
     )
   }
 
@@ -63,8 +65,28 @@ export function catching(callback: () => unknown, failed: (error: unknown) => vo
   }
 }
 
+/**
+ * The message of an error, or the fields of an object that has no text of its own. Nested objects are left out, since they
+ * can hold a whole request with its credentials. Never throws.
+ */
+export function reasonOf(thrown: unknown): string {
+  const text = messageOf(thrown)
+  if (text !== '[object Object]' || typeof thrown !== 'object' || thrown === null) return text
+  try {
+    const fields = Object.entries(thrown).map(([name, value]) => `${name}: ${shortly(value)}`)
+    return fields.length === 0 ? text : `{ ${fields.join(', ')} }`
+  } catch {
+    return text
+  }
+}
+
+function shortly(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value.slice(0, fieldLengthMax))
+  return Object(value) === value ? '...' : String(value)
+}
+
 function fieldsOf(error: unknown): LogFields {
-  return { reason: messageOf(error), stack: stackOf(error) }
+  return { reason: reasonOf(error), stack: stackOf(error) }
 }
 
 function warningOf({ stack, ...fields }: LogFields, message: string): string {
