@@ -20,6 +20,7 @@ test('an id that no job can have does not cancel another job', async () => {
   const { queue, answer } = await begin()
   await answer(queue.add(1, { id: '\ufffd' }))
   await expect(answer(queue.cancel('\ud800'))).rejects.toMatchObject(invalid)
+  await expect(answer(queue.add(1, { id: '\ud800' }))).rejects.toThrow('surrogate pair')
 })
 
 test('a page does not begin after something that no page has given', async () => {

@@ -151,6 +151,8 @@ test('wrong names and options are refused at once, by their name', async () => {
   const handler = (): void => undefined
   const wrong: readonly (readonly [() => unknown, string])[] = [
     [() => app.stream('a/b'), 'the name of the stream is "a/b"'],
+    [() => app.stream('_a'), 'begin with a letter or digit'],
+    [() => app.queue('_a'), 'begin with a letter or digit'],
     [() => app.stream('s', { partitions: 257 }), 'partitions is 257'],
     [() => app.stream('s', { retain: 1 } as never), 'retain: stream() has no such option'],
     [() => app.stream('s', { schema: {} as never }), 'schema is an object'],

@@ -172,7 +172,7 @@ export class Attempt {
     logger.error(
       fields,
       pauseMs === undefined
-        ? 'a job has failed, and stays until it is retried or discarded'
+        ? 'the last attempt of a job has failed; a queue keeps failed jobs until they are retried or discarded'
         : 'the handler of a job failed',
     )
     const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`

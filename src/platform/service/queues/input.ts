@@ -15,7 +15,8 @@ const workRules = new OptionRules<WorkOptions>(
 
 export function readQueueSpec(name: unknown, options: QueueOptions): QueueSpec {
   if (typeof name !== 'string' || !/^[a-z0-9][\w.-]{0,254}$/i.test(name)) {
-    throw wrongOption('the name of the queue', name, 'up to 255 letters, digits, dots, dashes and underscores')
+    const rule = 'up to 255 letters, digits, dots, dashes and underscores, and begin with a letter or digit'
+    throw wrongOption('the name of the queue', name, rule)
   }
   checkObject(options, 'the second argument of queue()', '{ schema }')
   queueRules.check(options, 'queue()')

@@ -127,10 +127,9 @@ function eventOf({ sequence, key, atMs, burial }: StreamEvent, value: unknown): 
 
 function nameBytes(given: unknown, what: string): Uint8Array | undefined {
   if (given === undefined) return undefined
+  if (typeof given !== 'string' || given === '') throw wrongOption(what, given, 'a text that is not empty')
   // Half of a surrogate pair would be replaced, so that two keys became one.
-  if (typeof given !== 'string' || given === '' || /\p{Surrogate}/u.test(given)) {
-    throw wrongOption(what, given, 'a text that is not empty')
-  }
+  if (/\p{Surrogate}/u.test(given)) throw wrongOption(what, given, 'a text without half of a surrogate pair')
   const bytes = utf8(given)
   if (bytes.length <= streamLimits.keyBytes) return bytes
   throw tooLarge('KeyTooLarge', `the ${what}`, bytes.length, streamLimits.keyBytes)

@@ -44,13 +44,15 @@ const backoffRules = new OptionRules<BackoffOptions>(
 /** The length limit excludes a `.dead.GROUP` suffix, so that even the longest name has a valid dead-letter stream. */
 export function streamName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][\w.-]{0,254}(\.dead\.[\w-]{1,63})?$/i.test(name)) return name
-  throw wrongOption('the name of the stream', name, 'up to 255 letters, digits, dots, dashes and underscores')
+  const rule = 'up to 255 letters, digits, dots, dashes and underscores, and begin with a letter or digit'
+  throw wrongOption('the name of the stream', name, rule)
 }
 
 /** Dots are forbidden, so that the name of a dead-letter stream identifies its group unambiguously. */
 export function groupName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][\w-]{0,62}$/i.test(name)) return name
-  throw wrongOption('the name of the group', name, 'up to 63 letters, digits, dashes and underscores')
+  const rule = 'up to 63 letters, digits, dashes and underscores, and begin with a letter or digit'
+  throw wrongOption('the name of the group', name, rule)
 }
 
 export function readStreamOptions(options: StreamOptions): {
