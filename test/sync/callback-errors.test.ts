@@ -122,7 +122,7 @@ test.each([
   ['{ status: 500, text: "busy", request: ... }', { status: 500, text: 'busy', request: { token: 'secret' } }],
   ['[object Object]', Object.defineProperty({}, 'status', { enumerable: true, get: throws })],
 ])('a job that throws a plain object is listed and logged with %s', async (reason, thrown) => {
-  const job = client.sync.once({ name: 'j', everyMs: 1_000 }, () => Promise.reject(thrown))
+  const job = client.sync.once({ name: 'j', everyMs: 1_000 }, vi.fn().mockRejectedValue(thrown))
   await world.until(() => log.mock.calls.length > 0)
   await job.stop()
   expect(log.mock.calls[0][0]).toMatchObject({ reason })
