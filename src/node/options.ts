@@ -190,7 +190,7 @@ export interface NodeOptions<
  * - `logger`, `print` and `metrics` run on the application's thread. While it is blocked, up to 4 MiB of output and
  *   16,384 samples of histograms are kept.
  * - If the thread dies, `stopped` resolves with an `Internal` error. A call of a program has no memory limit, so it can
- *   fill the heap and end the node.
+ *   fill the heap and end the node. One allocation that far exceeds the heap makes Node abort the whole process.
  * - The thread inherits Node's options, and `--max-old-space-size` applies to each thread.
  */
 export interface ThreadNodeOptions<Log extends BasicLogger = Logger> extends Omit<

@@ -5,7 +5,7 @@
  *
  * The worker's script must post `'ready'`, and then one result for each task.
  */
-import type { Worker, WorkerOptions } from 'node:worker_threads'
+import type { ResourceLimits, Worker, WorkerOptions } from 'node:worker_threads'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Logger, Scheduler, Timer } from '../../base/index.ts'
 import { findScript, isSource } from './worker-scripts.ts'
@@ -16,6 +16,13 @@ export interface ThreadOptions {
   /** The file that the thread runs. Default: that of this package. */
   readonly file?: URL | undefined
 }
+
+/**
+ * Limits that let a thread run out of memory without ending the process. Node grants a full thread 16 MiB more to stop in, and
+ * aborts the process if one collection promotes more than that. A young generation of this size has semi-spaces of 16 MiB.
+ * Node 24 would choose four times as much.
+ */
+export const threadLimits: ResourceLimits = { maxYoungGenerationSizeMb: 48 }
 
 /** Describes one kind of worker thread. */
 export interface ThreadSpec extends Required<Pick<WorkerOptions, 'name' | 'resourceLimits'>> {
@@ -85,7 +92,7 @@ export class TaskThread {
     this.options = options
   }
 
-  /** Resolves once the thread runs. Rejects with {@link NotStarted} or `Closed`. */
+  /** Resolves once the thread runs. Rejects with {@link ThreadStartError} or `Closed`. */
   async open(): Promise<void> {
     if (!this.isReady) await this.enqueue(undefined)
   }
@@ -131,7 +138,8 @@ export class TaskThread {
   private async start(): Promise<void> {
     const { Worker } = await import('node:worker_threads')
     if (this.isClosed) return
-    const { name, resourceLimits } = this.work
+    const { name } = this.work
+    const resourceLimits = { ...threadLimits, ...this.work.resourceLimits }
     const file = this.options.file ?? fileOf(this.work)
     // Do not inherit the process's options, such as `--eval`, except when running from sources, which may need a
     // loader.

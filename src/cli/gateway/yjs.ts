@@ -1,7 +1,7 @@
 /** Implements `nitrostate gateway yjs`: runs the gateway for editors that use y-websocket or Hocuspocus. */
 import { Worker } from 'node:worker_threads'
 import { SharedClient } from '../../client/shared/shared-client.ts'
-import { fileOf } from '../../node/task-thread.ts'
+import { fileOf, threadLimits } from '../../node/task-thread.ts'
 import { readCallerLimits, readRate } from '../../platform/gateway/http/codec.ts'
 import type { CallerFlags } from '../../platform/gateway/http/codec.ts'
 import type { CliContext } from '../context.ts'
@@ -44,7 +44,8 @@ export async function runYjsGateway(context: CliContext, flags: YjsFlags): Promi
 
 /** Starts a thread for large documents. */
 export function startThread(): Worker {
-  return new Worker(fileOf({ path: 'platform/gateway/yjs/worker', mayUseTsx: true }), { name: 'nitrostate yjs' })
+  const file = fileOf({ path: 'platform/gateway/yjs/worker', mayUseTsx: true })
+  return new Worker(file, { name: 'nitrostate yjs', resourceLimits: threadLimits })
 }
 
 /**

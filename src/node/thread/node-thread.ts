@@ -6,7 +6,7 @@ import type { Logger } from '../../../base/index.ts'
 import type { NodePosition, NodeStatus } from '../../api/index.ts'
 import { defaultTimeoutMs } from '../../replica/index.ts'
 import type { NodeOptions, ThreadNodeOptions } from '../options.ts'
-import { ThreadStartError, fileOf } from '../task-thread.ts'
+import { ThreadStartError, fileOf, threadLimits } from '../task-thread.ts'
 import { Channel } from './channel.ts'
 import { restoreError } from './copies.ts'
 import { holdLocks } from './locks.ts'
@@ -121,6 +121,7 @@ function startWorker(workerData: WorkerData): Worker {
     const entry = new URL(`data:text/javascript,${encodeURIComponent(program)}`)
     return new Worker(entry, {
       name: 'nitrostate node',
+      resourceLimits: threadLimits,
       workerData,
       transferList: [workerData.port, workerData.blockingPort],
     })

@@ -34,12 +34,27 @@ test('process.exit in the middle of writes keeps the exit code and what was ackn
   expect(stdout).toBe('kept\n')
 })
 
-test('a thread that runs out of memory stops its node, and the process lives on', async () => {
+// Whether the last collection overshoots the limit depends on where the limit falls.
+test.each([110, 140, 170])('a thread that fills its %i MiB stops its node, and the process lives on', async (size) => {
   const body = `const faults = new BroadcastChannel('faults')
     faults.postMessage('memory')
     faults.close()
     console.log((await node.stopped).message)`
-  expect((await run({}, body, '--max-old-space-size=128')).stdout).toMatch(/has died.*out of memory/)
+  expect((await run({}, body, `--max-old-space-size=${size}`)).stdout).toMatch(/has died.*out of memory/)
+})
+
+test.each([110, 140, 170])('a task that fills its %i MiB fails, and the process lives on', async (size) => {
+  const script = `import { parentPort } from 'node:worker_threads'
+    parentPort.on('message', (kept) => { for (;;) kept.push(Array.from({ length: 10_000 }, () => ({}))) })
+    parentPort.postMessage('ready')`
+  const program = `import { silentLogger, systemScheduler } from './base/index.ts'
+    import { TaskThread } from './src/node/task-thread.ts'
+    const work = { name: 'test', does: 'grows', taskMs: 90_000, resourceLimits: { maxOldGenerationSizeMb: ${size} } }
+    const file = new URL(${JSON.stringify(`data:text/javascript,${encodeURIComponent(script)}`)})
+    const thread = new TaskThread(work, { scheduler: systemScheduler, logger: silentLogger, file })
+    await thread.run(() => [[]]).catch(({ message }) => console.log(message))`
+  const { stdout } = await execute('--import=tsx', '--input-type=module', '-e', program)
+  expect(stdout).toMatch(/the thread that grows failed.*out of memory/)
 })
 
 test('a bundled application is told to keep the package external', async () => {
