@@ -35,7 +35,9 @@ test('process.exit in the middle of writes keeps the exit code and what was ackn
 })
 
 // Whether the last collection overshoots the limit depends on where the limit falls.
-test.each([110, 140, 170])('a thread that fills its %i MiB stops its node, and the process lives on', async (size) => {
+const heapSizes = [110, 128, 140, 170]
+
+test.each(heapSizes)('a thread that fills its %i MiB stops its node, and the process lives on', async (size) => {
   const body = `const faults = new BroadcastChannel('faults')
     faults.postMessage('memory')
     faults.close()
@@ -43,7 +45,7 @@ test.each([110, 140, 170])('a thread that fills its %i MiB stops its node, and t
   expect((await run({}, body, `--max-old-space-size=${size}`)).stdout).toMatch(/has died.*out of memory/)
 })
 
-test.each([110, 140, 170])('a task that fills its %i MiB fails, and the process lives on', async (size) => {
+test.each(heapSizes)('a task that fills its %i MiB fails, and the process lives on', async (size) => {
   const script = `import { parentPort } from 'node:worker_threads'
     parentPort.on('message', (kept) => { for (;;) kept.push(Array.from({ length: 10_000 }, () => ({}))) })
     parentPort.postMessage('ready')`
