@@ -28,6 +28,7 @@ export const flagNumbers = {
   streamSettings: 21,
   lenientMethods: 22,
   rebasedChanges: 23,
+  reclaiming: 24,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -104,8 +104,13 @@ export type Usage = {
   readonly shortages: readonly Shortage[]
 }
 
+/** What a member that is short of memory asks the cluster to give up: history, or the leases of deleted keys as well. */
+export type Reclaimed = 'history' | 'leases'
+
 /** A member's present shortage. Without `resource`, its shortage has ended. */
-export type ShortageReport = Shortage | { readonly member: string; readonly resource?: undefined }
+export type ShortageReport =
+  | (Shortage & { readonly reclaims?: Reclaimed })
+  | { readonly member: string; readonly resource?: undefined }
 
 /** A report lapses after this much log time unless it is renewed, so a member that is gone cannot block the cluster. */
 export const shortageTtlMs = 15_000
@@ -172,10 +177,12 @@ export function encodeShortageReport(report: ShortageReport): Uint8Array {
   return encodeValue(report.resource === undefined ? { member: report.member } : report)
 }
 
-/** Throws `MalformedFrame`. */
-export function decodeShortageReport(args: Uint8Array): ShortageReport {
+/** Without `mayReclaim`, the field `reclaims` is ignored, as in older releases. Throws `MalformedFrame`. */
+export function decodeShortageReport(args: Uint8Array, mayReclaim = false): ShortageReport {
   const fields = new Fields(decodeValue(args), 'a report')
-  return fields.has('resource') ? shortageOf(fields) : { member: fields.text('member') }
+  if (!fields.has('resource')) return { member: fields.text('member') }
+  if (!mayReclaim || !fields.has('reclaims')) return shortageOf(fields)
+  return { ...shortageOf(fields), reclaims: fields.oneOf('reclaims', ['history', 'leases']) }
 }
 
 function shortageOf(fields: Fields): Shortage {

@@ -166,6 +166,11 @@ export const knownFlags: readonly Flag[] = [
     summary:
       'Rebased changes of a document are committed without waiting for a pause of its other writers, and only once even by older clients, so devices also rebase those of others. A document remembers its writers, the order of insertions, and the operations that decide conflicts for 30 days.',
   },
+  {
+    number: flagNumbers.reclaiming,
+    summary:
+      'The lease of a deleted expiring key counts in no quota. History and such leases give way before a shortage of memory refuses writes.',
+  },
 ]
 
 /** The numbers of the flags that a member offers, up to `last`. */

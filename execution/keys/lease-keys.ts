@@ -19,10 +19,14 @@ export interface LeaseKeysListener {
   attached(lease: number): void
   /** The last key of a lease was written with another lease, or with none. */
   emptied(lease: number): void
+  /** The last key of a lease was deleted. */
+  orphaned(lease: number): void
 }
 
 export class LeaseKeys {
   listener: LeaseKeysListener | undefined
+  /** How many keys are in sets, which are on the heap. */
+  sharedCount = 0
   private readonly keys: KeyTable
   /** Most leases have one key, and need no set. A lease is in at most one of these two maps. */
   private readonly single = new IdMap()
@@ -44,23 +48,35 @@ export class LeaseKeys {
     const other = this.single.get(lease) as KeyId
     if (set !== undefined) {
       set.add(key)
+      this.sharedCount++
       this.unchecked.get(set)?.forEach((keys, check, checks) => {
         if (keys.push(key) > rememberedKeys) checks.delete(check)
       })
     } else if (other !== 0) {
       this.single.delete(lease)
       this.sets.set(lease, new Set([other, key]))
+      this.sharedCount += 2
     } else {
-      if (typeof key === 'string') this.sets.set(lease, new Set([key]))
-      else this.single.set(lease, key)
+      if (typeof key === 'string') {
+        this.sets.set(lease, new Set([key]))
+        this.sharedCount++
+      } else this.single.set(lease, key)
       this.listener?.attached(lease)
     }
   }
 
+  /** Detaches a key that is deleted. */
+  detach(key: Attached, lease: number): void {
+    if (this.remove(key, lease)) this.listener?.orphaned(lease)
+  }
+
   /** Returns whether the key was the last one of its lease. */
-  detach(key: Attached, lease: number): boolean {
+  private remove(key: Attached, lease: number): boolean {
     const set = this.sets.get(lease)
-    if (set !== undefined) return set.delete(key) && set.size === 0 && this.sets.delete(lease)
+    if (set?.delete(key) === true) {
+      this.sharedCount--
+      return set.size === 0 && this.sets.delete(lease)
+    }
     if (this.single.get(lease) !== key) return false
     this.single.delete(lease)
     return true
@@ -68,7 +84,7 @@ export class LeaseKeys {
 
   /** A put moves a key from the lease `from` to a different lease `to`; 0 is no lease. */
   move(key: KeyId, from: number, to: number): void {
-    if (from !== 0 && this.detach(key, from)) this.listener?.emptied(from)
+    if (from !== 0 && this.remove(key, from)) this.listener?.emptied(from)
     if (to !== 0) this.attach(key, to)
   }
 

@@ -83,6 +83,8 @@ export class State {
   hasExpiryFlag = (): boolean => false
   /** Whether `queuesFlag` is on. */
   hasQueuesFlag = (): boolean => false
+  /** Whether the flag for reclaiming history and orphaned leases is on. */
+  hasReclaimingFlag = (): boolean => false
   /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
   boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */

@@ -4,8 +4,10 @@
  * - `ordinary`: somebody has asked for it, and it counts against the limit `leases`.
  * - `automatic`: a put with a time to live has made it. Only quotas and memory bound these.
  * - `emptied`: an automatic one whose last key was rewritten. It ends soon, and counts against nothing.
+ * - `orphaned`: an automatic one whose last key was deleted. It keeps its deadline, so that the key can be put back, unless
+ *   a shortage ends it. It is stored as an automatic one.
  */
-export type LeaseKind = 'ordinary' | 'automatic' | 'emptied'
+export type LeaseKind = 'ordinary' | 'automatic' | 'emptied' | 'orphaned'
 
 export interface Lease {
   readonly kind: LeaseKind

@@ -86,13 +86,18 @@ export class Leases implements LeaseKeysListener {
 
   /** The leases that count against quotas. */
   get chargedCount(): number {
-    return this.stored.size - this.stored.emptied.size
+    return this.stored.ordinary.size + this.stored.automatic.size + this.chargedOrphans
+  }
+
+  /** The orphaned leases that count against quotas. */
+  get chargedOrphans(): number {
+    return this.state.hasReclaimingFlag() ? 0 : this.stored.orphaned.size
   }
 
   /** The earliest log time at which a lease expires, or Infinity. */
   get nextDeadline(): number {
-    const { ordinary, automatic, emptied } = this.stored
-    return Math.min(ordinary.nextDeadline, automatic.nextDeadline, emptied.nextDeadline)
+    const { ordinary, automatic, emptied, orphaned } = this.stored
+    return Math.min(ordinary.nextDeadline, automatic.nextDeadline, emptied.nextDeadline, orphaned.nextDeadline)
   }
 
   /** The lease of this id, unless there is none or it is overdue. */
@@ -204,7 +209,12 @@ export class Leases implements LeaseKeysListener {
     if (lease !== undefined) this.shorten(lease, lease.deadline)
   }
 
+  orphaned(id: number): void {
+    this.stored.setOrphaned(id, true)
+  }
+
   attached(id: number): void {
+    this.stored.setOrphaned(id, false)
     const lease = this.stored.emptied.get(id)
     if (lease !== undefined) this.stored.change(lease, 'automatic', lease.fullDeadline)
   }
@@ -250,6 +260,11 @@ export class Leases implements LeaseKeysListener {
   /** To be called when the keys are loaded, too: every lease that a key names must be there. Throws `StateDamaged`. */
   finishLoad(counter: number): void {
     for (const id of this.state.leaseKeys.leases()) if (!this.has(id)) throw damaged(`lease ${id} is missing`)
+    const withoutKeys: number[] = []
+    this.stored.automatic.visitIds(-Infinity, (id) => {
+      if (this.state.leaseKeys.count(id) === 0) withoutKeys.push(id)
+    })
+    for (const id of withoutKeys) this.orphaned(id)
     this.counter = counter
   }
 

@@ -13,17 +13,18 @@ export class StoredLeases {
   readonly ordinary: LeaseTable = new LeaseTable('ordinary')
   readonly automatic: LeaseTable = new LeaseTable('automatic')
   readonly emptied: LeaseTable = new LeaseTable('emptied')
+  readonly orphaned: LeaseTable = new LeaseTable('orphaned')
   /** The sum of the hashes of all leases. */
   readonly sum: Hash128 = new Uint32Array(4)
   private readonly changedIds = new Set<number>()
 
   get size(): number {
-    return this.ordinary.size + this.automatic.size + this.emptied.size
+    return this.ordinary.size + this.automatic.size + this.emptied.size + this.orphaned.size
   }
 
   /** The memory outside the heap. */
   get bytes(): number {
-    return this.ordinary.bytes + this.automatic.bytes + this.emptied.bytes
+    return this.ordinary.bytes + this.automatic.bytes + this.emptied.bytes + this.orphaned.bytes
   }
 
   /** Roughly what the next seal will write, in bytes. */
@@ -32,11 +33,11 @@ export class StoredLeases {
   }
 
   has(id: number): boolean {
-    return this.ordinary.has(id) || this.automatic.has(id) || this.emptied.has(id)
+    return this.ordinary.has(id) || this.automatic.has(id) || this.emptied.has(id) || this.orphaned.has(id)
   }
 
   get(id: number): Lease | undefined {
-    return this.ordinary.get(id) ?? this.automatic.get(id) ?? this.emptied.get(id)
+    return this.ordinary.get(id) ?? this.automatic.get(id) ?? this.emptied.get(id) ?? this.orphaned.get(id)
   }
 
   add(lease: Lease): void {
@@ -56,6 +57,15 @@ export class StoredLeases {
     this.insert({ kind, id, ttlMs, deadline, fullDeadline, owner, isImported })
   }
 
+  /** Moves a lease between the automatic and the orphaned ones, which changes neither its record nor its hash. */
+  setOrphaned(id: number, isOrphaned: boolean): void {
+    const from = isOrphaned ? this.automatic : this.orphaned
+    const lease = from.get(id)
+    if (lease === undefined) return
+    from.remove(id)
+    this[isOrphaned ? 'orphaned' : 'automatic'].add(lease)
+  }
+
   /** The `limit` smallest ids above `after` of the leases that end after `logTime`, ascending. */
   ids(logTime: number, after: number, limit: number): Float64Array {
     const found = new Float64Array(Math.min(this.size, 2 * limit))
@@ -69,7 +79,7 @@ export class StoredLeases {
       }
       found[count++] = id
     }
-    for (const table of [this.ordinary, this.automatic, this.emptied]) table.visitIds(logTime, visit)
+    for (const table of [this.ordinary, this.automatic, this.emptied, this.orphaned]) table.visitIds(logTime, visit)
     return found.subarray(0, count).sort().subarray(0, limit)
   }
 

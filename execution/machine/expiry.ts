@@ -1,16 +1,17 @@
 /** Expires leases, time-limited lock grants, reports of shortages, abandoned uploads and old stream events at the start of each log entry. */
+import type { LeaseKind } from '../leases/lease.ts'
 import type { Leases } from '../leases/leases.ts'
-import type { MachineLimits } from '../format/limits.ts'
 import { roundsDueMs } from '../programs/draws.ts'
-import type { Sync } from '../sync/sync.ts'
 import type { MachineParts } from './parts.ts'
 
 /**
  * Expires the due leases and grants in deadline order, leases first on a tie, up to the per-entry limits on expiries
  * and keys. Automatic leases come last, so that no lock waits for data to expire. Then grants the freed resources to their waiters.
- * `limits` are those without settings, so that a higher `transactionKeys` does not make this step longer.
+ * The limits are those without settings, so that a higher `transactionKeys` does not make this step longer.
  */
-export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void {
+export function expire(parts: MachineParts): void {
+  const { leases, sync } = parts
+  const limits = parts.settings.givenLimits
   let ends = limits.leaseExpiriesPerEntry
   let keys = limits.transactionKeys
   while (ends > 0 && keys > 0) {
@@ -20,7 +21,7 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
     ends--
     keys -= lease <= grant ? leases.endFirst('ordinary') : sync.endFirst()
   }
-  expireAutomatic(leases, ends, keys)
+  expireAutomatic(parts, ends, keys)
   sync.settle()
 }
 
@@ -28,17 +29,29 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
  * Expires as many overdue automatic leases as the last command has granted. An entry can grant more of them than
  * {@link expire} ends, so under load the backlog would otherwise grow without bound.
  */
-export function expireAfterGrants({ leases, sync, settings }: MachineParts): void {
-  expireAutomatic(leases, leases.newAutomatic, settings.givenLimits.transactionKeys)
+export function expireAfterGrants(parts: MachineParts): void {
+  const { leases, sync, settings } = parts
+  expireAutomatic(parts, leases.newAutomatic, settings.givenLimits.transactionKeys)
   leases.newAutomatic = 0
   sync.settle()
 }
 
-function expireAutomatic(leases: Leases, most: number, keysMax: number): void {
-  const { automatic, emptied } = leases.stored
-  for (let ends = 0, keys = 0; ends < most && keys < keysMax && automatic.nextDeadline <= leases.logTime; ends++)
-    keys += leases.endFirst('automatic')
+function expireAutomatic({ leases, space }: MachineParts, most: number, keysMax: number): void {
+  const { emptied } = leases.stored
+  for (let ends = 0, keys = 0; ends < most && keys < keysMax; ends++) {
+    const kind = firstDue(leases)
+    if (kind === undefined) break
+    keys += leases.endFirst(kind)
+  }
   for (let ends = 0; ends < most && emptied.nextDeadline <= leases.logTime; ends++) leases.endFirst('emptied')
+  for (let ends = 0; ends < most && space.hasOrphansToEnd; ends++) leases.endFirst('orphaned')
+}
+
+/** Older releases keep automatic and orphaned leases in one table, so these end in one order: by deadline, then by id. */
+function firstDue({ stored: { automatic, orphaned }, logTime }: Leases): LeaseKind | undefined {
+  if (Math.min(automatic.nextDeadline, orphaned.nextDeadline) > logTime) return undefined
+  const order = automatic.nextDeadline - orphaned.nextDeadline || (automatic.first?.id ?? 0) - (orphaned.first?.id ?? 0)
+  return order < 0 ? 'automatic' : 'orphaned'
 }
 
 const uploadExpiriesPerEntry = 16
@@ -78,6 +91,7 @@ export function nextDeadline(parts: MachineParts, configuration: Uint8Array, wal
   const { documents, leases, sync, modules, space, trimmer } = parts
   const next = Math.min(
     leases.nextDeadline,
+    space.hasOrphansToEnd ? leases.logTime : Infinity,
     sync.nextDeadline ?? Infinity,
     modules.nextSwitch(leases.logTime),
     space.shortages.nextDeadline,

@@ -201,6 +201,7 @@ export class Machine {
     this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.hasQueuesFlag = () => this.activation.flagOn(flagNumbers.queues)
+    this.state.hasReclaimingFlag = () => this.activation.flagOn(flagNumbers.reclaiming)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
     parts.streams.hasSettingsFlag = () => this.activation.flagOn(flagNumbers.streamSettings)
@@ -339,7 +340,7 @@ export class Machine {
 
   /** Whether more leases were due than the last entry could end. */
   get hasOverdueLeases(): boolean {
-    return this.leases.nextDeadline <= this.logTime
+    return this.leases.nextDeadline <= this.logTime || this.space.hasOrphansToEnd
   }
 
   get leaseCount(): number {
@@ -404,10 +405,9 @@ export class Machine {
     this.logTime = Math.max(this.logTime, logTime)
     this.wallTime = wallTime
     this.leases.logTime = this.logTime
-    const { leases, sync, settings } = this.parts
-    sync.wallTime = wallTime
+    this.parts.sync.wallTime = wallTime
     raiseCredentialCounters(this, wallTime)
-    expire(leases, sync, settings.givenLimits)
+    expire(this.parts)
     expireUploads(this.parts, this.logTime)
     expireForSpace(this.parts, previousLogTime, this.logTime)
     if (this.streams.delayed.nextDueMs <= wallTime) this.releaseDelayed()
@@ -545,6 +545,8 @@ export class Machine {
    * message appended.
    */
   explained(result: Uint8Array): Uint8Array {
+    const refusal = this.space.explained(result)
+    if (refusal !== undefined) return refusal
     if (result !== this.lastRefusal?.result) return this.programs.explained(result)
     const { error } = this.lastRefusal
     return explainedResult(error, messageBeyondDetails(error))

@@ -53,8 +53,8 @@ function needsFlag(setting: string, flag: number): NitroError {
 }
 
 export function report(context: ClusterContext, args: ByteReader): Uint8Array {
-  const { auth, makers, space, leases } = context
-  const shortage = decodeShortageReport(args.rest())
+  const { auth, makers, space, state, leases } = context
+  const shortage = decodeShortageReport(args.rest(), state.hasReclaimingFlag())
   // Peers report for a suspended member. On BFT that stops no writes, so that `NoSpace` names the member which asked for it.
   const isRelayed =
     makers.areRequired && !makers.members.some(({ id, name }) => id === makers.current && name === shortage.member)
@@ -64,7 +64,7 @@ export function report(context: ClusterContext, args: ByteReader): Uint8Array {
 }
 
 /**
- * A shortage that blocks growth also discards history. So while signatures are required, more members than may be
+ * A shortage that blocks growth or reclaims discards history. So while signatures are required, more members than may be
  * Byzantine must report their own shortage for that, and no member can displace such a report of another.
  */
 function reportDistrusted(
@@ -81,8 +81,8 @@ function reportDistrusted(
   space.shortages.report(isBelieved ? shortage : harmless(shortage), leases.logTime, !isRelayed)
 }
 
-function harmless(shortage: ShortageReport): ShortageReport {
-  return shortage.resource === undefined ? shortage : { ...shortage, blocksGrowth: false }
+function harmless({ member, resource }: ShortageReport): ShortageReport {
+  return resource === undefined ? { member } : { member, resource, blocksGrowth: false }
 }
 
 export function readSettings({ settings, state }: ClusterContext): Uint8Array {

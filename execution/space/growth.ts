@@ -17,7 +17,7 @@ export class Growth {
   private writes = false
   /** The ranges that one transaction deletes may overlap. */
   private removed: Set<KeyId> | undefined
-  /** For each lease, by how much puts change the number of its keys. */
+  /** For each lease, by how much the command changes the number of its keys. */
   private moves: Map<number, number> | undefined
   private readonly state: State
   private readonly leases: StoredLeases
@@ -31,7 +31,7 @@ export class Growth {
 
   /** Counts the put of a key, less the record that it replaces. */
   put(key: string, valueBytes: number): this {
-    this.remove(this.state.index.get(key))
+    this.free(this.state.index.get(key))
     return this.add(recordHeaderBytes + key.length + valueBytes, 1, shareOfPut(key, valueBytes))
   }
 
@@ -67,12 +67,18 @@ export class Growth {
 
   /** Counts the deletion of a key, if it exists. */
   remove(entry: KeyId | undefined): this {
-    if (entry === undefined || this.removed?.has(entry) === true) return this
+    if (this.free(entry) && this.state.hasReclaimingFlag()) this.move(this.state.leaseOf(entry), 0)
+    return this
+  }
+
+  /** Counts the end of a key's record. Returns false if there is none, or it is counted already. */
+  private free(entry: KeyId | undefined): boolean {
+    if (entry === undefined || this.removed?.has(entry) === true) return false
     this.removed ??= new Set()
     this.removed.add(entry)
     this.freedBytes += this.state.records.length(this.state.keys.record(entry))
     this.keys--
-    return this
+    return true
   }
 
   /** Throws `NoSpace` unless there is room. A command that only reads and deletes always passes. */
@@ -83,7 +89,8 @@ export class Growth {
   }
 
   private countMoves(lease: number, change: number): void {
-    if (this.leases.emptied.get(lease) !== undefined) this.items(1)
+    const { emptied, orphaned } = this.leases
+    if (emptied.has(lease) || (orphaned.has(lease) && this.state.hasReclaimingFlag())) this.items(1)
     else if (this.leases.automatic.get(lease) !== undefined && this.state.leaseKeys.count(lease) + change === 0) {
       this.freedBytes += itemBytes
       this.keys--

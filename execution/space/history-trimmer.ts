@@ -1,6 +1,6 @@
 /**
  * Compacts the histories of keys and documents by their size: down to the setting `historyBytes`, and by half every second
- * while a shortage blocks growth.
+ * while a shortage asks for their room.
  *
  * One large delete can exceed the bound by itself. Compacting at once would end watches that are not behind at all, so the
  * trimmer notes the present revision, and a second later compacts at most up to it.
@@ -43,7 +43,7 @@ export class HistoryTrimmer {
         history?.compactToSize(this.boundOf(history), pending.revision)
       }
     }
-    if (this.parts.shortages.blocking !== undefined) this.passLargeDelete()
+    if (this.parts.shortages.reclaimed !== undefined) this.passLargeDelete()
     const isTooLarge = this.isTooLarge(state.history) || this.isTooLarge(documents.state?.history)
     this.pending = isTooLarge ? { revision: state.revision, dueMs: logTime + delayMs } : undefined
   }
@@ -67,6 +67,6 @@ export class HistoryTrimmer {
   private boundOf({ bytes }: History): number {
     const { settings, shortages } = this.parts
     const bound = settings.values.historyBytes || Infinity
-    return shortages.blocking === undefined ? bound : Math.min(bound, Math.max(leastBytes, bytes / 2))
+    return shortages.reclaimed === undefined ? bound : Math.min(bound, Math.max(leastBytes, bytes / 2))
   }
 }

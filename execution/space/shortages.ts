@@ -1,20 +1,27 @@
 /** The replicated list of members that are running out of disk or memory. A report lapses unless it is renewed. */
 import { NitroError } from '../../base/index.ts'
 import { shortageTtlMs } from '../format/cluster-codec.ts'
-import type { Shortage, ShortageReport } from '../format/cluster-codec.ts'
+import type { Reclaimed, Shortage, ShortageReport } from '../format/cluster-codec.ts'
 
 /** The machine does not know the members, so these bounds keep false reports from inflating its metadata. */
 const reportsMax = 256
 const nameCharsMax = 63
 
 /** `isOwn` marks a report by the member itself, while signatures are required. */
-export type StoredShortage = { readonly shortage: Shortage; readonly untilMs: number; readonly isOwn?: true }
+export type StoredShortage = {
+  readonly shortage: Shortage
+  readonly untilMs: number
+  readonly isOwn?: true
+  readonly reclaims?: Reclaimed
+}
 
 export class Shortages {
   /** In the order in which they lapse. */
   stored: readonly StoredShortage[] = []
   /** A shortage for which growth is refused, if there is one. */
   blocking: Shortage | undefined
+  /** What gives way to the shortages. While growth is refused, that is all that can. */
+  reclaimed: Reclaimed | undefined
 
   /** In the order of the members' names. */
   get all(): readonly Shortage[] {
@@ -35,8 +42,15 @@ export class Shortages {
   report(report: ShortageReport, logTime: number, isOwn = false): void {
     if (report.member.length > nameCharsMax) throw new NitroError('InvalidArgument', 'no member has such a long name')
     const reports = this.stored.filter(({ shortage }) => shortage.member !== report.member)
-    if (report.resource !== undefined)
-      reports.push({ shortage: report, untilMs: logTime + shortageTtlMs, ...(isOwn && { isOwn }) })
+    if (report.resource !== undefined) {
+      const { reclaims, ...shortage } = report
+      reports.push({
+        shortage,
+        untilMs: logTime + shortageTtlMs,
+        ...(isOwn && { isOwn }),
+        ...(reclaims && { reclaims }),
+      })
+    }
     this.load(reports.slice(-reportsMax))
   }
 
@@ -47,5 +61,7 @@ export class Shortages {
   load(stored: readonly StoredShortage[]): void {
     this.stored = stored
     this.blocking = this.all.find(({ blocksGrowth }) => blocksGrowth)
+    const asked = stored.flatMap(({ reclaims }) => reclaims ?? [])
+    this.reclaimed = this.blocking !== undefined || asked.includes('leases') ? 'leases' : asked[0]
   }
 }

@@ -4,24 +4,17 @@
  * Coordination goes on within an allowance.
  */
 import { NitroError } from '../../base/index.ts'
-import type { Documents } from '../documents/documents.ts'
 import type { Usage } from '../format/cluster-codec.ts'
+import { decodeResult, explainedResult, okStatus } from '../format/result.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
-import type { State } from '../keys/state.ts'
-import type { Leases } from '../leases/leases.ts'
-import type { Streams } from '../streams/streams.ts'
 import { Allowance, shares } from './allowance.ts'
+import { describeConsumers } from './consumers.ts'
+import { footprintOf } from './footprint.ts'
+import type { Footprint, MeasuredParts } from './footprint.ts'
 import { Growth, itemBytes } from './growth.ts'
 import { QuotaAlarm } from './quota-alarm.ts'
 import type { Settings } from './settings.ts'
 import { Shortages } from './shortages.ts'
-
-interface MeasuredParts {
-  readonly state: State
-  readonly documents: Documents
-  readonly streams: Streams
-  readonly leases: Leases
-}
 
 export class Space {
   readonly shortages: Shortages = new Shortages()
@@ -67,6 +60,31 @@ export class Space {
       streams: { count: streams.count, bytes: this.eventBytes + streams.count * itemBytes },
       leases: { count: leases.chargedCount, bytes: leases.chargedCount * itemBytes },
     }
+  }
+
+  /** The memory that the state takes on this node. */
+  get footprint(): Footprint {
+    return footprintOf(this.parts)
+  }
+
+  /** Whether a shortage asks for the room of orphaned leases, and some are left. */
+  get hasOrphansToEnd(): boolean {
+    const { leases, state } = this.parts
+    return this.shortages.reclaimed === 'leases' && leases.stored.orphaned.size > 0 && state.hasReclaimingFlag()
+  }
+
+  /** A sentence that says what takes a resource. */
+  consumersOf(resource: unknown): string {
+    return describeConsumers(this, this.parts, resource)
+  }
+
+  /** Returns the caller's copy of a result `NoSpace`, which says what takes the room; undefined for any other result. */
+  explained(result: Uint8Array): Uint8Array | undefined {
+    if (result[0] === okStatus || !this.isLimited) return undefined
+    const decoded = decodeResult(result)
+    if (decoded.ok || decoded.error.code !== 'NoSpace') return undefined
+    const { error } = decoded
+    return explainedResult(error, `${error.message}. ${this.consumersOf(error.details['resource'])}`)
   }
 
   /** The quotas whose alarm is raised. */

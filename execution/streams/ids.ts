@@ -36,6 +36,10 @@ export class RecentIds {
     this.capacity = capacity
   }
 
+  get size(): number {
+    return this.ids.length
+  }
+
   /** The sequence of the last event with this id; 0 if there is none. */
   sequenceOf(id: string): number {
     return this.sequences.get(id) ?? 0

@@ -57,6 +57,7 @@ const defaultSizes: StreamSizes = {
 const clockStepMsMax = 60_000
 /** The longest head of a run of events: its time, count and length. */
 const runHeadBytesMax = 16
+const heapSizes = { block: 120, id: 100, streamOrGroup: 1000 } as const
 
 /** The times of an entry. Events carry the wall time. Retention uses log time, which a wrong clock does not affect. */
 export interface EntryTimes {
@@ -119,6 +120,21 @@ export class Streams {
   get bytes(): number {
     const { blocks, delayed, groups } = this
     return this.openBytes + blocks.bytes + delayed.count * delayedEventBytes + groups.waitingKeys * waitingKeyBytes
+  }
+
+  /** The size of the events that are in no block yet, and so in memory. */
+  get tailBytes(): number {
+    return this.openBytes
+  }
+
+  /** About how much of the heap the streams take. */
+  get heapBytes(): number {
+    const { blocks, delayed, groups } = this
+    let bytes =
+      blocks.count * heapSizes.block + delayed.count * delayedEventBytes + groups.waitingKeys * waitingKeyBytes
+    for (const stream of this.byName.values())
+      bytes += (1 + stream.groups.size) * heapSizes.streamOrGroup + (stream.ids?.size ?? 0) * heapSizes.id
+    return bytes
   }
 
   /** Whether there ever was a stream. */

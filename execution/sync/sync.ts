@@ -47,6 +47,11 @@ export class Sync implements KeyRemovalListener {
     leases.ended = this
   }
 
+  /** The number of holders and waiters. */
+  get count(): number {
+    return this.byKey.size
+  }
+
   /** The earliest log time at which the `maxHoldMs` of a grant expires. */
   get nextDeadline(): number | undefined {
     return this.heap.first?.deadline

@@ -167,8 +167,8 @@ export interface NodeOptions<
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /**
-   * When this node counts as short of memory. `shared` is for a process that also runs an application: only if the heap is 65 % full and
-   * the state is large enough to be a cause. `dedicated` leaves more room, as a server does. `off`: never. Default `shared`.
+   * When this node counts as short of memory. `shared` is for a process that also runs an application: only if the state, without its
+   * values, takes enough memory to be a cause. `dedicated` leaves more room, as a server does. `off`: never. Default `shared`.
    */
   readonly watchMemory?: MemoryMode | undefined
   /**

@@ -27,6 +27,13 @@ const add = (key, by, ttlMs) => call('kv', 'write', codec.encodeAddArgs({ key: u
 const set = (args) => call('cache', 'set', codec.encodeValue(args))
 const grant = (ttlMs) => call('lease', 'grant', codec.encodeLeaseGrantArgs(0, ttlMs))
 const keepAlive = (id) => call('lease', 'keepAlive', codec.encodeKeepAliveArgs([id]))
+const configure = (changes) => call('nitro cluster', 'configure', codec.encodeValue(changes))
+const report = (fields) =>
+  call(
+    'nitro cluster',
+    'report',
+    codec.encodeValue({ member: 'n2', resource: 'memory', blocksGrowth: false, ...fields }),
+  )
 const sumOf = ([result]) => codec.decodeAddResult(payloadOf(result))
 const ids = ({ machine }, args = new Uint8Array()) =>
   codec.decodeLeaseListResult(payloadOf(machine.query('lease', 'list', args)))
@@ -127,6 +134,8 @@ describe('an automatic lease', () => {
       fc.record({ keys: fc.array(key, { maxLength: 3 }), ttlMs }).map((args) => set({ ...args })),
       key.map((name) => del({ start: utf8(name) })),
       lease.map(keepAlive),
+      fc.constantFrom(0, 3, 4).map((quotaKeys) => configure({ quotaKeys })),
+      fc.constantFrom({}, { reclaims: 'leases' }).map(report),
       lease.map((id) => call('lease', 'revoke', codec.encodeLeaseRevokeArgs(id))),
     )
     fc.assert(
@@ -139,9 +148,69 @@ describe('an automatic lease', () => {
           restarting.flush()
           restarting.restart()
           expect(restarting.hash()).toBe(steady.hash())
+          expect(restarting.machine.space.kinds).toEqual(steady.machine.space.kinds)
         }
       }),
     )
+  })
+})
+
+describe('the lease of a deleted key', () => {
+  const orphan = (key, ttlMs = dayMs) => [write(key, { ttlMs }), del({ start: utf8(key) })]
+  const heldBack = { flags: codec.flagsUpTo(23) }
+
+  test('counts in no quota until a key is attached, and keeps its deadline across a restart', () => {
+    const harness = machineWith()
+    harness.apply([configure({ quotaKeys: 2 }), ...orphan('a'), ...orphan('b'), put('c', 'v')])
+    harness.flush()
+    harness.restart()
+    const results = harness.apply([write('a', { lease: 1 }), write('c', { lease: 1 })], dayMs - 1)
+    expect([results.map(codeOf), ids(harness)]).toEqual([
+      ['NoSpace', 'ok'],
+      [1, 2],
+    ])
+    harness.apply([], dayMs)
+    expect([harness.get('c'), harness.machine.leaseCount]).toEqual([undefined, 0])
+  })
+
+  test('makes room within the transaction that deletes the key', () => {
+    const replace = txn([
+      { kind: 'delete', range: { start: utf8('a') }, prevKv: false },
+      operation('b', { ttlMs: dayMs }),
+    ])
+    const commands = [configure({ quotaKeys: 2 }), write('a', { ttlMs: dayMs }), replace]
+    expect([{}, heldBack].map((more) => codeOf(machineWith({}, more).apply(commands)[2]))).toEqual(['ok', 'NoSpace'])
+  })
+
+  test('is named by a refusal while the flag is off', () => {
+    const harness = machineWith({}, heldBack)
+    harness.apply([configure({ quotaKeys: 3 }), ...orphan('a'), ...orphan('b'), put('c', 'v')])
+    for (const command of [put('d', 'v'), set({ keys: ['d'], ttlMs: dayMs })]) {
+      const { message } = errorOf(harness.machine.explained(harness.run(command)))
+      expect(message).toContain('The quota counts 2 for leases of deleted keys, 1 for keys')
+    }
+  })
+
+  test.each([
+    [{}, {}, 5],
+    [{ reclaims: 'history' }, {}, 5],
+    [{ reclaims: 'leases' }, {}, 2],
+    [{ resource: 'disk', blocksGrowth: true }, {}, 2],
+    [{ reclaims: 'unknown', blocksGrowth: true }, heldBack, 5],
+  ])('ends early, in steps, only if a shortage needs its room (%j)', (fields, more, left) => {
+    const harness = machineWith({ leaseExpiriesPerEntry: 2 }, more)
+    harness.apply([grant(dayMs), write('kept', { ttlMs: dayMs }), ...['a', 'b', 'c'].flatMap((key) => orphan(key))])
+    payloadOf(harness.run(report(fields)))
+    let entries = 0
+    for (; harness.machine.needsEntry(0, 0); entries++) harness.apply([])
+    expect([ids(harness).length, entries, harness.get('kept')]).toEqual([left, left === 5 ? 0 : 2, 'v'])
+  })
+
+  test('expires in one order with the leases that have keys, as on older members', () => {
+    const harness = machineWith({ leaseExpiriesPerEntry: 1 }, heldBack)
+    harness.apply([...orphan('a'), write('b', { ttlMs: dayMs }), ...orphan('c'), write('d', { ttlMs: dayMs - 1 })])
+    const keysLeft = times(4, () => harness.apply([], dayMs) && harness.machine.keyCount)
+    expect(keysLeft).toEqual([1, 1, 0, 0])
   })
 })
 

@@ -46,6 +46,12 @@ export function tableSizes(roots: readonly object[], leftOut?: readonly string[]
   return counts
 }
 
+/** The memory that a member's tables of keys, records and leases really have allocated. Caches are left out. */
+export function bufferBytes(node: Node): number {
+  const tables = [...reachable([node])].filter(([, name]) => /^(KeyTable|RecordPages|LeaseTable|IdMap)\./.test(name))
+  return tables.reduce((sum, [object]) => sum + (object instanceof ArrayBuffer ? object.byteLength : 0), 0)
+}
+
 export function collectGarbage(): void {
   v8.setFlagsFromString('--expose-gc')
   runInNewContext('gc')()

@@ -98,10 +98,15 @@ export const uses: Record<string, Use> = {
   counters: {
     run: ({ client: { store }, name }) => Promise.all([1, 2, 3].map((by) => store.add(name, by, { ttlMs }))),
   },
-  // Their leases run out as usual, and count against the quota until then.
   'keys that are deleted before they expire': {
     run: ({ client: { store }, name }) => store.put(name, '1', { ttlMs: 10_000 }),
     remove: removeKeys,
+  },
+  'keys that are deleted 30 days before they expire': {
+    run: ({ client: { store }, name }) => store.put(name, '1', { ttlMs: 30 * 86_400_000 }),
+    remove: removeKeys,
+    // Each round leaves a lease that no quota counts. `memory.test.ts` checks that a limit on memory bounds them.
+    bounds: { 'records l': 256, 'RecordChecksums.maps[]': 10_000 },
   },
   'leases and sessions': {
     async run({ client, name, signal, atEnd }) {

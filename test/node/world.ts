@@ -7,7 +7,7 @@ import type { Client } from '../../src/client/index.ts'
 import type { DocumentStorage } from '../../src/documents/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
-import type { CodeLoaders, Folding } from '../../src/replica/index.ts'
+import type { CodeLoaders, Folding, Memory } from '../../src/replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { preloadedCode } from '../../src/testing/ports/preloaded-code.ts'
@@ -46,6 +46,8 @@ export class World {
   sharing: ((name: string) => Sharing) | undefined
   /** Default: real certificates, whose code is loaded while virtual time runs on. */
   certificates: Certificates | undefined
+  /** The memory of a node's process. Default: it is not watched. */
+  memory: ((name: string) => Memory) | undefined
   /** The WebAssembly engine of a node. */
   wasm: (name: string) => Wasm = () => compilingAtOnce
   /** The loaders that nodes use in place of `import()`. */
@@ -105,6 +107,7 @@ export class World {
       keys: cachedKeys,
       certificates: this.certificates,
       wasm: this.wasm(name),
+      memory: this.memory?.(name),
       ...(this.folding && { folding: this.folding }),
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }

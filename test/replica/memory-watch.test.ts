@@ -10,7 +10,19 @@ const mebibyte = 1 << 20
 /** A process whose memory is given in percent of its limits. */
 function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10, isHeapLimitChosen = false } = {}) {
   const limitBytes = limitMb * mebibyte
-  const self = { live: 10, garbage: 0, index: 0, process: 10, keys: 200 * limitMb, collections: 0, nowMs: 0 }
+  const self = {
+    live: 10,
+    garbage: 0,
+    index: 0,
+    process: 10,
+    keys: 200 * limitMb,
+    onHeap: 0,
+    history: 0,
+    orphans: 0,
+    mayReclaim: true,
+    collections: 0,
+    nowMs: 0,
+  }
   const memory = {
     isHeapLimitChosen,
     usage: () => ({
@@ -30,11 +42,15 @@ function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10, isHeapLimitC
   const watch = new MemoryWatch({ memory, indexBytes, mode: mode as MemoryMode, clock, metrics: silentMetrics })
   const levelAfter = (changes: Partial<typeof self>, ms = 100) => {
     Object.assign(self, changes)
+    const [onHeap, history, orphanedLeases] = [self.onHeap, self.history, self.orphans].map(
+      (one) => (one / 100) * limitBytes,
+    )
+    const total = Math.max(indexBytes(), 300 * self.keys + onHeap + history + orphanedLeases)
     for (const endMs = self.nowMs + ms; self.nowMs < endMs; self.nowMs += 50)
-      watch.tick({ keys: self.keys, bytes: 100 * self.keys })
+      watch.tick({ total, onHeap, history, orphanedLeases }, self.mayReclaim)
     return watch.level
   }
-  return { self, levelAfter }
+  return { self, levelAfter, watch }
 }
 
 describe('the level of memory', () => {
@@ -94,12 +110,45 @@ describe('the level of memory', () => {
     const { self, levelAfter } = setUp({ mode: 'shared' })
     expect(levelAfter({ live: 85, process: 95 })).toBe(levels.ok)
     expect(self.collections).toBe(0)
-    expect(levelAfter({ live: 70, process: 50, keys: 100_000 })).toBe(levels.short)
+    expect(levelAfter({ live: 70, process: 50, onHeap: 12 })).toBe(levels.short)
   })
 
-  test('stays for a while after all data is deleted, if the heap has not freed it yet', () => {
+  test("of an embedded node counts keys against a chosen limit without the application's heap", () => {
+    const { levelAfter } = setUp({ mode: 'shared', isHeapLimitChosen: true })
+    expect([30, 68].map((index) => levelAfter({ live: 70, index }))).toEqual([levels.ok, levels.short])
+  })
+
+  test.each([
+    [{ history: 30, orphans: 5 }, levels.ok, 'history'],
+    [{ history: 5, orphans: 30 }, levels.ok, 'leases'],
+    [{ history: 2 }, levels.short, undefined],
+    [{ history: 30, mayReclaim: false }, levels.short, undefined],
+    [{ history: 30, process: 96 }, levels.exhausted, 'history'],
+  ])('of a short process with %j is %i, and asks for %s', (changes, level, reclaimed) => {
+    const { levelAfter, watch } = setUp()
+    expect([levelAfter({ process: 80, ...changes }), watch.reclaimToAvoid(levels.short)]).toEqual([level, reclaimed])
+  })
+
+  test('counts on the memory that the allocator keeps of cut history, until keys have taken it', () => {
+    const { levelAfter, watch } = setUp()
+    levelAfter({ process: 80, history: 30 })
+    expect([levelAfter({ history: 0 }, 5_000), watch.pressure]).toEqual([levels.ok, levels.ok])
+    expect(levelAfter({ keys: 125_000 })).toBe(levels.short)
+  })
+
+  test('does not count on freed memory in a process that is about to die', () => {
     const { levelAfter } = setUp()
-    const seen = [levelAfter({ live: 60 }), levelAfter({ keys: 0 }, 5_000), levelAfter({}, 6_000)]
+    levelAfter({ process: 80, history: 30 })
+    expect(levelAfter({ process: 96, history: 0 })).toBe(levels.exhausted)
+  })
+
+  test('stays after all data is deleted until it is freed, in a cluster that cannot reclaim', () => {
+    const { levelAfter } = setUp()
+    const seen = [
+      levelAfter({ live: 60, mayReclaim: false }),
+      levelAfter({ keys: 0, history: 6 }, 5_000),
+      levelAfter({ history: 0 }),
+    ]
     expect(seen).toEqual([levels.short, levels.short, levels.ok])
   })
 

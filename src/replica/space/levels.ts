@@ -3,6 +3,8 @@ import type { Machine, Shortage } from '../../../execution/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
 
 export type Resource = Shortage['resource']
+export type Footprint = Machine['space']['footprint']
+export type Reclaimed = NonNullable<Machine['space']['shortages']['reclaimed']>
 
 /** A `short` member reports, a `full` one is suspended if the others can spare it, and an `exhausted` one is about to die. */
 export const levels = { ok: 0, short: 1, full: 2, exhausted: 3 } as const

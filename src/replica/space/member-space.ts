@@ -2,13 +2,13 @@
  * The member's side of running short: it watches disk and memory, warns, reports, and carries out the steps of a
  * suspension. The manual has the rules, in `docs/reference/limits.md`.
  */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, flagNumbers } from '../../../base/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { diskLevelOf, levels, sizeOf } from './levels.ts'
-import type { Level, Resource, StateSize } from './levels.ts'
+import type { Level, Reclaimed, Resource, StateSize } from './levels.ts'
 import { MemoryWatch } from './memory-watch.ts'
 import { PeerStatuses } from './peer-statuses.ts'
 import { Reporter } from './reporter.ts'
@@ -96,7 +96,7 @@ export class MemberSpace implements MemberPart {
     this.statuses.expire()
     if (this.suspension.resource !== undefined) this.statuses.checkProgress()
     this.review()
-    this.warnings.tick(disk, this.memory)
+    this.warnings.tick(disk, this.memory, memberStatus.machine?.space)
   }
 
   nextTickMs(nowMs: number): number {
@@ -109,18 +109,22 @@ export class MemberSpace implements MemberPart {
   }
 
   get isMemoryShort(): boolean {
-    return this.memoryLevel >= levels.short
+    return this.memoryPressure >= levels.short
   }
 
   private watchMemory(): void {
     const { memberStatus, ports, stored } = this.options
     const { isReceiving } = stored.snapshots
-    const index = memberStatus.machine?.appliedIndex
+    const { machine } = memberStatus
+    const index = machine?.appliedIndex
     const nowMs = ports.clock.monotonicMs()
-    const isIdle = index === this.lastReading.index && !isReceiving && this.memoryLevel === levels.ok
+    const isIdle = index === this.lastReading.index && !isReceiving && this.memoryPressure === levels.ok
     if (isIdle && nowMs - this.lastReading.atMs < idleReadingMs) return
     this.lastReading = { index, atMs: nowMs }
-    this.memory?.tick(isReceiving ? undefined : this.size)
+    this.memory?.tick(
+      isReceiving ? undefined : machine?.space.footprint,
+      machine?.activation.flagOn(flagNumbers.reclaiming),
+    )
   }
 
   /** Call in each turn of consensus, before waiting requests are taken. */
@@ -162,10 +166,14 @@ export class MemberSpace implements MemberPart {
     return this.memory?.level ?? levels.ok
   }
 
+  private get memoryPressure(): Level {
+    return this.memory?.pressure ?? levels.ok
+  }
+
   private get resource(): Resource | undefined {
-    const { diskLevel, memoryLevel } = this
-    const measured = diskLevel >= memoryLevel ? 'disk' : 'memory'
-    return this.suspension.resource ?? (Math.max(diskLevel, memoryLevel) > levels.ok ? measured : this.droppedFor)
+    const { diskLevel, memoryLevel, memoryPressure } = this
+    const measured = diskLevel > levels.ok && diskLevel >= memoryLevel ? 'disk' : 'memory'
+    return this.suspension.resource ?? (Math.max(diskLevel, memoryPressure) > levels.ok ? measured : this.droppedFor)
   }
 
   private ownStatus(): SpaceStatus {
@@ -173,10 +181,14 @@ export class MemberSpace implements MemberPart {
     const { isLeader, machine } = memberStatus
     const { resource } = this
     const isSuspended = this.suspension.resource !== undefined
+    const lacksRoom =
+      isSuspended || this.droppedFor !== undefined || Math.max(this.diskLevel, this.memoryLevel) > levels.ok
     return {
       resource,
       // A peer's status is what it reports, and arrives sooner than its report.
-      blocksGrowth: resource !== undefined && !this.statuses.areQuorum((peer) => peer?.resource === undefined),
+      blocksGrowth: lacksRoom && !this.statuses.areQuorum((peer) => peer?.resource === undefined || peer.isReclaimable),
+      reclaims: this.reclaims,
+      isReclaimable: resource !== undefined && !lacksRoom,
       isFull: isSuspended || Math.max(this.diskLevel, this.memoryLevel) >= levels.full,
       isSuspended,
       isLeader: isLeader && !isSuspended && machine !== undefined,
@@ -184,6 +196,13 @@ export class MemberSpace implements MemberPart {
       appliedIndex: machine?.appliedIndex ?? stored.flusher.durable.index,
       size: this.size,
     }
+  }
+
+  /** Nothing is given up until the shortage would refuse writes: those of the cluster, or of this member by its suspension. */
+  private get reclaims(): Reclaimed | undefined {
+    if (this.memoryPressure === levels.ok) return undefined
+    const isNeeded = !this.statuses.areQuorum((peer) => peer?.resource === undefined)
+    return this.memory?.reclaimToAvoid(isNeeded ? levels.short : levels.full)
   }
 
   private review(): void {
@@ -247,7 +266,7 @@ export class MemberSpace implements MemberPart {
       disk.keepForDeletes(0)
     }
     await disk.refresh()
-    if (this.memoryLevel > levels.ok) this.memory?.collect()
+    if (this.memoryPressure > levels.ok) this.memory?.collect()
     this.isDropping = false
   }
 

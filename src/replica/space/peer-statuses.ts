@@ -59,7 +59,10 @@ export class PeerStatuses {
     const { sent } = this
     if (own.resource === undefined && sent?.resource === undefined) return
     const isSame =
-      own.resource === sent?.resource && own.isFull === sent?.isFull && own.isSuspended === sent.isSuspended
+      own.resource === sent?.resource &&
+      own.isFull === sent?.isFull &&
+      own.isSuspended === sent.isSuspended &&
+      own.isReclaimable === sent.isReclaimable
     if (isSame && clock.monotonicMs() - this.sentMs < repeatMs) return
     this.sent = own
     this.sentMs = clock.monotonicMs()

@@ -21,9 +21,9 @@ export interface ReporterOptions extends Pick<MemberContext, 'memberStatus' | 'o
   readonly statuses: PeerStatuses
 }
 
-type Content = Pick<SpaceStatus, 'resource' | 'blocksGrowth'>
+type Content = Pick<SpaceStatus, 'resource' | 'blocksGrowth' | 'reclaims'>
 
-const noShortage: Content = { resource: undefined, blocksGrowth: false }
+const noShortage: Content = { resource: undefined, blocksGrowth: false, reclaims: undefined }
 
 export class Reporter {
   private readonly options: ReporterOptions
@@ -40,10 +40,9 @@ export class Reporter {
   tick(own: SpaceStatus): void {
     const { clock, memberStatus } = this.options
     const { machine, selfName } = memberStatus
-    const logged =
-      own.isSuspended || machine === undefined
-        ? this.sent
-        : (machine.space.shortages.all.find(({ member }) => member === selfName) ?? noShortage)
+    const stored = machine?.space.shortages.stored.find(({ shortage }) => shortage.member === selfName)
+    const inLog = stored === undefined ? noShortage : { ...stored.shortage, reclaims: stored.reclaims }
+    const logged = own.isSuspended || machine === undefined ? this.sent : inLog
     const restMs = own.resource === undefined ? Infinity : renewMs
     const waitMs = isSame(own, logged) ? restMs : retryMs
     if (isSame(own, this.sent) && (waitMs === Infinity || clock.monotonicMs() - this.sentMs < waitMs)) return
@@ -67,12 +66,14 @@ export class Reporter {
   }
 
   /** Proposes the report of this member or of a peer. Returns false if that is not possible now. */
-  propose(member: string, { resource, blocksGrowth }: Content): boolean {
+  propose(member: string, { resource, blocksGrowth, reclaims }: Content): boolean {
     const { memberStatus, ordering, proposals } = this.options
     const activation = memberStatus.machine?.activation
     const pending = this.pending.get(member) ?? 0
     if (activation?.flagOn(settingsFlag) !== true || pending >= pendingMax) return false
-    const args = encodeShortageReport(resource === undefined ? { member } : { member, resource, blocksGrowth })
+    const args = encodeShortageReport(
+      resource === undefined ? { member } : { member, resource, blocksGrowth, ...(reclaims && { reclaims }) },
+    )
     const writer = new ByteWriter(args.length + 16)
     const caller = activation.flagOn(authFlag) ? 'owner' : undefined
     encodeCommand(writer, { program: 'nitro cluster', method: 'report', args, caller })
@@ -85,5 +86,5 @@ export class Reporter {
 }
 
 function isSame(one: Content, other: Content): boolean {
-  return one.resource === other.resource && one.blocksGrowth === other.blocksGrowth
+  return one.resource === other.resource && one.blocksGrowth === other.blocksGrowth && one.reclaims === other.reclaims
 }
