@@ -14,7 +14,16 @@ const { discover, joinSecret, peerListen: listen, dataDir, backup } = settings
 const log = pino(process.stderr)
 const logger = log.child({}, { level: 'warn' })
 const metrics = prometheusMetrics()
-const node = await openNode({ discover, joinSecret, listen, dataDir, backup, programs: [checkout], logger, metrics })
+export const node = await openNode({
+  discover,
+  joinSecret,
+  listen,
+  dataDir,
+  backup,
+  programs: [checkout],
+  logger,
+  metrics,
+})
 const server = createServer()
 const mailer = openMailer(node, log)
 let report: OnceJob | undefined

@@ -6,14 +6,17 @@
  *   report    the report runs once for each due time, through 20 rolling deploys
  *   restore   all disks are lost under load, three times, and the replicas restore their archive from S3; needs `rclone`
  *   signups   100 users sign up at once, with scrypt at its real cost, and no lock and no leader is lost
+ *   careless  on heaps of 256 MB, beside an application that keeps half of each, wipes buffers, throws, and runs 300,000 jobs
  *   monitoring  Debian's `prometheus` with the shipped alerts, through a rolling deploy, a scale-down and an outage
  *
  * With `--short`, the load is 5,000 requests of 100 users with one deploy and one killed leader, and the report gets two deploys.
+ * The careless application then runs 30,000 jobs.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { chosenParts, main } from './harness/index.ts'
 import { browser } from './shop/browser.ts'
+import { careless } from './shop/careless.ts'
 import { load } from './shop/load.ts'
 import { monitoring } from './shop/monitoring.ts'
 import { scheduledReport } from './shop/report.ts'
@@ -26,6 +29,7 @@ const { chosen, isShort } = chosenParts('shop', {
   report: scheduledReport,
   restore,
   signups,
+  careless,
   monitoring,
 })
 

@@ -18,12 +18,14 @@ export class Deployment {
   private readonly instances: Instance[] = []
   private readonly processes: TestProcess[] = []
   private readonly replicas: Settings[]
+  private readonly program: string
 
-  private constructor(replicas: Settings[]) {
+  private constructor(replicas: Settings[], program: string) {
+    this.program = program
     this.replicas = replicas
   }
 
-  static async start(directory: string, settings: Settings): Promise<Deployment> {
+  static async start(directory: string, settings: Settings, program = 'examples/shop/replica.ts'): Promise<Deployment> {
     const peers = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
     const secrets = { JOIN_SECRET: randomBytes(32).toString('hex'), COOKIE_SECRET: randomBytes(32).toString('hex') }
     const common = { ...secrets, DISCOVER: peers.join(','), PROXIES: '1', ...settings }
@@ -36,7 +38,7 @@ export class Deployment {
         DATA_DIR: join(directory, `r${at}`),
       }
     })
-    const deployment = new Deployment(replicas)
+    const deployment = new Deployment(replicas, program)
     await Promise.all(replicas.map((_, at) => deployment.startReplica(at)))
     return deployment
   }
@@ -57,7 +59,7 @@ export class Deployment {
   async startReplica(at: number): Promise<void> {
     const settings = this.replicas[at]
     const loader = process.features.typescript ? [] : ['--import', 'tsx']
-    const child = new TestProcess(process.execPath, [...loader, 'examples/shop/replica.ts'], {
+    const child = new TestProcess(process.execPath, [...loader, this.program], {
       cwd: root,
       environment: { ...process.env, ...settings },
       logPath: `${settings['DATA_DIR']}.log`,
