@@ -27,12 +27,13 @@ export interface Footprint {
   readonly orphanedLeases: number
   /** The sum of the above. */
   readonly total: number
-  /** The part of the total that is on the JavaScript heap. */
+  /** The part of the total that is on the JavaScript heap, and how much of that belongs to orphaned leases. */
   readonly onHeap: number
+  readonly orphanedOnHeap: number
 }
 
-/** The bytes of one item of each kind, with its places in indexes. */
-const sizes = { key: 122, record: 96, lease: 96, leasedKey: 32, block: 300, object: 500 } as const
+/** The bytes of one item of each kind, with its places in indexes. Scrubbing keeps a checksum of each record of the database. */
+const sizes = { key: 122, record: 96, lease: 96, leasedKey: 32, checksum: 80, block: 300, object: 500 } as const
 
 export function footprintOf({ state, documents, streams, leases, sync }: MeasuredParts): Footprint {
   const { index, keys, history, leaseKeys } = state
@@ -42,22 +43,23 @@ export function footprintOf({ state, documents, streams, leases, sync }: Measure
   const ofDocuments = documents.state
   const documentBytes = ofDocuments?.indexBytes ?? 0
   const retiredShare = ofDocuments ? Math.min(1, ofDocuments.history.count / (ofDocuments.keys.count || 1)) : 0
+  const orphaned = leases.stored.orphaned.size
   const heap = {
     keys: (state.blocks.next - state.blocks.oldest) * sizes.block + sync.count * sizes.object,
     documents: documents.tails.size * sizes.object,
-    streams: streams.heapBytes,
-    leases: leaseKeys.sharedCount * sizes.leasedKey,
+    streams: streams.heapBytes + streams.blocks.count * sizes.checksum,
+    leases: leaseKeys.sharedCount * sizes.leasedKey + (leases.count - orphaned) * sizes.checksum,
+    orphanedLeases: orphaned * sizes.checksum,
   }
-  const orphaned = leases.stored.orphaned.size
   const kinds = {
     keys: liveKeyBytes + heap.keys,
     documents: documentBytes * (1 - retiredShare) + heap.documents,
     streams: streams.tailBytes + heap.streams,
     leases: (leases.count - orphaned) * sizes.lease + heap.leases,
     history: state.indexBytes - liveKeyBytes + earlierRecords * sizes.record + documentBytes * retiredShare,
-    orphanedLeases: orphaned * sizes.lease,
+    orphanedLeases: orphaned * sizes.lease + heap.orphanedLeases,
   }
-  return { ...kinds, total: sumOf(kinds), onHeap: sumOf(heap) }
+  return { ...kinds, total: sumOf(kinds), onHeap: sumOf(heap), orphanedOnHeap: heap.orphanedLeases }
 }
 
 function sumOf(parts: Readonly<Record<string, number>>): number {

@@ -47,7 +47,10 @@ function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10, isHeapLimitC
     )
     const total = Math.max(indexBytes(), 300 * self.keys + onHeap + history + orphanedLeases)
     for (const endMs = self.nowMs + ms; self.nowMs < endMs; self.nowMs += 50)
-      watch.tick({ total, onHeap, history, orphanedLeases }, self.mayReclaim)
+      watch.tick(
+        { total, onHeap: onHeap + orphanedLeases / 2, orphanedOnHeap: orphanedLeases / 2, history, orphanedLeases },
+        self.mayReclaim,
+      )
     return watch.level
   }
   return { self, levelAfter, watch }
@@ -121,6 +124,7 @@ describe('the level of memory', () => {
   test.each([
     [{ history: 30, orphans: 5 }, levels.ok, 'history'],
     [{ history: 5, orphans: 30 }, levels.ok, 'leases'],
+    [{ history: 30, orphans: 20, process: 10, live: 58 }, levels.ok, 'leases'],
     [{ history: 2 }, levels.short, undefined],
     [{ history: 30, mayReclaim: false }, levels.short, undefined],
     [{ history: 30, process: 96 }, levels.exhausted, 'history'],

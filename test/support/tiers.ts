@@ -25,6 +25,7 @@ export const slow = [
   'test/gateway/http/{certificates,dashboard-rights,http2,site-silence,sites}.test.ts',
   'test/cli/call-gateway.test.ts',
   'test/gateway/yjs/{costly,damage,gateway,hocuspocus,rights,slow-link,unread}.test.ts',
+  'test/growth/memory.test.ts',
   'test/mesh/{long-offline,mesh,oversized,revocation}.test.ts',
   'test/net/{cluster-workers,plain-frames,sockets,tls,transport}.test.ts',
   'test/node/{audit-recorder,ending,large-answers,leases,modules,modules-hardship,modules-setup}.test.ts',

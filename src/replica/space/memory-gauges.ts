@@ -15,7 +15,11 @@ export const hysteresis = 0.05
 /** A reading must be this far above a threshold, or a member just below the threshold would collect all the time. */
 export const margin = 0.02
 /** A state below this share of the limit is not the cause of a shortage, and refusing it would not help. */
-const blamelessShares = { dedicated: 0.02, shared: 0.1, off: Infinity }
+const blamelessShares = {
+  dedicated: { heap: 0.02, process: 0.02 },
+  shared: { heap: 0.05, process: 0.1 },
+  off: { heap: Infinity, process: Infinity },
+}
 /** A state that has caused a shortage remains its cause down to this part of that share. */
 const stillBlamed = 0.8
 
@@ -59,8 +63,8 @@ export class MemoryGauges {
   unconfirmedShare = 0
 
   constructor(mode: MemoryMode) {
-    this.heap = new Gauge(mode === 'shared' ? sharedHeap : dedicatedHeap, blamelessShares[mode])
-    this.process = new Gauge(wholeProcess, blamelessShares[mode])
+    this.heap = new Gauge(mode === 'shared' ? sharedHeap : dedicatedHeap, blamelessShares[mode].heap)
+    this.process = new Gauge(wholeProcess, blamelessShares[mode].process)
   }
 
   get level(): Level {

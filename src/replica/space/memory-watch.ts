@@ -25,9 +25,9 @@ const pauseToLower = 20
 const pauseToLowerMsMin = 1_000
 const backoffMax = 16
 
-type StateMemory = Pick<Footprint, 'total' | 'onHeap' | 'history' | 'orphanedLeases'>
+type StateMemory = Pick<Footprint, 'total' | 'onHeap' | 'history' | 'orphanedLeases' | 'orphanedOnHeap'>
 
-const noState: StateMemory = { total: 0, onHeap: 0, history: 0, orphanedLeases: 0 }
+const noState: StateMemory = { total: 0, onHeap: 0, history: 0, orphanedLeases: 0, orphanedOnHeap: 0 }
 
 export interface MemoryWatchOptions {
   readonly memory: Memory
@@ -55,7 +55,7 @@ export class MemoryWatch {
   /** The last state that was known. */
   private state = noState
   private isStateKnown = true
-  private reclaimableBytes = 0
+  private mayReclaim = false
 
   constructor(options: MemoryWatchOptions) {
     this.options = options
@@ -88,14 +88,17 @@ export class MemoryWatch {
   /** What the cluster should give up, if the member has reached this level and would then fall below it. */
   reclaimToAvoid(level: Level): Reclaimed | undefined {
     if (this.pressure < level || this.afterReclaiming.level >= level) return undefined
-    return this.state.orphanedLeases > this.state.history ? 'leases' : 'history'
+    const { history, orphanedLeases, orphanedOnHeap } = this.state
+    // History is outside the heap, so no cut of it makes up for leases that fill the heap.
+    const fillHeap = this.isHeapShort && this.present.heap.blames(orphanedOnHeap / this.usage.heapLimitBytes)
+    return fillHeap || orphanedLeases > history ? 'leases' : 'history'
   }
 
   /** Takes a reading. `state` is undefined while the state in memory is of unknown size, because it is being replaced. */
   tick(state: StateMemory | undefined, mayReclaim = false): void {
     this.state = state ?? this.state
     this.isStateKnown = state !== undefined
-    this.reclaimableBytes = state !== undefined && mayReclaim ? state.history + state.orphanedLeases : 0
+    this.mayReclaim = this.isStateKnown && mayReclaim
     this.read()
     if (this.options.mode === 'off') return
     for (const gauges of this.both) {
@@ -174,10 +177,12 @@ export class MemoryWatch {
   }
 
   /** The share of the heap for which the state is responsible. */
-  private heapShare(gauges: MemoryGauges, reading: number = this.heapReading): number {
+  private heapShare(gauges: MemoryGauges, wholeReading: number = this.heapReading): number {
     const { heapLimitBytes, limitBytes } = this.usage
-    const { onHeap } = this.state
-    const index = Math.min(this.chargedIndexBytes, this.stateBytes(gauges)) / this.heapRoomBytes
+    const reclaimed = this.reclaims(gauges) ? this.state.orphanedOnHeap : 0
+    const onHeap = this.state.onHeap - reclaimed
+    const reading = wholeReading - reclaimed / this.heapRoomBytes
+    const index = Math.min(this.chargedIndexBytes, this.stateBytes(gauges) - onHeap) / this.heapRoomBytes
     if (this.options.mode !== 'shared')
       return gauges.heap.blames(this.stateBytes(gauges) / Math.min(heapLimitBytes, limitBytes)) ? reading + index : 0
     // Refusing writes relieves an application's heap only of the part of the state that is on it.
@@ -191,8 +196,12 @@ export class MemoryWatch {
     return (usedBytes - this.retained.bytes - this.reclaimedBytes(gauges)) / limitBytes
   }
 
+  private reclaims(gauges: MemoryGauges): boolean {
+    return gauges === this.afterReclaiming && this.mayReclaim
+  }
+
   private reclaimedBytes(gauges: MemoryGauges): number {
-    return gauges === this.afterReclaiming ? this.reclaimableBytes : 0
+    return this.reclaims(gauges) ? this.state.history + this.state.orphanedLeases : 0
   }
 
   /** A server has nothing else that could fill it, so a state that is still arriving counts as large. */

@@ -31,6 +31,7 @@ import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
+import { reclaiming } from './reclaiming.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
 import { backups } from './backups.ts'
 import { restoredCredentials } from './restored-credentials.ts'
@@ -91,6 +92,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...proofChecks,
   ...clientChecks,
   ...reservedAndUnsigned,
+  ...reclaiming,
   ...restoredCredentials,
   ...backups,
   ...wakeUps,
