@@ -8,6 +8,7 @@ const lastFlags: Readonly<Record<string, number>> = {
   '0.1.0': flagNumbers.auth,
   '0.2.0': flagNumbers.wasm,
   '0.3.0': flagNumbers.deviceRevocation,
+  '0.4.0': flagNumbers.rebasedChanges,
 }
 
 /** The value of `--flags-up-to` with which this build can still be replaced by the release. */
