@@ -206,6 +206,14 @@ export interface OnceOptions extends Omit<
    */
   readonly missed?: 'skip' | 'run' | undefined
   /**
+   * Aborts the signal of a run after this many milliseconds, whereas `timeoutMs` limits only requests to the cluster.
+   * Default: no limit.
+   *
+   * The run fails with `Timeout` once it has ended, even if it returns normally. Until then it is `running` and keeps
+   * the job's lock: its guard holds, no other run begins, and `stop` waits.
+   */
+  readonly runTimeoutMs?: number | undefined
+  /**
    * Receives errors thrown by a run, and failures to reach the cluster. Neither stops the job. Errors thrown by
    * `onError` go to the logger, or else become process warnings.
    */
@@ -215,7 +223,9 @@ export interface OnceOptions extends Omit<
 }
 
 /** One run of a job. */
-export interface OnceRun extends Pick<Hold, 'token' | 'signal' | 'throwIfLost' | 'guard'> {
+export interface OnceRun extends Pick<Hold, 'token' | 'throwIfLost' | 'guard'> {
+  /** Aborts when this member loses the job, or when the run exceeds `runTimeoutMs`. */
+  readonly signal: AbortSignal
   /** The scheduled time of this run, in ms since 1970. */
   readonly scheduledMs: number
 }
@@ -232,8 +242,8 @@ export interface OnceJob extends AsyncDisposable {
 }
 
 /**
- * What has become of a run. It has `failed` if it threw. It is `interrupted` if its runner died or lost the job before it
- * could record the end, so any part of the work may have been done.
+ * What has become of a run. It has `failed` if it threw or exceeded `runTimeoutMs`. It is `interrupted` if its runner died
+ * or lost the job before it could record the end, so any part of the work may have been done.
  */
 export type JobOutcome = 'running' | 'succeeded' | 'failed' | 'interrupted'
 
@@ -425,6 +435,9 @@ export interface Sync {
    * Each run is recorded before it begins, so it is not repeated if its process dies. The first 200 characters of its
    * error are stored, for all who may read the job's name. A changed schedule applies once an instance that has it
    * takes over.
+   *
+   * A run gives a process warning if it is still going on 10 s after its signal has aborted, or 10 s after the next run
+   * was due. The latter time doubles with each warning, until a run ends before the next is due.
    *
    * An instance whose clock differs from the cluster's by more than 2 s follows the cluster's, unless that one stands
    * still or is over a minute behind the last run. If the last run is over a minute in the future by both clocks, and

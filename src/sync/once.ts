@@ -17,10 +17,11 @@ import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
+import { JobDeadlines } from './job-deadlines.ts'
 import { JobPlan, presentTime } from './job-plan.ts'
 import { decodeJobRecord, encodeJobRecord } from './job-record.ts'
 import type { JobRecord } from './job-record.ts'
-import { text } from './names.ts'
+import { checkMs, text } from './names.ts'
 import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
@@ -55,6 +56,7 @@ export class ScheduledJob implements OnceJob {
   private readonly facts: JobParams
   private readonly cell: Cell
   private readonly scope: Scope
+  private readonly deadlines: JobDeadlines
   private readonly stopping = new AbortController()
   private readonly done: Promise<void>
   private grant: Grant | undefined
@@ -70,13 +72,17 @@ export class ScheduledJob implements OnceJob {
   private unsettled: { readonly run: JobRun; readonly record: JobRecord } | undefined
 
   constructor(acquirer: Acquirer, facts: JobParams) {
+    const { signal, runTimeoutMs } = facts.options
+    if (runTimeoutMs !== Infinity) checkMs(runTimeoutMs, 'runTimeoutMs', 1)
+    const name = text(facts.resource.name)
     this.acquirer = acquirer
-    this.reporter = new Reporter(acquirer.ports.logger, { job: text(facts.resource.name) }, facts.options.onError)
+    this.reporter = new Reporter(acquirer.ports.logger, { job: name }, facts.options.onError)
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
     this.scope = new Scope(acquirer.ports.context)
     this.createdMs = acquirer.ports.clock.monotonicMs()
-    const { signal } = facts.options
+    const { scheduler } = acquirer.ports
+    this.deadlines = new JobDeadlines({ scheduler, name, runTimeoutMs, stopping: this.stopping.signal })
     this.detach = onAbort(signal, () => void this.stop())
     if (signal?.aborted === true) this.stopping.abort(signal.reason)
     // An orderly close stops the job, and waits briefly until it is handed over.
@@ -266,7 +272,7 @@ export class ScheduledJob implements OnceJob {
       this.reporter.warn('a scheduled job is far behind the clock, and makes one run for all times that are due', times)
     }
     const started = { ...run, startedMs: nowMs() }
-    const error = await this.run(grant, scheduledMs)
+    const error = await this.run(grant, scheduledMs, plan.nextMs(begun, startedMs) - started.startedMs)
     const ended = plan.ended(begun, started, nowMs(), error)
     this.unsettled = { run, record: ended }
     await this.write(turn, ended, nowMs())
@@ -298,17 +304,17 @@ export class ScheduledJob implements OnceJob {
   }
 
   /** Resolves with the beginning of the error's message if the run fails. */
-  private async run(grant: Grant, scheduledMs: number): Promise<string | undefined> {
-    const { token, signal } = grant
-    const run: OnceRun = {
+  private async run(grant: Grant, scheduledMs: number, nextInMs: number): Promise<string | undefined> {
+    const run: Omit<OnceRun, 'signal'> = {
       scheduledMs,
-      token,
-      signal,
+      token: grant.token,
       throwIfLost: () => grant.throwIfLost(),
       guard: () => grant.guard(),
     }
     try {
-      await this.scope.run(async () => this.facts.job(run))
+      await this.deadlines.run(grant.signal, nextInMs, (signal) =>
+        this.scope.run(async () => this.facts.job({ ...run, signal })),
+      )
       return undefined
     } catch (error) {
       this.reporter.error(error, 'a scheduled job has failed')

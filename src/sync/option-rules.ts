@@ -19,12 +19,7 @@ import type {
 export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes!', ...requestRules.types })
 
 const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
-const background = {
-  unsupported: [
-    { names: ['maxHold'], warns: true, advice: 'the work must limit its own time' },
-    { names: ['session'], warns: true, advice: 'it outlives its sessions, so end it with signal' },
-  ],
-}
+const noSession = { names: ['session'], warns: true, advice: 'it outlives its sessions, so end it with signal' }
 const queueing = {
   unsupported: [
     { names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' },
@@ -62,14 +57,15 @@ export const onceRules = new OptionRules<OnceOptions>(
     every: 'number',
     timeZone: 'string',
     missed: 'string',
+    runTimeoutMs: 'number',
     onError: 'function',
     ...holder,
   },
-  background,
+  { unsupported: [{ names: ['maxHold'], warns: true, advice: 'limit a run with runTimeoutMs' }, noSession] },
 )
 export const assignRules = new OptionRules<AssignOptions>(
   { group: 'bytes', items: 'any', graceMs: 'number', grace: 'number', onError: 'function', ...holder },
-  background,
+  { unsupported: [{ names: ['maxHold'], warns: true, advice: 'the work must limit its own time' }, noSession] },
 )
 export const inspectRules = new OptionRules<InspectOptions>({
   kind: 'string',

@@ -78,7 +78,7 @@ test('jobs and assignments warn of a session or maxHold, and run', () =>
     await new Promise((resolve) => void client.sync.once({ name: 'j', everyMs: 1000, maxHold: 60_000 }, resolve))
     await new Promise((resolve) => void client.sync.assign({ group: 'g', items: ['i'], session }, resolve))
     expect(warnings()).toEqual([
-      expect.stringContaining('limit its own time'),
+      expect.stringContaining('limit a run with runTimeoutMs'),
       expect.stringContaining('end it with signal'),
     ])
   }))
