@@ -5,13 +5,13 @@
  *   npm run bench -- builds DIRECTORY [--rounds 10] [--seconds 1] [--warmup 15] [--only documents,servers]
  *     [--load put] [--workload B1]
  *
- * DIRECTORY is a checkout that has run `npm run build` and `npm run build -- bench`. Of two clusters, the one that
+ * DIRECTORY is a checkout that has run `npm run build`. Of two clusters, the one that
  * started last is faster, so everything is measured in both start orders. Each pair gives one ratio: this build divided
  * by the other. `--release` uses the packed release in NITROSTATE_RELEASES instead of a directory. `--budgets` runs
  * only the loads that have a budget. This build's client drives both clusters.
  */
 import { execFile } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -76,6 +76,7 @@ await withDirectory(async (directory) => {
 
 /** Compares the time and size of CRDT workloads. A ratio below 1 is better. */
 async function compareDocuments(scratch: string): Promise<void> {
+  for (const [at, root] of roots.entries()) copyWorkloads(root, join(scratch, `workloads-${at}`))
   const wanted = values.workload?.split(',')
   const rows: string[][] = []
   const times: { readonly figure: string; readonly ratios: number[]; readonly least: number }[] = []
@@ -101,10 +102,18 @@ async function compareDocuments(scratch: string): Promise<void> {
   if (worst !== undefined) record(valuesAgainstRelease, worst.ratios, worst.figure)
 }
 
+/** Copies this checkout's benchmarks to a folder in which they import the packaged `crdt` of the build in `root`. */
+function copyWorkloads(root: string, folder: string): void {
+  for (const part of ['bench', 'base']) cpSync(join('build', part), join(folder, part), { recursive: true })
+  symlinkSync(join(root, 'dist/crdt'), join(folder, 'crdt'))
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+}
+
 async function documentFigures(at: number, workload: string, scratch: string): Promise<Figure[]> {
   const own = join(scratch, String(at))
   mkdirSync(own, { recursive: true })
-  const args = ['--expose-gc', '--max-old-space-size=6000', join(roots[at] as string, 'build/bench/crdt-worker.js')]
+  const args = ['--expose-gc', '--max-old-space-size=6000', join(scratch, `workloads-${at}/bench/crdt-worker.js`)]
   args.push('--library', 'nitrostate', '--workload', workload, '--scratch', own)
   if (testData !== undefined) args.push('--traces', join(testData, 'traces'))
   const { stdout } = await run(process.execPath, args, { maxBuffer: 2 ** 26 })

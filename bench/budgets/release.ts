@@ -3,7 +3,7 @@
  * compare against it.
  */
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 /** A packed release. */
@@ -34,7 +34,7 @@ export function compareVersions(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true })
 }
 
-/** Unpacks a release into a new folder, with its dependencies, and with this checkout's benchmarks on top of its code. */
+/** Unpacks a release into a new folder, with its dependencies. */
 export function unpack(archive: string, folder: string): string {
   mkdirSync(folder, { recursive: true })
   execFileSync('tar', ['-xzf', archive, '-C', folder, '--strip-components=1'])
@@ -42,8 +42,6 @@ export function unpack(archive: string, folder: string): string {
   if (Object.entries(dependenciesOf(folder)).every(([name, version]) => ours[name] === version)) {
     symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
   } else execFileSync('npm', ['install', '--omit=dev', '--ignore-scripts', '--silent'], { cwd: folder })
-  cpSync('build/bench', join(folder, 'build/bench'), { recursive: true })
-  for (const part of ['base', 'crdt']) symlinkSync(join('../dist', part), join(folder, 'build', part))
   return folder
 }
 
