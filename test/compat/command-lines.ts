@@ -183,4 +183,24 @@ export const laterSessions: Readonly<Record<string, typeof sessions>> = {
       ['put a signed --verify'],
     ],
   },
+  '0.4.0': {
+    queues: [
+      ['service queue list -o json'],
+      ['service queue list --all-namespaces -o json'],
+      ['service queue jobs nothing'],
+      ['service queue get nothing 1'],
+      ['service queue retry nothing --all'],
+      ['service queue discard nothing 1 --yes'],
+      ['service queue cancel nothing 1 --yes'],
+      ['service queue remove nothing --yes'],
+    ],
+    jobs: [['locks --jobs -o json'], ['locks --remove-job nothing']],
+    settings: [
+      ['config cluster set lease-keys 200000 -o value'],
+      ['config cluster get transaction-keys -o value'],
+      ['config cluster get previous-bytes -o value'],
+      ['config cluster unset lease-keys -o value'],
+    ],
+    archives: [['snapshot list no-such-folder'], ['snapshot merge no-such-folder no-such-file']],
+  },
 }

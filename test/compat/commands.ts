@@ -7,6 +7,7 @@ import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { isSince, run } from './builds.ts'
 import type { Builds } from './builds.ts'
+import { moduleWith } from './internals.ts'
 
 /** The help of one command. */
 interface Help {
@@ -18,9 +19,11 @@ interface Help {
 
 export async function commands(report: Report, builds: Builds): Promise<void> {
   const script = join(root, 'test/compat/helps.mjs')
-  const released = [script, builds.released.main]
-  // The bundled package has no files that the script could load, so this build runs from its sources.
-  const current = ['--import', 'tsx', '--import=./test/support/from-sources.js', script, join(root, 'src/cli/main.ts')]
+  const [released, current] = [builds.released, builds.current].map(({ path, main }) => [
+    script,
+    main,
+    moduleWith(path, 'src/cli/system-context.js', 'runInProcess'),
+  ])
   // Since 0.2.0, the first page of the help is a summary.
   const isSummary = isSince('0.2.0', builds)
   const [commandsMin, flagsMin] = isSummary ? [110, 900] : [30, 150]

@@ -1,19 +1,18 @@
 /**
  * Prints the help of many commands of one package in one process, because starting a process for each takes minutes in all.
  *
- * `node helps.mjs MAIN LINE...`: MAIN is the executable or its source, and each LINE is a command line. A zero byte follows each help.
+ * `node helps.mjs MAIN URL LINE...`: MAIN is the executable, URL is the module with the code of `src/cli/system-context.ts`, and each LINE is a
+ * command line. A zero byte follows each help.
  */
-import { extname } from 'node:path'
-import { pathToFileURL } from 'node:url'
-
-const [main, ...lines] = process.argv.slice(2)
-const { runCli } = await import(new URL(`program${extname(main)}`, pathToFileURL(main)).href)
-const { runInProcess, systemContext } = await import(
-  new URL(`system-context${extname(main)}`, pathToFileURL(main)).href
-)
-// The releases up to 0.3.0 have no `runInProcess`.
-const run = runInProcess ?? ((args) => runCli(args, systemContext(main)))
+const [main, url, ...lines] = process.argv.slice(2)
+const { runInProcess, systemContext } = await import(url)
 for (const line of lines) {
-  await run(line.split(' '), main)
+  await (runInProcess ?? runOlder)(line.split(' '), main)
   process.stdout.write('\0')
+}
+
+/** The releases up to 0.3.0 have no `runInProcess`. */
+async function runOlder(args) {
+  const { runCli } = await import(new URL('program.js', url).href)
+  await runCli(args, systemContext(main))
 }

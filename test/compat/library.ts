@@ -68,6 +68,15 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       reported: './service/conformance testStreams: is gone',
     },
   ],
+  '0.4.0': [
+    {
+      file: 'src/node/backups/options.d.ts',
+      find: /readonly continuousMs\?:.*\n/,
+      reported: 'BackupOptions.continuousMs: is gone',
+    },
+    { file: 'src/platform/service/queues/api.d.ts', find: /retryAll\(.*\n/, reported: 'retryAll: is gone' },
+    { file: 'src/stores/index.js', find: /(?<=export \{ )keyvStore, /, reported: './stores keyvStore: is gone' },
+  ],
 }
 
 /** Compares the library of this build with that of the release. */

@@ -20,6 +20,7 @@ import { install, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
 import { embedding } from './embedding.ts'
+import { archives } from './engine/archives.ts'
 import { bftServers } from './engine/bft-servers.ts'
 import { bft } from './engine/bft.ts'
 import { browser } from './engine/browser.ts'
@@ -28,6 +29,7 @@ import { documentValues } from './engine/document-values.ts'
 import { editors } from './engine/editors.ts'
 import { expiry } from './engine/expiry.ts'
 import { logins } from './engine/logins.ts'
+import { queuesAndStores } from './engine/queues-and-stores.ts'
 import { raft } from './engine/raft.ts'
 import { clones } from './engine/clones.ts'
 import { replicas } from './engine/replicas.ts'
@@ -65,6 +67,8 @@ const parts: Readonly<Record<string, Part>> = {
   stored: { run: stored, isShort: true },
   exchange: { run: exchange },
   logins: { run: logins },
+  'queues-and-stores': { run: queuesAndStores, since: '0.4.0' },
+  archives: { run: archives, since: '0.4.0' },
   expiry: { run: expiry, since: '0.3.0' },
   state: { run: state, since: '0.3.0' },
   signed: { run: signed, since: '0.3.0' },

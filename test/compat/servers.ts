@@ -4,12 +4,12 @@
  */
 import { connect as http2 } from 'node:http2'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { Cluster, expect, nitrostate } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { isSince } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 import { laterSessions, sessions } from './command-lines.ts'
+import { loadInternal } from './internals.ts'
 
 interface Method {
   readonly path: string
@@ -93,13 +93,13 @@ async function type(cluster: Cluster, line: string, input: string, main: string)
 
 /** Loads the release's table of etcd methods. No node is needed, since no handler is called. */
 async function methodsOf(builds: Builds): Promise<readonly Method[]> {
-  const gateway = isSince('0.3.0', builds) ? 'dist/src/platform/gateway' : 'dist/src/gateway'
-  const folder = join(builds.released.path, gateway, 'etcd', isSince('0.2.0', builds) ? 'services' : '')
+  const gateway = isSince('0.3.0', builds) ? 'src/platform/gateway' : 'src/gateway'
+  const folder = join(gateway, 'etcd', isSince('0.2.0', builds) ? 'services' : '')
   const anything: unknown = new Proxy(() => {}, { get: () => anything, apply: () => anything })
   const names = ['kv', 'auth', 'cluster', 'election', 'health', 'lease', 'lock', 'maintenance', 'watch']
   const tables = names.map(async (name) => {
-    const module = await import(pathToFileURL(join(folder, `${name}.js`)).href)
-    return module[`${name}Service`](anything, 0) as readonly Method[]
+    const service = await loadInternal(builds.released.path, join(folder, `${name}.js`), `${name}Service`)
+    return service(anything, 0) as readonly Method[]
   })
   return (await Promise.all(tables)).flat()
 }

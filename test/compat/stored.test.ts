@@ -23,6 +23,7 @@ const formats = [
   { format: 1, release: '0.1.0', programs: ['keep.ts'] },
   { format: 2, release: '0.2.0', programs: ['keep.ts', '0.2.0/keep.ts'] },
   { format: 3, release: '0.3.0', programs: ['keep.ts', '0.2.0/keep.ts', '0.3.0/keep.ts'] },
+  { format: 4, release: '0.4.0', programs: ['keep.ts', '0.2.0/keep.ts', '0.3.0/keep.ts', '0.4.0/keep.ts'] },
 ]
 
 test.for(formats)(

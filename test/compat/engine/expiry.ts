@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
+import { isSince } from '../builds.ts'
 import type { Builds } from '../builds.ts'
 import { load } from './logins.ts'
 
@@ -37,23 +38,27 @@ export async function expiry(report: Report, builds: Builds, directory: string):
       return ''
     }),
   )
-  await report.check('after the upgrade, a client of the release can take all long leases, and locks still work', () =>
-    withPair(current, released, async ({ store, sync }, client) => {
-      const write = () =>
-        client.store.put('session', 'v', { ttl: dayMs }).then(
-          () => 'ok',
-          ({ code }) => code,
-        )
-      const outcomes = []
-      while (outcomes.length < 100_000) outcomes.push(...(await Promise.all(Array.from({ length: 500 }, write))))
-      const refused = outcomes.filter((code) => code !== 'ok').join()
-      expect(refused === 'LimitExceeded', `one write too many should be refused, but got: ${refused}`)
-      await sync.lock('new', { wait: 10_000 })
-      await sync.leader('cron', { wait: 10_000 })
-      await client.sync.lock('old', { wait: 10_000 })
-      await store.put('session', 'v', { ttlMs: dayMs })
-      expect((await store.add('n', 1)).value === 22, 'the counter has changed')
-      return ''
-    }),
+  await report.check(
+    'after the upgrade, a client of the release writes an expiring key 100,000 times, and locks work',
+    () =>
+      withPair(current, released, async ({ store, sync }, client) => {
+        const write = () =>
+          client.store.put('session', 'v', { ttl: dayMs }).then(
+            () => 'ok',
+            ({ code }) => code,
+          )
+        const outcomes = []
+        while (outcomes.length < 100_000) outcomes.push(...(await Promise.all(Array.from({ length: 500 }, write))))
+        const refused = outcomes.filter((code) => code !== 'ok').join()
+        // From 0.4.0 on, a client grants no lease for such a write, so it cannot use them up.
+        const expected = isSince('0.4.0', builds) ? '' : 'LimitExceeded'
+        expect(refused === expected, `the refusals are [${refused}] instead of [${expected}]`)
+        await sync.lock('new', { wait: 10_000 })
+        await sync.leader('cron', { wait: 10_000 })
+        await client.sync.lock('old', { wait: 10_000 })
+        await store.put('session', 'v', { ttlMs: dayMs })
+        expect((await store.add('n', 1)).value === 22, 'the counter has changed')
+        return ''
+      }),
   )
 }

@@ -3,28 +3,24 @@
  *
  * No public interface exposes the votes, and a cluster of honest members keeps working even if all of them have lost or
  * misread theirs. Such a member may later contradict itself. This check therefore calls the internal reader of each
- * build. This build's comes from the sources, because its package is bundled.
+ * build.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import * as ownBase from '../../../base/index.ts'
 import type { Certificate, Note, Vote } from '../../../consensus/simplex/index.ts'
-import { Notes as OwnNotes } from '../../../src/replica/simplex/notes.ts'
 import type { RecoveredVoteLog } from '../../../src/replica/simplex/notes.ts'
-import * as ownStorage from '../../../src/storage/index.ts'
 import { expect } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
 import { expectSameLines } from '../frozen.ts'
+import { loadInternal } from '../internals.ts'
 
 const segmentBytes = 16 << 20
-const ownReader = { base: ownBase, storage: ownStorage, Notes: OwnNotes }
-type Reader = typeof ownReader
+type Reader = Awaited<ReturnType<typeof readerOf>>
 
 /** Fails unless both builds read the same from the votes of all members that `bft.ts` has left in `directory`. */
-export async function compareVotes({ released }: Builds, directory: string): Promise<string> {
+export async function compareVotes({ released, current }: Builds, directory: string): Promise<string> {
   const incarnations: Record<string, string> = JSON.parse(readFileSync(join(directory, 'incarnations.json'), 'utf8'))
-  const releasedReader = await readerOf(released)
+  const [releasedReader, ownReader] = await Promise.all([released, current].map(readerOf))
   const all: string[] = []
   for (const [name, incarnation] of Object.entries(incarnations)) {
     const before = describe(await readVotes(releasedReader, join(directory, name), incarnation))
@@ -39,29 +35,21 @@ export async function compareVotes({ released }: Builds, directory: string): Pro
   return `${all.length} records are the same`
 }
 
-async function readerOf({ path }: Build): Promise<Reader> {
-  const files = ['base/index.js', 'src/storage/index.js', 'src/replica/simplex/notes.js']
-  const [base, storage, { Notes }] = await Promise.all(
-    files.map((file) => import(pathToFileURL(join(path, 'dist', file)).href)),
-  )
-  return { base, storage, Notes }
+async function readerOf({ path }: Build) {
+  const ports = {
+    clock: await loadInternal(path, 'base/index.js', 'systemClock'),
+    scheduler: await loadInternal(path, 'base/index.js', 'systemScheduler'),
+    metrics: await loadInternal(path, 'base/index.js', 'silentMetrics'),
+    crypto: await loadInternal(path, 'src/storage/index.js', 'nodeCrypto'),
+    files: await loadInternal(path, 'src/storage/index.js', 'nodeFiles'),
+  }
+  return { ports, Notes: await loadInternal(path, 'src/replica/simplex/notes.js', 'Notes') }
 }
 
 /** Reads a copy, since opening a log writes to it. */
-async function readVotes(
-  { base, storage, Notes }: Reader,
-  member: string,
-  incarnation: string,
-): Promise<RecoveredVoteLog> {
+async function readVotes({ ports, Notes }: Reader, member: string, incarnation: string): Promise<RecoveredVoteLog> {
   const dataDir = mkdtempSync(`${member}-votes-`)
   cpSync(join(member, 'votes'), join(dataDir, 'votes'), { recursive: true })
-  const ports = {
-    clock: base.systemClock,
-    scheduler: base.systemScheduler,
-    metrics: base.silentMetrics,
-    crypto: storage.nodeCrypto,
-    files: storage.nodeFiles,
-  }
   const place = { dataDir, incarnation: Buffer.from(incarnation, 'hex'), segmentBytes }
   const { notes, remembered } = await Notes.open(ports, place, undefined)
   await notes.close()

@@ -5,11 +5,11 @@
 import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, freePorts } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { run } from '../builds.ts'
+import { isSince, run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectKnownLines, scriptOf } from '../frozen.ts'
 
-/** One handler returns the event of its abort, which this build warns of once. */
+/** One handler returns the event of its abort, which gives one warning from 0.4.0 on. */
 const eventWarning =
   /^\(node:\d+\) NitroStateWarning: an Event can't be sent as MessagePack .*\n\(Use `node --trace-warnings.*\n/m
 
@@ -21,7 +21,12 @@ export async function calls(report: Report, builds: Builds, directory: string): 
     for (const [serverName, server] of sides) {
       const name = `${callerName} calls ${serverName}`
       await report.check(name, () =>
-        callAcross(caller, server, join(directory, name.replaceAll(' ', '-')), server === builds.current),
+        callAcross(
+          caller,
+          server,
+          join(directory, name.replaceAll(' ', '-')),
+          server === builds.current || isSince('0.4.0', builds),
+        ),
       )
     }
   }

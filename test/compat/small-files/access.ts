@@ -6,8 +6,10 @@ import { readSavedCalls, writeSavedCalls } from '../../../src/node/containment/l
 import { restoredSecretName } from '../../../src/node/trust/reconciler.ts'
 import { saveSecret } from '../../../src/node/trust/restoring.ts'
 import { MemberKeys } from '../../../src/replica/data/member-keys.ts'
+import { readOrigin, writeOrigin } from '../../../src/replica/data/origin.ts'
 import { readDeactivated, saveDeactivated } from '../../../src/replica/data/seed-programs.ts'
 import { readMinRevision, saveMinRevision } from '../../../src/replica/data/seed-revision.ts'
+import { ConflictFile } from '../../../src/replica/discovery/conflict-file.ts'
 import { AlarmFile } from '../../../src/replica/divergence/alarm-file.ts'
 import { encodeSecrets, readSecrets } from '../../../src/replica/draws/share-file.ts'
 import { ReportFile } from '../../../src/replica/interruptions/report-file.ts'
@@ -171,7 +173,32 @@ export const access = {
     write: (directory, names) => saveDeactivated(files, directory, names),
     read: (directory) => readDeactivated(files, directory),
   },
+  'seed-revision with a backup': {
+    write: (directory, { revision, backup }) => saveMinRevision(files, directory, revision, backup),
+    read: (directory) => readMinRevision(files, directory),
+  },
+  origin: {
+    write: (directory, origin) => writeOrigin({ crypto, files }, directory, origin),
+    read: (directory) => readOrigin({ crypto, files }, directory),
+  },
+  conflict: {
+    write(directory, lost) {
+      const file = conflictIn(directory)
+      file.save(lost)
+      return file.idle()
+    },
+    async read(directory) {
+      const file = conflictIn(directory)
+      await file.load()
+      return file.loaded
+    },
+  },
 } satisfies Record<string, Access>
+
+function conflictIn(dataDir: string): ConflictFile {
+  const dataDirectory = { options: { dataDir }, identity: { clusterId: new Uint8Array(32).fill(1) } }
+  return new ConflictFile({ ports, dataDirectory, options: { list: ['n2:1', 'n1:1'] } })
+}
 
 async function keyPairIn(directory: string) {
   return present(await MemberKeys.read(files, directory), 'the keys').pair

@@ -121,6 +121,16 @@ export const samples: Readonly<Record<string, Sample>> = {
   'seed-revision': { file: 'seed-revision', value: 5_000_000_001 },
   'seed-deactivated': { file: 'seed-deactivated', value: ['bank', 'counter'] },
   'seed-deactivated without programs': { file: 'seed-deactivated', value: [] },
+  origin: { file: 'origin', value: { clusterId: 'ab'.repeat(32), index: 2 ** 40 } },
+  conflict: { file: 'conflict', value: [{ address: 'n2:1', clusterId: 'cd'.repeat(32), members: ['n2', 'n3'] }] },
+  'seed-revision that is exact': {
+    file: 'seed-revision with a backup',
+    value: {
+      revision: 1_700_000_002_000_000,
+      backup: { revision: 1_700_000_000_000_000, lastWriteMs: 1_700_000_001_000 },
+    },
+    read: { minRevision: 1_700_000_002_000_000, isExact: true },
+  },
 }
 
 function membership(founders: typeof plain): Sample {

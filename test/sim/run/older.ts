@@ -6,10 +6,12 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { compareVersions } from '../../../bench/budgets/release.ts'
 import type { Release } from '../../../bench/budgets/release.ts'
 import * as product from '../../../src/index.ts'
 import type * as testing from '../../../src/testing/index.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
+import { loadInternal } from '../../compat/internals.ts'
 
 /** What the simulator needs of a release, and its version. */
 export type Older = NonNullable<testing.SimulationOptions['older']> & { readonly version: string }
@@ -26,8 +28,8 @@ export async function olderRelease(release: Release): Promise<Older> {
   unite([product.NitroError, older.NitroError])
   unite([product.ProgramError, older.ProgramError])
   // From 0.3.0 on, a node gets its code for BFT and modules through ports, and must not get that of this build.
-  const codePath = 'dist/src/testing/ports/preloaded-code.js'
-  const code = existsSync(join(folder, codePath)) ? (await load(codePath)).preloadedCode : {}
+  const hasLoaders = compareVersions(release.version, '0.3.0') >= 0
+  const code = hasLoaders ? await loadInternal(folder, 'src/testing/ports/preloaded-code.js', 'preloadedCode') : {}
   const openNode = (options) => older.openNode({ ...options, ports: { ...options.ports, ...code } })
   return { version: release.version, openNode, flagsUpTo: lastFlagOf(release) }
 }
