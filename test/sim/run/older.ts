@@ -27,6 +27,8 @@ export async function olderRelease(release: Release): Promise<Older> {
   cluster(1, { seed: 0 })
   unite([product.NitroError, older.NitroError])
   unite([product.ProgramError, older.ProgramError])
+  // While an outdated member holds the flags back, a node accepts only errors of its own package from a program, by their prototype.
+  Object.setPrototypeOf(product.ProgramError.prototype, older.ProgramError.prototype)
   // From 0.3.0 on, a node gets its code for BFT and modules through ports, and must not get that of this build.
   const hasLoaders = compareVersions(release.version, '0.3.0') >= 0
   const code = hasLoaders ? await loadInternal(folder, 'src/testing/ports/preloaded-code.js', 'preloadedCode') : {}
