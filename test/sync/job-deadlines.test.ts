@@ -20,7 +20,7 @@ afterEach(async () => {
 })
 
 const often = { name: 'import', everyMs: 1000 }
-const hang = () => new Promise(() => {})
+const hang = (): unknown => new Promise(() => {})
 const warnings = () => warn.mock.calls.map(([message]) => message)
 const status = async () => (await node.sync.jobs())[0]
 
