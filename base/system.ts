@@ -14,7 +14,6 @@ declare const performance: { now(): number }
 declare const crypto: { getRandomValues<T extends Uint8Array | Uint32Array>(into: T): T }
 declare function setTimeout(run: () => void, delayMs: number): unknown
 declare function clearTimeout(handle: unknown): void
-declare function queueMicrotask(run: () => void): void
 declare const setImmediate: ((run: () => void) => unknown) | undefined
 declare const MessageChannel: new () => { readonly port1: TurnPort; readonly port2: TurnPort }
 declare const console: { warn(...parts: string[]): void }
@@ -90,6 +89,16 @@ function lacksDescriptors(): boolean {
 /** Whether the program has replaced `Date.now`, as the fake timers of test frameworks do. */
 export function isDateFaked(): boolean {
   return !/^function now\(\) \{\s+\[native code\]/.test(String(Date.now))
+}
+
+/** Whether a test has replaced `setImmediate`, so that the system's `endOfTurn` may never come. */
+export function isImmediateFaked(): boolean {
+  return typeof setImmediate !== 'undefined' && isFake(setImmediate)
+}
+
+/** Recognizes the fake timers of Sinon, Vitest, Jest and `node:test`, but not the wrappers of monitoring agents. */
+function isFake(timer: (run: () => void) => unknown): boolean {
+  return 'clock' in timer || '_isMockFunction' in timer || timer.name.endsWith('#createTimer')
 }
 
 export const systemClock: Clock = {
@@ -180,5 +189,8 @@ function laterInPage(): Scheduler['endOfTurn'] {
 
 function endOfTask(): Pick<Scheduler, 'endOfTask'> {
   const tick = typeof process === 'undefined' ? undefined : process.nextTick
-  return tick === undefined ? {} : { endOfTask: (run) => untraced(() => queueMicrotask(() => tick(run))) }
+  if (tick === undefined || typeof setImmediate === 'undefined' || isFake(tick)) return {}
+  // Fake timers replace `queueMicrotask`, but not promises.
+  const settled = Promise.resolve()
+  return { endOfTask: (run) => void untraced(() => settled.then(() => tick(run))) }
 }

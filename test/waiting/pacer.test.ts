@@ -1,0 +1,55 @@
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { systemClock, systemScheduler } from '../../base/index.ts'
+import { Pacer } from '../../src/waiting/index.ts'
+import { countedLoop } from '../support/counted-loop.ts'
+
+describe.each([
+  ['Node', {}],
+  ['a browser', { endOfTask: undefined }],
+])('in %s', (_, scheduler) => {
+  test('pacers share one budget round-robin, and each keeps its order', async () => {
+    const loop = countedLoop(scheduler)
+    const seen = []
+    const steps = ['a', 'b'].flatMap((name) => {
+      const pacer = new Pacer(loop)
+      return [1, 2, 3, 4].map(async (number) => {
+        await pacer.turn()
+        seen.push(name + number)
+        loop.compute(3)
+      })
+    })
+    await Promise.all(steps)
+    expect(seen.join(' ')).toBe('a1 a2 b1 a3 b2 a4 b3 b4')
+    expect(loop.longestMs).toBe(6)
+  })
+
+  test('the continuations of a step count as its time', async () => {
+    const loop = countedLoop(scheduler)
+    const pacer = new Pacer(loop)
+    const handle = async () => {
+      await pacer.turn()
+      for (let depth = 0; depth < 10; depth++) await Promise.resolve()
+      loop.compute(150)
+    }
+    await Promise.all(Array.from({ length: 8 }, handle))
+    expect(loop.longestMs).toBe(150)
+  })
+
+  test('quick steps wait for no turn', async () => {
+    const endOfTurn = vi.fn()
+    const pacer = new Pacer(countedLoop({ ...scheduler, endOfTurn }))
+    await Promise.all(Array.from({ length: 1000 }, () => pacer.turn()))
+    expect(endOfTurn).not.toHaveBeenCalled()
+  })
+})
+
+test('steps go on under fake timers that nobody advances to the next turn', async () => {
+  vi.useFakeTimers({ toFake: ['setImmediate', 'queueMicrotask', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
+  for (let step = 0; step < 3; step++) {
+    await pacer.turn()
+    vi.advanceTimersByTime(100)
+  }
+  expect(vi.getTimerCount()).toBe(0)
+})
