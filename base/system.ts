@@ -98,7 +98,7 @@ export function isImmediateFaked(): boolean {
 
 /** Recognizes the fake timers of Sinon, Vitest, Jest and `node:test`, but not the wrappers of monitoring agents. */
 function isFake(timer: (run: () => void) => unknown): boolean {
-  return 'clock' in timer || '_isMockFunction' in timer || timer.name.endsWith('#createTimer')
+  return 'clock' in timer || '_isMockFunction' in timer || timer.name.startsWith('bound #')
 }
 
 export const systemClock: Clock = {
