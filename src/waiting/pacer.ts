@@ -3,13 +3,16 @@
  *
  * Steps run one at a time. The time of a step includes the promise continuations that it starts, up to their first wait for I/O, a
  * timer or another step. Once steps have taken a few milliseconds, the rest wait until timers and I/O have been handled. All pacers of
- * a scheduler share that budget, round-robin. Under virtual time steps take no time, so none is put off.
+ * a scheduler share that budget, round-robin. After a slow step, the pacers with quick steps get as much time before the next slow one.
+ * Under virtual time steps take no time, so none is put off.
  */
 import { isImmediateFaked, systemScheduler } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 
 const budgetMsMin = 5
 const budgetMsMax = 20
+/** How long a loop goes on within one step. */
+const loopMs = 1
 /** Without `endOfTask`, as in browsers, continuations are counted to this depth. */
 const continuationDepth = 16
 
@@ -18,10 +21,19 @@ export interface PacerPorts {
   readonly scheduler: Scheduler
 }
 
-/** The steps of one worker, watch or connection, which keep their order. A pacer needs no closing. */
+interface Lane {
+  readonly steps: Fifo<() => void>
+  /** Whether the budget has it in a queue, or runs one of its steps. */
+  isScheduled: boolean
+  /** When its latest step began, and whether that took a whole budget. */
+  beganMs: number
+  wasSlow: boolean
+}
+
+/** The steps of one worker, watch or node, which keep their order. A pacer needs no closing. */
 export class Pacer {
   private readonly budget: Budget
-  private readonly steps = new Fifo<() => void>()
+  private readonly lane: Lane = { steps: new Fifo(), isScheduled: false, beganMs: -Infinity, wasSlow: false }
 
   constructor(ports: PacerPorts) {
     this.budget = budgets.get(ports.scheduler) ?? new Budget(ports)
@@ -41,9 +53,26 @@ export class Pacer {
    * promise. `step` must not throw.
    */
   run(step: () => void): void {
-    const wasEmpty = this.steps.isEmpty
-    this.steps.push(step)
-    if (wasEmpty) this.budget.add(this.steps)
+    this.lane.steps.push(step)
+    if (!this.lane.isScheduled) this.budget.add(this.lane)
+  }
+
+  /** As `Promise.all(items.map(call))`, but the calls begin in as many steps as they need. */
+  async map<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
+    const results: Promise<R>[] = []
+    for (const item of items) {
+      if (this.isDue()) await this.turn()
+      const result = call(item)
+      // It may reject during a pause, before `Promise.all` handles it.
+      result.catch(() => undefined)
+      results.push(result)
+    }
+    return Promise.all(results)
+  }
+
+  /** Saves most steps of a loop that ends each callback before it begins the next: `if (pacer.isDue()) await pacer.turn()`. */
+  isDue(nowMs: number = this.budget.clock.monotonicMs()): boolean {
+    return nowMs >= this.lane.beganMs + loopMs || !this.lane.steps.isEmpty
   }
 }
 
@@ -51,12 +80,14 @@ export class Pacer {
 const budgets = new WeakMap<Scheduler, Budget>()
 
 class Budget {
-  private readonly clock: Clock
+  readonly clock: Clock
   private readonly scheduler: Scheduler
-  /** The pacers that have steps, each once. */
-  private readonly ready = new Fifo<Fifo<() => void>>()
-  /** Whether a step or a pause is under way, whose end starts the next step. */
-  private isBusy = false
+  private readonly quick = new Fifo<Lane>()
+  private readonly slow = new Fifo<Lane>()
+  /** For how much longer quick lanes go before slow ones. */
+  private quickMs = 0
+  /** The lane whose step, or the pause after it, is under way. The end of that starts the next step. */
+  private running: Lane | undefined
   /** When that step or pause began. */
   private sinceMs = 0
   private leftMs = budgetMsMin
@@ -66,27 +97,37 @@ class Budget {
     this.scheduler = scheduler
   }
 
-  add(steps: Fifo<() => void>): void {
-    this.ready.push(steps)
-    if (this.isBusy) return
+  add(lane: Lane): void {
+    const queue = lane.wasSlow ? this.slow : this.quick
+    queue.push(lane)
+    lane.isScheduled = true
+    if (this.running !== undefined) return
     this.sinceMs = this.clock.monotonicMs()
     this.runNext()
   }
 
   private runNext(): void {
-    const steps = this.ready.shift()
-    this.isBusy = steps !== undefined
-    if (steps === undefined) return
-    const step = steps.shift()
-    if (!steps.isEmpty) this.ready.push(steps)
+    const { quick, slow } = this
+    const lane = this.quickMs > 0 ? (quick.shift() ?? slow.shift()) : (slow.shift() ?? quick.shift())
+    this.running = lane
+    if (lane === undefined) return
+    lane.beganMs = this.sinceMs
     if (this.scheduler.endOfTask === undefined) void afterContinuations(this.stepEnded)
     else this.scheduler.endOfTask(this.stepEnded)
-    step?.()
+    lane.steps.shift()?.()
   }
 
   private readonly stepEnded = (): void => {
     const { scheduler } = this
-    this.leftMs -= this.lapMs()
+    const lane = this.running as Lane
+    const tookMs = this.lapMs()
+    const isSlow = tookMs >= budgetMsMin
+    // A slow step from the quick queue uses time up, or else ever new lanes could starve the slow queue.
+    this.quickMs = isSlow && (lane.wasSlow || this.slow.isEmpty) ? tookMs : this.quickMs - tookMs
+    this.leftMs -= tookMs
+    lane.wasSlow = isSlow
+    lane.isScheduled = false
+    if (!lane.steps.isEmpty) this.add(lane)
     if (this.leftMs > 0 || (scheduler === systemScheduler && isImmediateFaked())) this.runNext()
     // The end of this turn may come before any timer or I/O.
     else scheduler.endOfTurn(() => scheduler.endOfTurn(this.pauseEnded))

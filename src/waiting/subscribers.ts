@@ -1,11 +1,13 @@
 /** Calls the listeners of an application, and keeps their errors away from the caller. */
 import { NitroError, survivesRejections } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
+import type { Pacer } from './pacer.ts'
 import { Reporter, catching } from './reporter.ts'
 
 /** The listeners of a `subscribe` function. */
 export class Subscribers {
   private readonly subscriptions = new Set<() => void>()
+  private readonly due = new Set<() => void>()
 
   get size(): number {
     return this.subscriptions.size
@@ -22,6 +24,18 @@ export class Subscribers {
 
   notify(logger?: Logger): void {
     if (this.subscriptions.size > 0) notifyAll(logger, this.subscriptions)
+  }
+
+  /** Calls each listener in a step of its own. One that still waits for its step is called only once. */
+  notifyPaced(pacer: Pacer, logger?: Logger): void {
+    for (const subscription of this.subscriptions) {
+      if (this.due.has(subscription)) continue
+      this.due.add(subscription)
+      void pacer.turn().then(() => {
+        this.due.delete(subscription)
+        notifyAll(logger, [subscription])
+      })
+    }
   }
 }
 

@@ -19,7 +19,7 @@ describe.each([
       })
     })
     await Promise.all(steps)
-    expect(seen.join(' ')).toBe('a1 a2 b1 a3 b2 a4 b3 b4')
+    expect(seen.join(' ')).toBe('a1 b1 a2 b2 a3 b3 a4 b4')
     expect(loop.longestMs).toBe(6)
   })
 
@@ -33,6 +33,21 @@ describe.each([
     }
     await Promise.all(Array.from({ length: 8 }, handle))
     expect(loop.longestMs).toBe(150)
+  })
+
+  test('quick steps get as much time as a slow one took, and no more', async () => {
+    const loop = countedLoop(scheduler)
+    let seen = ''
+    const repeat = async (name, count, ms) => {
+      const pacer = new Pacer(loop)
+      for (let step = 0; step < count; step++) {
+        await pacer.turn()
+        seen += name
+        loop.compute(ms)
+      }
+    }
+    await Promise.all([repeat('S', 3, 8), repeat('q', 10, 2)])
+    expect(seen).toBe('SqqqqSqqqqSqq')
   })
 
   test('quick steps wait for no turn', async () => {
