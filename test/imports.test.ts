@@ -25,7 +25,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/documents': 'base src/waiting crdt net/gossip src/api types:execution node:worker_threads',
   'src/draws': 'base @noble/curves @noble/hashes node:os node:worker_threads',
   'src/proofs': 'base consensus types:execution @noble/curves/ed25519.js',
-  'src/wire': 'base src/proofs src/api net types:consensus types:execution msgpackr',
+  'src/wire': 'base types:src/waiting src/proofs src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/tracing src/api src/documents src/sync types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
   'src/stores': 'base types:src/api src/store types:execution',

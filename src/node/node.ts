@@ -35,7 +35,7 @@ import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/ind
 import { Sessions, createSettingsAdmin, holderMs, tracedEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
-import { atMost, pause } from '../waiting/index.ts'
+import { Pacer, atMost, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession, createRightsQueries, createTrust } from '../wire/index.ts'
 import { AuditRecorder } from './admin/audit-recorder.ts'
 import { AdminService } from './admin/admin-service.ts'
@@ -265,17 +265,21 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.address = nodeListener.address
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
+    const pacer = new Pacer(ports)
     // While authentication is disabled, commands carry no caller. That makes them shorter, and older members can read
     // them.
     this.commands = new CommandSession({
       ...timing,
+      pacer,
       channel: replica,
       caller: (needed) => (needed || this.auth.enabled ? 'owner' : undefined),
     })
-    this.reader = new QueryRetrier({ ...timing, channel: replica })
+    this.reader = new QueryRetrier({ ...timing, pacer, channel: replica })
     this.watches = new WatchSession({ ...timing, channel: new LocalWatches(() => replica.group?.watches) })
     this.engine = tracedEngine({
       command: (program, method, args, options) => this.commands.command(program, method, args, options),
+      commandAs: (program, method, args, options, read) =>
+        this.commands.commandAs(program, method, args, options, read),
       query: (program, method, args, options?: ReadOptions) => this.reader.query(program, method, args, options),
       watch: (request, listener) => this.watches.watch(request, listener),
     })

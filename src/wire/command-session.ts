@@ -8,6 +8,7 @@
  * - `answeredUpTo` passes a number only when that command's promise is settled. An aborted or timed-out command counts
  *   as answered: an attempt that arrives afterwards is `Superseded` and has no effect.
  * - A number is at most `window` above the `answeredUpTo` sent with it. Further commands wait in a queue.
+ * - Commands also wait there while {@link inFlightBytesMax} are in flight.
  *
  * For example, commands 1, 2 and 3 are executed, but the response to 2 is lost. `answeredUpTo` stays at 1, so the
  * machine keeps the results of 2 and 3. The retry of 2 gets its stored result, and command 4 then carries
@@ -20,8 +21,8 @@
  * Every attempt to open a session uses a new random id. A delayed duplicate of the open command can therefore never
  * revive a session whose results are gone, in which an old attempt would be executed again.
  */
-import { ByteWriter, NitroError, emptyBytes } from '../../base/index.ts'
-import type { Executed } from '../../base/index.ts'
+import { ByteWriter, NitroError, emptyBytes, isNitroError } from '../../base/index.ts'
+import type { Executed, Timer } from '../../base/index.ts'
 import { encodeCommand, encodeSessionArgs, maxCommandBytes, sessionIdBytes } from '../../execution/codec.ts'
 import type { Caller } from '../../execution/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
@@ -31,6 +32,13 @@ import type { PayloadReader, RequestsOptions } from './requests.ts'
 
 /** How many numbers the machine keeps answers for. */
 const windowDefault = 1024
+/**
+ * Every member copies a command in flight several times, and the renewals of leases wait behind it in links and logs. So a burst
+ * waits here, where it takes the least memory and can be overtaken.
+ */
+const inFlightBytesMax = 4 * 1024 * 1024
+/** How long commands that timed out still count as in flight. They are in links and logs, which their successors would flood. */
+const timedOutMs = 1_000
 /** Encoded commands of all sessions share buffers of this size. A buffer is freed when the last command in it is settled. */
 const arenaBytes = 16 * 1024
 let arena = new ByteWriter(arenaBytes)
@@ -51,6 +59,8 @@ export interface CommandSessionOptions extends RequestsOptions {
 class Command extends Request<unknown> {
   /** The command's number in its session; 0 before it has one. */
   seq = 0
+  /** Its place in the order of the calls. */
+  ordinal = 0
   /** The `epoch` of the session that the number belongs to. */
   epoch = 0
   /** `bytes[start, end)` is the encoded command, the same for all attempts. If `isSplit`, the arguments are not in it. */
@@ -90,12 +100,17 @@ export class CommandSession extends MachineRequests<Command> {
   private sessionId: Uint8Array = new Uint8Array(sessionIdBytes)
   /** Number of sessions that this object has opened. */
   private epoch = 0
+  private entered = 0
   private nextSeq = 1
   private answeredUpTo = 0
   /** Marks the numbers that are settled but still above `answeredUpTo`, at number modulo `window`. */
   private readonly answered: Uint8Array
+  /** The size of the arguments of all unsettled commands that have a number. */
+  private inFlightBytes = 0
+  private timedOutBytes = 0
+  private timedOutTimer: Timer | undefined
   /** Commands without a number, from `queueAt` on; settled commands in it are skipped. */
-  private queue: Command[] = []
+  private queue: (Command | undefined)[] = []
   private queueAt = 0
   private pumping = false
   private readonly options: CommandSessionOptions
@@ -124,9 +139,10 @@ export class CommandSession extends MachineRequests<Command> {
     options?: RequestOptions,
     caller?: Caller,
   ): Promise<Uint8Array> {
-    const mustOvertake = method === 'keepAlive' && program === 'lease' && !this.hasRoom() && !this.closed
+    const command = new Command(program, method, args, caller)
+    const mustOvertake = command.isRenewal && !this.hasRoom() && !this.closed
     const session = mustOvertake ? (this.forKeepAlives ??= new CommandSession(this.options)) : this
-    return session.begin(new Command(program, method, args, caller), options) as Promise<Uint8Array>
+    return session.begin(command, options) as Promise<Uint8Array>
   }
 
   /**
@@ -152,6 +168,7 @@ export class CommandSession extends MachineRequests<Command> {
     const wasOpen = this.state === 'open'
     this.state = 'none'
     super.close(cause)
+    this.timedOutTimer?.cancel()
     this.forKeepAlives?.close(cause)
     this.queue = []
     this.queueAt = 0
@@ -164,6 +181,7 @@ export class CommandSession extends MachineRequests<Command> {
   }
 
   protected override enter(command: Command): void {
+    command.ordinal ||= ++this.entered
     const sizeBytes = command.args.length + headerBytesMax
     if (sizeBytes > maxCommandBytes) {
       const message = `arguments of ${command.args.length} bytes do not fit a command of ${maxCommandBytes}`
@@ -175,12 +193,14 @@ export class CommandSession extends MachineRequests<Command> {
   }
 
   private hasRoom(): boolean {
-    return this.nextSeq <= this.answeredUpTo + this.window
+    return this.nextSeq <= this.answeredUpTo + this.window && this.inFlightBytes + this.timedOutBytes < inFlightBytesMax
   }
 
   private enqueue(command: Command): void {
     this.queue.push(command)
     if (this.state === 'none') this.open()
+    // A command that has given up its number may have been the last one in flight.
+    else this.pump()
   }
 
   /** Gives numbers to queued commands as far as the window allows. */
@@ -188,15 +208,16 @@ export class CommandSession extends MachineRequests<Command> {
     if (this.pumping) return
     this.pumping = true
     while (this.queueAt < this.queue.length && this.state === 'open' && this.hasRoom()) {
-      const command = this.queue[this.queueAt++] as Command
+      const command = this.queue[this.queueAt] as Command
+      this.queue[this.queueAt++] = undefined
       if (!command.settled) this.number(command)
     }
     this.pumping = false
     if (this.queueAt === this.queue.length) {
       this.queue.length = 0
       this.queueAt = 0
-    } else if (this.queueAt >= 1024 || this.queue.length > 2 * this.pending + 1024) {
-      this.queue = this.queue.slice(this.queueAt).filter((command) => !command.settled)
+    } else if (this.queue.length > 2 * this.pending + 1024) {
+      this.queue = this.queue.slice(this.queueAt).filter((command) => command?.settled === false)
       this.queueAt = 0
     }
   }
@@ -204,6 +225,7 @@ export class CommandSession extends MachineRequests<Command> {
   private number(command: Command): void {
     command.seq = this.nextSeq++
     command.epoch = this.epoch
+    this.inFlightBytes += command.args.length
     try {
       this.send(command, this.sessionId)
     } catch (error) {
@@ -252,10 +274,28 @@ export class CommandSession extends MachineRequests<Command> {
     else this.state = 'none'
   }
 
+  protected override fail(command: Command, reason: unknown): void {
+    if (command.tag >= 0 && this.queueAt < this.queue.length && isNitroError(reason, 'Timeout')) {
+      this.timedOutBytes += command.args.length
+      this.timedOutTimer ??= this.scheduler.after(timedOutMs, () => {
+        this.timedOutTimer = undefined
+        this.timedOutBytes = 0
+        this.pump()
+      })
+    }
+    super.fail(command, reason)
+  }
+
   protected override ended(command: Command): void {
     if (command.seq > 0 && command.epoch === this.epoch) this.markAnswered(command.seq)
-    command.bytes = undefined
+    this.dropNumber(command)
     if (this.queueAt < this.queue.length) this.pump()
+  }
+
+  private dropNumber(command: Command): void {
+    if (command.seq > 0) this.inFlightBytes -= command.args.length
+    command.seq = 0
+    command.bytes = undefined
   }
 
   private markAnswered(seq: number): void {
@@ -289,6 +329,9 @@ export class CommandSession extends MachineRequests<Command> {
     this.nextSeq = 1
     this.answeredUpTo = 0
     this.answered.fill(0)
+    // The commands of an evicted session have joined the queue behind later ones.
+    this.queue = this.queue.filter((one) => one !== undefined).sort((a, b) => a.ordinal - b.ordinal)
+    this.queueAt = 0
     this.pump()
   }
 
@@ -314,8 +357,7 @@ export class CommandSession extends MachineRequests<Command> {
   private name(command: Command): void {
     command.needsName = true
     if (command.epoch === this.epoch) this.markAnswered(command.seq)
-    command.seq = 0
-    command.bytes = undefined
+    this.dropNumber(command)
     this.enter(command)
   }
 
@@ -326,8 +368,7 @@ export class CommandSession extends MachineRequests<Command> {
    */
   private makeRoom(command: Command, error: NitroError): void {
     if (command.epoch === this.epoch) this.markAnswered(command.seq)
-    command.seq = 0
-    command.bytes = undefined
+    this.dropNumber(command)
     const { message, details } = error
     super.refused(command, new NitroError('LimitExceeded', message, { details, executed: 'no', retryable: true }))
   }
@@ -347,7 +388,7 @@ export class CommandSession extends MachineRequests<Command> {
     const queue = this.queue.slice(this.queueAt)
     this.queue = []
     this.queueAt = 0
-    for (const command of queue) if (!command.settled) this.fail(command, error)
+    for (const command of queue) if (command?.settled === false) this.fail(command, error)
   }
 
   /** The machine does not know the session of this command, so the command's last attempt did nothing. */
@@ -358,8 +399,7 @@ export class CommandSession extends MachineRequests<Command> {
       this.fail(command, new NitroError('SessionEvicted', message, { executed: 'maybe' }))
       return
     }
-    command.seq = 0
-    command.bytes = undefined
+    this.dropNumber(command)
     this.enter(command)
   }
 }

@@ -10,6 +10,7 @@ import type { Backoff, Clock, Executed, Random, Scheduler, Timer } from '../../b
 import { decodeResult, okStatus } from '../../execution/codec.ts'
 import { requestRules } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
+import type { Pacer } from '../waiting/index.ts'
 import { Alarm, requestBackoff } from './alarm.ts'
 import type { CommandOwner } from './channel.ts'
 import { TagTable } from './tags.ts'
@@ -20,6 +21,8 @@ export interface RequestsOptions {
   readonly random: Random
   /** Deadline of requests that have none of their own, in milliseconds. Default 10,000. */
   readonly defaultTimeoutMs?: number | undefined
+  /** Paces the outcomes where a member shares the event loop: they arrive in batches, and each caller may compute for long. */
+  readonly pacer?: Pacer | undefined
 }
 
 /** The most unsettled requests, and the most bytes of their arguments; further requests get `Overloaded`. */
@@ -60,6 +63,11 @@ export abstract class Request<V = Uint8Array> {
     this.args = args
   }
 
+  /** Whether it renews leases, and so must not wait behind other requests. */
+  get isRenewal(): boolean {
+    return this.method === 'keepAlive' && this.program === 'lease'
+  }
+
   /** The signal was aborted. */
   handleEvent(): void {
     this.owner?.abort(this)
@@ -96,6 +104,9 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   private readonly defaultTimeoutMs: number
   private readonly backoff: Backoff
   private readonly deadlines: Alarm
+  private readonly pacer: Pacer | undefined
+  /** The request that is being made, if an answer within that call needs no step of its own. */
+  private unpaced: R | undefined
   /** The requests that wait for their next attempt. */
   protected waiting: R[] = []
   private retryTimer: Timer | undefined
@@ -104,6 +115,8 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   private last: R | undefined
   private live = 0
   private liveBytes = 0
+  /** Shared by the requests that are refused in a row, since an error costs more than a request. */
+  private overloaded: NitroError | undefined
   protected readonly optionRules = requestRules
   private readonly names = new Set<string>()
   private lastProgram: string | undefined
@@ -115,6 +128,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
     this.random = options.random
     this.defaultTimeoutMs = checkTimeout(options.defaultTimeoutMs ?? 10_000)
     this.backoff = requestBackoff(options.random)
+    this.pacer = options.pacer
     this.deadlines = new Alarm(options.clock, options.scheduler, (nowMs) => this.expire(nowMs))
   }
 
@@ -163,13 +177,20 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
     }
     this.link(request)
     this.deadlines.by(request.deadlineMs, nowMs)
+    if (this.pacer?.isDue(nowMs) === false) this.unpaced = request
     this.enter(request)
+    this.unpaced = undefined
   }
 
   private checkRoom(sizeBytes: number): void {
     if (this.live >= liveMax || this.liveBytes + sizeBytes > liveBytesMax) {
-      throw new NitroError('Overloaded', `${this.live} requests of ${this.liveBytes} bytes are already waiting`)
+      this.overloaded ??= new NitroError(
+        'Overloaded',
+        `${this.live} requests of ${this.liveBytes} bytes are already waiting`,
+      )
+      throw this.overloaded
     }
+    this.overloaded = undefined
   }
 
   private checkNames(program: string, method: string): void {
@@ -209,7 +230,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   protected succeeded(request: R, value: V): void {
     this.backoff.reset()
     this.settle(request)
-    request.resolve(value)
+    this.deliver(request, request.resolve, value)
     this.ended(request)
   }
 
@@ -227,8 +248,14 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
 
   protected fail(request: R, reason: unknown): void {
     this.settle(request)
-    request.reject(reason)
+    this.deliver(request, request.reject, reason)
     this.ended(request)
+  }
+
+  private deliver<T>(request: R, settle: (outcome: T) => void, outcome: T): void {
+    const isUrgent = request.isRenewal || this.closed || request.signal?.aborted === true
+    if (this.pacer === undefined || isUrgent || request === this.unpaced) settle(outcome)
+    else this.pacer.run(() => settle(outcome))
   }
 
   /** Runs {@link retry} after the next backoff, unless that is already planned. */

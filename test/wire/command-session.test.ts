@@ -70,6 +70,48 @@ describe('numbers', () => {
   })
 })
 
+describe('a burst', () => {
+  const mebibyte = new Uint8Array(1 << 20)
+  const burst = (session, count, timeoutMs?) => {
+    for (let i = 0; i < count; i++) session.command('p', 'm', mebibyte, { timeoutMs }).catch(() => {})
+  }
+
+  test('has 4 MiB in flight, and goes on in order', () => {
+    const { channel, session } = setUp()
+    burst(session, 10)
+    expect(channel.submissions.length).toBe(4)
+    channel.take().answer()
+    expect(channel.submissions.map(({ command }) => command.seq)).toEqual([2, 3, 4, 5])
+  })
+
+  test('is overtaken by the renewal of a lease, even when other commands are refused', async () => {
+    const { channel, session } = setUp()
+    burst(session, 64)
+    expect((await errorOf(session.command('p', 'm', Uint8Array.of(1)))).code).toBe('Overloaded')
+    void session.command('lease', 'keepAlive', Uint8Array.of(1))
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual(['m', 'm', 'm', 'm', 'keepAlive'])
+  })
+
+  test('that times out is not sent all at once, and later commands follow', async () => {
+    const { time, channel, session } = setUp()
+    burst(session, 20, 100)
+    burst(session, 1)
+    await time.after(100)
+    expect(channel.submissions.length).toBe(4)
+    await time.after(1000)
+    expect(channel.submissions.length).toBe(5)
+  })
+
+  test('keeps its order when its session is evicted', () => {
+    const { channel, session } = setUp({ opens: false })
+    for (const method of 'abcdef') void session.command('p', method, mebibyte)
+    channel.take().answer(1)
+    for (const one of channel.submissions.splice(0)) one.fail('SessionEvicted')
+    channel.take().answer(1)
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual([...'abcd'])
+  })
+})
+
 describe('attempts', () => {
   test('after a doubt the very same bytes are sent again', async () => {
     const { time, channel, send } = setUp()

@@ -79,7 +79,7 @@ export abstract class FramedRequests<R extends SignedRequest> extends MachineReq
     const tag = this.inFlight.add(request)
     request.tag = tag
     this.options.sender.submit({
-      isUrgent: request.program === 'session' || (request.program === 'lease' && request.method === 'keepAlive'),
+      isUrgent: request.program === 'session' || request.isRenewal,
       sizeBytes: request.args.length,
       isOpen: () => request.tag === tag,
       encode: () => {

@@ -63,7 +63,7 @@ export class SignedSession extends FramedRequests<NumberedCommand> {
   ): Promise<T> {
     const command = new NumberedCommand('write', program, method, args)
     command.reader = read
-    const mustOvertake = method === 'keepAlive' && program === 'lease' && this.isFull && !this.closed
+    const mustOvertake = command.isRenewal && this.isFull && !this.closed
     const session = mustOvertake ? (this.forKeepAlives ??= new SignedSession(this.options)) : this
     return session.begin(command, options) as Promise<T>
   }
