@@ -66,6 +66,7 @@ import type {
   WriteOptions,
   WriteResult,
 } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
 import { createCollection } from './collections/collection.ts'
 import { putIfRevision, update } from './conditional.ts'
 import type { UpdatePorts, Updater } from './conditional.ts'
@@ -142,8 +143,8 @@ export class EngineStore implements Store {
       : commandAs('kv', 'put', args, options, readPutResult)
   }
 
-  /** A put with options. */
-  private async write(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
+  /** A put with options. It is not `async`, which would keep two more copies of the value until the answer. */
+  private write(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
     const { engine, ports } = this
     const op = putOperation(key, value, options)
     const out = arenaWith(op.key.length + op.value.length + 32)
@@ -151,14 +152,18 @@ export class EngineStore implements Store {
     writePutOperation(out, op)
     const args = out.bytes.subarray(start, out.length)
     const send = (): Promise<Uint8Array> => engine.command('kv', 'write', args, options)
-    const payload = await (op.ttlMs === undefined
-      ? send()
-      : sendOrFallBack(engine, ports, options, send, (remaining) =>
-          // By now the caller may have reused the buffers of `op`.
-          new LeasedWrite(engine, ports, remaining).put(decodeWriteArgs(new ByteReader(args))),
-        ))
-    const { revision, previous } = decodeWriteResult(op.prevKv ? owned(payload) : payload)
-    return options.prev === true ? { revision, previous: entryOf(previous) } : { revision }
+    const sent =
+      op.ttlMs === undefined
+        ? send()
+        : sendOrFallBack(engine, ports, options, send, (remaining) =>
+            // By now the caller may have reused the buffers of `op`.
+            new LeasedWrite(engine, ports, remaining).put(decodeWriteArgs(new ByteReader(args))),
+          )
+    const { prevKv } = op
+    return sent.then((payload) => {
+      const { revision, previous } = decodeWriteResult(prevKv ? owned(payload) : payload)
+      return prevKv ? { revision, previous: entryOf(previous) } : { revision }
+    })
   }
 
   private putArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
@@ -229,8 +234,12 @@ export class EngineStore implements Store {
     if (countOnly) throw new NitroError('InvalidArgument', 'entries with countOnly would give nothing')
     if (sort !== 'key') throw new NitroError('InvalidArgument', 'entries come in the order of keys; range has others')
     let left = checkLimit(options.limit) || Infinity
+    const pacer = new Pacer(this.ports)
     for await (const { entries } of this.pages(rangeRequest(options), () => Math.min(left, pageRecords), options)) {
-      yield* entries
+      for (const entry of entries) {
+        if (pacer.isDue()) await pacer.turn()
+        yield entry
+      }
       left -= entries.length
       if (left <= 0) return
     }
@@ -298,7 +307,7 @@ export class EngineStore implements Store {
   }
 
   watch(options: WatchOptions = {}): Watch {
-    return openWatch(this.engine, this.ports.scheduler, options)
+    return openWatch(this.engine, this.ports, options)
   }
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {

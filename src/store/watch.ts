@@ -3,7 +3,6 @@
  * to the watch's flow control credit, and consuming them returns the credit.
  */
 import { NitroError, isClosedByOwner, timerMsMax } from '../../base/index.ts'
-import type { Scheduler } from '../../base/index.ts'
 import type { DecodedRevision } from '../../execution/codec.ts'
 import type {
   Engine,
@@ -15,6 +14,8 @@ import type {
   WatchOptions,
   WatchRequest,
 } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
+import type { PacerPorts } from '../waiting/index.ts'
 import { StoredEvent } from './event.ts'
 import { codedRange } from './input.ts'
 import { watchRules } from './options.ts'
@@ -23,8 +24,8 @@ import { probeWatch } from './watch-probe.ts'
 const creditBytes = 1 << 20
 
 /** Opens a watch. Errors in the options are thrown by the iteration, as all other errors are. */
-export function openWatch(engine: Engine, scheduler: Scheduler, options: WatchOptions): Watch {
-  return new IteratedWatch(engine, scheduler, options)
+export function openWatch(engine: Engine, ports: PacerPorts, options: WatchOptions): Watch {
+  return new IteratedWatch(engine, ports, options)
 }
 
 /** A call of `next` that waits for a batch. */
@@ -49,8 +50,11 @@ class IteratedWatch implements Watch {
   /** How the iteration ends after the last delivered batch: with an error, or without. */
   private end: { readonly error: unknown } | undefined
   private over = false
+  private readonly pacer: Pacer
+  private isServingPlanned = false
 
-  constructor(engine: Engine, scheduler: Scheduler, options: WatchOptions) {
+  constructor(engine: Engine, ports: PacerPorts, options: WatchOptions) {
+    this.pacer = new Pacer(ports)
     this.opened = new Promise((resolve, reject) => (this.settleOpened = { resolve, reject }))
     // Prevents an unhandled rejection. A caller that does not use `opened` gets the error from the iteration.
     this.opened.catch(() => undefined)
@@ -67,7 +71,7 @@ class IteratedWatch implements Watch {
           this.handle?.close()
           listener.ended(error)
         }
-        this.stopProbing = probeWatch({ engine, scheduler, request, staleAfterMs, failed })
+        this.stopProbing = probeWatch({ engine, scheduler: ports.scheduler, request, staleAfterMs, failed })
       }
       this.signal?.addEventListener('abort', this.aborted)
     } catch (error) {
@@ -86,7 +90,7 @@ class IteratedWatch implements Watch {
       // A newer progress mark replaces the older one, so marks do not pile up for a slow reader.
       if (typeof item === 'number' && typeof this.queue.at(-1) === 'number') this.queue.pop()
       this.queue.push(item)
-      this.serve()
+      this.servePaced()
     }
     return {
       opened: (revision) => this.settleOpened.resolve(revision),
@@ -108,6 +112,17 @@ class IteratedWatch implements Watch {
   next(): Promise<IteratorResult<WatchBatch>> {
     return new Promise((resolve, reject) => {
       this.steps.push({ resolve, reject })
+      if (this.pacer.isDue()) this.servePaced()
+      else this.serve()
+    })
+  }
+
+  private servePaced(): void {
+    if (this.current === undefined && this.queue.length === 0) return this.serve()
+    if (this.isServingPlanned || this.steps.length === 0) return
+    this.isServingPlanned = true
+    this.pacer.run(() => {
+      this.isServingPlanned = false
       this.serve()
     })
   }
@@ -123,7 +138,9 @@ class IteratedWatch implements Watch {
         this.finish(error)
       }
       if (batch === undefined && this.end === undefined) return
-      const step = this.steps.shift() as Step
+      const step = this.steps.shift()
+      // After an error above, `finish` has settled all steps.
+      if (step === undefined) return
       if (batch !== undefined) step.resolve({ done: false, value: batch })
       else if (this.over || this.end?.error === undefined) step.resolve({ done: true, value: undefined })
       else {
