@@ -209,11 +209,10 @@ export class Acquirer {
     { wanted: { resource }, acquireId, stop: { signal } }: Attempt,
     sequence: number,
   ): Promise<number> {
-    const { engine } = this.ports
     let token = 0
     for (let from = sequence + 1; ;) {
       try {
-        await watchKeys(engine, { start: syncKey(resource, sequence) }, from, signal, ({ kind, entry }) => {
+        await watchKeys(this.ports, { start: syncKey(resource, sequence) }, from, signal, ({ kind, entry }) => {
           if (kind === 'delete') throw outOfQueue()
           token = entry === undefined ? 0 : decodeSyncEntry(entry.value).token
           return token !== 0

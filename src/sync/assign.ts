@@ -12,7 +12,7 @@
  */
 import { NitroError, equalBytes, hash128, hashText, isNitroError, untraced, utf8 } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'
-import { onAbort, pause } from '../waiting/index.ts'
+import { Pacer, onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
@@ -31,7 +31,7 @@ export class GroupMember implements Assignment {
   private readonly detach: () => void
 
   constructor(acquirer: Acquirer, options: AssignOptions, work: (item: OwnedItem) => unknown) {
-    this.job = { acquirer, options, work, scope: new Scope(acquirer.ports.context) }
+    this.job = { acquirer, options, work, scope: new Scope(acquirer.ports.context), pacer: new Pacer(acquirer.ports) }
     this.digest = utf8(hashText(hash128(utf8(JSON.stringify([...new Set(options.items)].sort())))))
     const { signal } = options
     this.detach = onAbort(signal, () => void this.leave())

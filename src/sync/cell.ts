@@ -87,7 +87,7 @@ export class Cell {
     await retryThroughOutages(this.ports.scheduler, signal, async () => {
       const { revision, cell } = await this.readAt({ signal })
       if (enough(cell?.value)) return
-      await watchKeys(this.ports.engine, range, revision + 1, signal, ({ entry }) => enough(entry?.value))
+      await watchKeys(this.ports, range, revision + 1, signal, ({ entry }) => enough(entry?.value))
     })
   }
 }

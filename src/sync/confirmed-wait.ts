@@ -86,9 +86,9 @@ class Hint {
   readonly given: Promise<void>
   private readonly stop = new AbortController()
 
-  constructor({ engine }: SyncPorts, { range, isOver }: ConfirmedWait, base: Snapshot) {
+  constructor(ports: SyncPorts, { range, isOver }: ConfirmedWait, base: Snapshot) {
     const entries = new Map(base.entries)
-    const watched = watchKeys(engine, range, base.revision + 1, this.stop.signal, ({ key, entry }, revision) => {
+    const watched = watchKeys(ports, range, base.revision + 1, this.stop.signal, ({ key, entry }, revision) => {
       // An earlier revision could be confirmed, too, and would end the wait by a state from before it began.
       if (revision <= base.revision) return false
       if (entry === undefined) entries.delete(latin1(key))

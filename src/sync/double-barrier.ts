@@ -68,7 +68,7 @@ async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: 
   records.forEach(compare)
   const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   if (inside.size >= count) return inside
-  await watchKeys(ports.engine, range, grant.token + 1, signal, ({ key, kind, entry }) => {
+  await watchKeys(ports, range, grant.token + 1, signal, ({ key, kind, entry }) => {
     if (entry !== undefined) compare(entry)
     const sequence = decodeSyncKey(key)?.sequence ?? 0
     if (kind === 'delete') inside.delete(sequence)

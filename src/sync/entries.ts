@@ -39,7 +39,7 @@ export function followEntries(
     const { revision, holders, waiters } = decodeInspectResult(payload)
     const entries = new Map([...holders, ...waiters].map((one) => [one.sequence, one as SyncEntry]))
     if (see(entries)) return
-    await watchKeys(ports.engine, syncRange(resource), revision + 1, signal, ({ key, entry }) => {
+    await watchKeys(ports, syncRange(resource), revision + 1, signal, ({ key, entry }) => {
       const sequence = decodeSyncKey(key)?.sequence ?? 0
       if (entry === undefined) entries.delete(sequence)
       else entries.set(sequence, decodeSyncEntry(entry.value))

@@ -3,6 +3,7 @@ import { NitroError, isError, isNitroError } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { AssignOptions, OwnedItem } from '../api/index.ts'
 import { Reporter, onAbort, pause, whenAborted } from '../waiting/index.ts'
+import type { Pacer } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
@@ -24,6 +25,7 @@ export interface Job {
   readonly work: (item: OwnedItem) => unknown
   /** Marks the code of this member's work. */
   readonly scope: Scope
+  readonly pacer: Pacer
 }
 
 /** The errors that closing the node or client causes go only to `onError`. */
@@ -127,9 +129,11 @@ export class ItemWorker {
 
   /** Work that fails is started again. Work that ends normally is not, but the item is kept. */
   private async work(owned: OwnedItem): Promise<void> {
-    const { acquirer, work, scope } = this.job
+    const { acquirer, work, scope, pacer } = this.job
     const { signal } = owned
     while (!signal.aborted) {
+      await pacer.turn()
+      if (signal.aborted) return
       try {
         await scope.run(async () => work(owned))
         return

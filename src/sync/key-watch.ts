@@ -1,7 +1,8 @@
 /** Wraps an engine watch in a promise, so that coordination primitives can wait for a specific event on their keys. */
 import type { DecodedEvent, KeyRange } from '../../execution/codec.ts'
-import type { Engine, WatchHandle } from '../api/index.ts'
-import { onAbort } from '../waiting/index.ts'
+import type { WatchHandle } from '../api/index.ts'
+import { Pacer, onAbort } from '../waiting/index.ts'
+import type { SyncPorts } from './ports.ts'
 
 /** How many bytes of events may wait here. */
 const creditBytes = 64 * 1024
@@ -11,7 +12,7 @@ const creditBytes = 64 * 1024
  * `Closed`, or what `see` throws.
  */
 export function watchKeys(
-  engine: Engine,
+  ports: SyncPorts,
   range: KeyRange,
   fromRevision: number,
   signal: AbortSignal,
@@ -31,7 +32,7 @@ export function watchKeys(
     }
     const detach = onAbort(signal, () => end(() => reject(signal.reason)))
     const request = { range, fromRevision, puts: true, deletes: true, emits: false, previous: false }
-    handle = engine.watch(
+    handle = ports.engine.watch(
       { ...request, creditBytes, progressMs: 0 },
       {
         opened: () => undefined,
@@ -42,7 +43,8 @@ export function watchKeys(
             for (const { revision, events } of delivery.revisions()) {
               for (const event of events) {
                 if (handle === undefined) return
-                if (see(event, revision)) return end(resolve)
+                // One revision can end the waits of many callers, as when a writer leaves a lock to its readers.
+                if (see(event, revision)) return end(() => new Pacer(ports).run(resolve))
               }
             }
             handle?.consumed(delivery.sizeBytes)

@@ -2,7 +2,7 @@
 import { NitroError, isClosedByOwner } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { LeaderView } from '../api/index.ts'
-import { onAbort } from '../waiting/index.ts'
+import { Pacer, onAbort } from '../waiting/index.ts'
 import { followEntries } from './entries.ts'
 import type { Entries } from './entries.ts'
 import { text } from './names.ts'
@@ -17,6 +17,7 @@ interface Step {
 export class Observation implements AsyncIterableIterator<LeaderView | undefined> {
   private readonly stop = new AbortController()
   private readonly detach: () => void
+  private readonly pacer: Pacer
   private latest: { readonly view: LeaderView | undefined } | undefined
   /** Token and value of the leader that was reported last. */
   private lastReported = ''
@@ -24,6 +25,7 @@ export class Observation implements AsyncIterableIterator<LeaderView | undefined
   private ended: { error: unknown } | undefined
 
   constructor(ports: SyncPorts, resource: SyncResource, signal: AbortSignal | undefined) {
+    this.pacer = new Pacer(ports)
     this.detach = onAbort(signal, () => this.finish(signal?.reason))
     if (signal?.aborted === true) this.finish(signal.reason)
     if (this.ended !== undefined) return
@@ -56,13 +58,12 @@ export class Observation implements AsyncIterableIterator<LeaderView | undefined
       if (this.ended === undefined) {
         const value = this.latest?.view
         this.latest = undefined
-        step.resolve({ done: false, value })
+        this.pacer.run(() => step.resolve({ done: false, value }))
         continue
       }
       const { error } = this.ended
       this.ended = { error: undefined }
-      if (error === undefined) step.resolve({ done: true, value: undefined })
-      else step.reject(error)
+      this.pacer.run(() => (error === undefined ? step.resolve({ done: true, value: undefined }) : step.reject(error)))
     }
   }
 

@@ -9,9 +9,8 @@ import type {
   CollectionWatchOptions,
   Entry,
   KeyRange,
-  Store,
 } from '../../api/index.ts'
-import { Reporter } from '../../waiting/index.ts'
+import { Pacer, Reporter } from '../../waiting/index.ts'
 import { key } from '../conditions.ts'
 import { checkLimit, codedRange } from '../input.ts'
 import {
@@ -88,7 +87,7 @@ export function createCollection<T, Input>(
       return store.delete(format.keyOf(id), options)
     },
     list: (options) => list(parts, format, options ?? {}),
-    watch: (options) => watch(store, format, options ?? {}),
+    watch: (options) => watch(parts, format, options ?? {}),
     mirror: (options) => openMirror(parts, format, options ?? {}),
   }
 }
@@ -122,12 +121,17 @@ function rangeOf(format: CollectionFormat<unknown>, { prefix, start, end }: Coll
   }
 }
 
-function watch<T>(store: Store, format: CollectionFormat<T>, options: CollectionWatchOptions): CollectionWatch<T> {
+function watch<T>(
+  { store, ports }: MirrorParts,
+  format: CollectionFormat<T>,
+  options: CollectionWatchOptions,
+): CollectionWatch<T> {
   collectionWatchRules.check(options, 'watch')
   const { id, prefix, fromRevision, progressMs, staleAfterMs, signal } = options
   if (id !== undefined && prefix !== undefined) throw new NitroError('InvalidArgument', 'give either id or prefix')
   const range = id === undefined ? { prefix: format.keyOf(prefix ?? '') } : { key: format.keyOf(id) }
   const untyped = store.watch({ ...range, fromRevision, progressMs, staleAfterMs, signal })
+  const pacer = new Pacer(ports)
   return {
     opened: untyped.opened,
     requestProgress: () => untyped.requestProgress(),
@@ -137,7 +141,7 @@ function watch<T>(store: Store, format: CollectionFormat<T>, options: Collection
       if (step.done === true) return step
       return {
         done: false,
-        value: { revision: step.value.revision, events: await format.decodeEvents(step.value.events) },
+        value: { revision: step.value.revision, events: await format.decodeEvents(step.value.events, pacer) },
       }
     },
     return: () => untyped.return().then(() => ({ done: true, value: undefined })),

@@ -16,6 +16,7 @@ import {
 } from '../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../api/codec.ts'
 import type { CollectionEntry, CollectionEvent, Entry, Schema, WatchEvent } from '../../api/index.ts'
+import type { Pacer } from '../../waiting/index.ts'
 import { classOf, difference, isObject, transformedAgain } from './difference.ts'
 
 export type MaybePromise<T> = T | Promise<T>
@@ -158,10 +159,13 @@ export class CollectionFormat<T> {
   }
 
   /** Leaves out the events that programs emit, which change no value. */
-  decodeEvents(events: readonly WatchEvent[]): Promise<CollectionEvent<T>[]> {
+  decodeEvents(events: readonly WatchEvent[], pacer: Pacer): Promise<CollectionEvent<T>[]> {
     const decodeEvent = async ({ key, entry }: WatchEvent): Promise<CollectionEvent<T>> =>
       entry === undefined ? { type: 'delete', id: this.idOf(key) } : this.decode(entry)
-    return Promise.all(events.filter(({ type }) => type !== 'emit').map(decodeEvent))
+    return pacer.map(
+      events.filter(({ type }) => type !== 'emit'),
+      decodeEvent,
+    )
   }
 }
 

@@ -18,7 +18,7 @@ import type {
   Store,
   Watch,
 } from '../../api/index.ts'
-import { ElapsedTime, Subscribers, nextTurn, onAbort, pause, unlessAborted, withinLimits } from '../../waiting/index.ts'
+import { ElapsedTime, Pacer, Subscribers, onAbort, pause, unlessAborted, withinLimits } from '../../waiting/index.ts'
 import type { UpdatePorts } from '../conditional.ts'
 import { follow } from '../follow.ts'
 import type { FollowSource } from '../follow.ts'
@@ -28,8 +28,8 @@ import { inspect } from '../printing.ts'
 import type { CollectionFormat } from './format.ts'
 import { MirroredValues } from './mirrored-values.ts'
 
-/** Loading yields to the event loop after this many values, since an embedded node may share it. */
-const valuesPerTurn = 1_000
+/** How many values an asynchronous schema checks at a time while the mirror loads. */
+const valuesPerBatch = 1_000
 
 export interface MirrorParts {
   readonly store: Store
@@ -65,6 +65,8 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
   private readonly intervalMs: number
   private readonly ended = new AbortController()
   private readonly subscribers = new Subscribers()
+  private readonly decoding: Pacer
+  private readonly notifying: Pacer
   private readonly time: ElapsedTime
   /** Called when the revision has advanced or the mirror has ended. */
   private readonly waiters = new Set<() => void>()
@@ -79,6 +81,8 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     super()
     this.parts = parts
     this.time = new ElapsedTime(parts.ports)
+    this.decoding = new Pacer(parts.ports)
+    this.notifying = new Pacer(parts.ports)
     this.format = format
     this.staleAfterMs = staleAfterMs
     this.intervalMs = Math.min(Math.floor(staleAfterMs / 4), 10_000)
@@ -116,7 +120,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
     this.isNotificationDue = true
     this.parts.ports.scheduler.endOfTurn(() => {
       this.isNotificationDue = false
-      this.subscribers.notify(this.parts.ports.logger)
+      this.subscribers.notifyPaced(this.notifying, this.parts.ports.logger)
     })
   }
 
@@ -156,7 +160,7 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
       this.confirm(this.loadBeganMs)
       this.changed()
     } else {
-      const events = await this.format.decodeEvents(item.events)
+      const events = await this.format.decodeEvents(item.events, this.decoding)
       this.ended.signal.throwIfAborted()
       this.apply(events)
       if (events.length > 0) this.changed()
@@ -167,11 +171,9 @@ class CollectionMirror<T> extends MirroredValues<T> implements Mirror<T> {
 
   private async load(entries: readonly Entry[]): Promise<MirroredValues<T>> {
     const loaded = new MirroredValues<T>()
-    for (let at = 0; at < entries.length && !this.ended.signal.aborted; at += valuesPerTurn) {
-      if (at > 0) await nextTurn(this.parts.ports.scheduler)
-      loaded.apply(
-        await Promise.all(entries.slice(at, at + valuesPerTurn).map(async (entry) => this.format.decode(entry))),
-      )
+    for (let at = 0; at < entries.length && !this.ended.signal.aborted; at += valuesPerBatch) {
+      const batch = entries.slice(at, at + valuesPerBatch)
+      loaded.apply(await this.decoding.map(batch, async (entry) => this.format.decode(entry)))
     }
     return loaded
   }
