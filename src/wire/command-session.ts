@@ -36,7 +36,7 @@ const windowDefault = 1024
  * Every member copies a command in flight several times, and the renewals of leases wait behind it in links and logs. So a burst
  * waits here, where it takes the least memory and can be overtaken.
  */
-const inFlightBytesMax = 4 * 1024 * 1024
+const inFlightBytesMax = 2 * 1024 * 1024
 /** How long commands that timed out still count as in flight. They are in links and logs, which their successors would flood. */
 const timedOutMs = 1_000
 /** Encoded commands of all sessions share buffers of this size. A buffer is freed when the last command in it is settled. */

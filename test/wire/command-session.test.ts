@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { concatBytes, isNitroError, NitroError } from '../../base/index.ts'
+import { pause } from '../../src/waiting/index.ts'
 import { CommandSession } from '../../src/wire/index.ts'
 import type { CommandOwner } from '../../src/wire/index.ts'
 import { seededRandom, VirtualTime } from '../net/schedulers.ts'
@@ -71,12 +72,12 @@ describe('numbers', () => {
 })
 
 describe('a burst', () => {
-  const mebibyte = new Uint8Array(1 << 20)
+  const longArgs = new Uint8Array(512 * 1024)
   const burst = (session, count, timeoutMs?) => {
-    for (let i = 0; i < count; i++) session.command('p', 'm', mebibyte, { timeoutMs }).catch(() => {})
+    for (let i = 0; i < count; i++) session.command('p', 'm', longArgs, { timeoutMs }).catch(() => {})
   }
 
-  test('has 4 MiB in flight, and goes on in order', () => {
+  test('has 2 MiB in flight, and goes on in order', () => {
     const { channel, session } = setUp()
     burst(session, 10)
     expect(channel.submissions.length).toBe(4)
@@ -86,7 +87,7 @@ describe('a burst', () => {
 
   test('is overtaken by the renewal of a lease, even when other commands are refused', async () => {
     const { channel, session } = setUp()
-    burst(session, 64)
+    burst(session, 128)
     expect((await errorOf(session.command('p', 'm', Uint8Array.of(1)))).code).toBe('Overloaded')
     void session.command('lease', 'keepAlive', Uint8Array.of(1))
     expect(channel.submissions.map(({ command }) => command.method)).toEqual(['m', 'm', 'm', 'm', 'keepAlive'])
@@ -96,15 +97,15 @@ describe('a burst', () => {
     const { time, channel, session } = setUp()
     burst(session, 20, 100)
     burst(session, 1)
-    await time.after(100)
+    await time.until(pause(time, 101))
     expect(channel.submissions.length).toBe(4)
-    await time.after(1000)
+    await time.until(pause(time, 1001))
     expect(channel.submissions.length).toBe(5)
   })
 
   test('keeps its order when its session is evicted', () => {
     const { channel, session } = setUp({ opens: false })
-    for (const method of 'abcdef') void session.command('p', method, mebibyte)
+    for (const method of 'abcdef') void session.command('p', method, longArgs)
     channel.take().answer(1)
     for (const one of channel.submissions.splice(0)) one.fail('SessionEvicted')
     channel.take().answer(1)
