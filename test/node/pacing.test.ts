@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openNode } from '../../src/index.ts'
 import { countedLoop } from '../support/counted-loop.ts'
 
-const eight = [...'01234567']
+const eight = Array.from('01234567')
 const slowMs = 30
 let loop, node, store, seen
 
@@ -69,14 +69,13 @@ test.each(Object.keys(callers))('%s come in order, in turns of their own', async
 })
 
 test('a mirror paces its schema and its listeners, and shows a transaction whole', async () => {
-  let mirror
   const sizes = new Set()
   const look = () => {
     sizes.add(mirror.size)
     return compute('')
   }
   const schema = { '~standard': { version: 1, vendor: 'test', validate: (value) => look() && { value } } }
-  mirror = await store.collection('m/', { schema }).mirror()
+  const mirror = await store.collection('m/', { schema }).mirror()
   const notified = new Promise((done) => eight.map((id) => mirror.subscribe(() => look() && id === '7' && done())))
   await store
     .txn()

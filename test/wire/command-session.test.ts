@@ -109,7 +109,7 @@ describe('a burst', () => {
     channel.take().answer(1)
     for (const one of channel.submissions.splice(0)) one.fail('SessionEvicted')
     channel.take().answer(1)
-    expect(channel.submissions.map(({ command }) => command.method)).toEqual([...'abcd'])
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual(Array.from('abcd'))
   })
 })
 
