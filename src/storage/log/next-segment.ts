@@ -29,6 +29,8 @@ export class NextSegment {
   private prepared: Promise<PreparedSegment | undefined> | undefined
   /** The name of a segment whose file can be recycled, because the synced witness no longer includes it. */
   private recyclable: string | undefined
+  /** Whether the log waits for the file that is being made. */
+  private isAwaited = false
 
   constructor(options: NextSegmentOptions, onFailure: (error: unknown) => void) {
     this.options = options
@@ -37,6 +39,7 @@ export class NextSegment {
 
   /** Begins to prepare a file, unless one is prepared or being prepared. */
   prepare(): void {
+    this.isAwaited = false
     this.prepared ??= this.make(0).catch((error: unknown) => {
       // on a full disk there may be room again before the segment is needed; any other error is final
       if (!isNitroError(error, 'DiskFull')) this.onFailure(error)
@@ -46,6 +49,7 @@ export class NextSegment {
 
   /** Hands the prepared file over to the caller; undefined if none was prepared, or if preparing it failed. */
   async take(): Promise<PreparedSegment | undefined> {
+    this.isAwaited = true
     const prepared = await this.prepared
     this.prepared = undefined
     return prepared
@@ -76,7 +80,7 @@ export class NextSegment {
     const capacity = Math.max(await this.usualCapacity(), Math.ceil(size / sectorBytes) * sectorBytes)
     const { recyclable } = this
     this.recyclable = undefined
-    return { file: await prepareSegment(files, directory, capacity, recyclable), capacity }
+    return { file: await prepareSegment(files, directory, capacity, recyclable, () => this.isAwaited), capacity }
   }
 
   /** Segments shrink with the free room. */

@@ -119,21 +119,27 @@ const zeros = new Uint8Array(256 << 10)
  * Makes a file of `capacity` zero bytes under the temporary name, synced; replaces an older attempt. `used` is the name of a segment
  * that is not part of the log any more: its file is used again if it has that size. A disk overwrites old bytes with zeros two to three
  * times as fast as it fills a new file, and then the file system has no file to remove and no journal to write.
+ *
+ * Once the log waits for the file, the rest is written in one step. Each step takes a turn of the event loop, and in a busy process
+ * dozens of turns look like a stalled disk.
  */
 export async function prepareSegment(
   files: Files,
   directory: string,
   capacity: number,
   used?: string,
+  isAwaited?: () => boolean,
 ): Promise<FileHandle> {
   const path = `${directory}/${nextSegmentName}`
   await files.remove(path)
   const reused = used === undefined ? undefined : await reuse(files, `${directory}/${used}`, path, capacity)
   const file = reused ?? (await files.open(path, { create: true, durableWrites: true, isLog: true }))
   try {
-    for (let at = 0; at < capacity; at += zeros.length) {
-      await file.write(at, zeros.subarray(0, Math.min(zeros.length, capacity - at)))
+    for (let at = 0; at < capacity;) {
+      const step = isAwaited?.() === true ? new Uint8Array(capacity - at) : zeros.subarray(0, capacity - at)
+      await file.write(at, step)
       await file.sync()
+      at += step.length
     }
   } catch (error) {
     await file.close().catch(() => undefined)
