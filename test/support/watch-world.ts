@@ -113,7 +113,7 @@ export class WorldWatch {
   readonly iteration: ReturnType<typeof openWatch>
 
   constructor(world: WatchWorld, name: string, options: WatchOptions, matches: (key: string) => boolean) {
-    this.iteration = openWatch(world.engine, world.time, options)
+    this.iteration = openWatch(world.engine, { clock: world.time, scheduler: world.time }, options)
     const { filter, prev = false, fromRevision = 0 } = options
     this.record = { name, matches, filter, prev, from: fromRevision, batches: [], until: 0 }
     this.iteration.opened.then(
