@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { concatBytes, isNitroError, NitroError } from '../../base/index.ts'
+import { pause } from '../../src/waiting/index.ts'
 import { CommandSession } from '../../src/wire/index.ts'
 import type { CommandOwner } from '../../src/wire/index.ts'
 import { seededRandom, VirtualTime } from '../net/schedulers.ts'
@@ -67,6 +68,48 @@ describe('numbers', () => {
     expect(channel.submissions.length).toBe(0)
     one.answer()
     expect(channel.submissions.map(({ command }) => command.seq)).toEqual([3, 4])
+  })
+})
+
+describe('a burst', () => {
+  const longArgs = new Uint8Array(512 * 1024)
+  const burst = (session, count, timeoutMs?) => {
+    for (let i = 0; i < count; i++) session.command('p', 'm', longArgs, { timeoutMs }).catch(() => {})
+  }
+
+  test('has 2 MiB in flight, and goes on in order', () => {
+    const { channel, session } = setUp()
+    burst(session, 10)
+    expect(channel.submissions.length).toBe(4)
+    channel.take().answer()
+    expect(channel.submissions.map(({ command }) => command.seq)).toEqual([2, 3, 4, 5])
+  })
+
+  test('is overtaken by the renewal of a lease, even when other commands are refused', async () => {
+    const { channel, session } = setUp()
+    burst(session, 128)
+    expect((await errorOf(session.command('p', 'm', Uint8Array.of(1)))).code).toBe('Overloaded')
+    void session.command('lease', 'keepAlive', Uint8Array.of(1))
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual(['m', 'm', 'm', 'm', 'keepAlive'])
+  })
+
+  test('that times out is not sent all at once, and later commands follow', async () => {
+    const { time, channel, session } = setUp()
+    burst(session, 20, 100)
+    burst(session, 1)
+    await time.until(pause(time, 101))
+    expect(channel.submissions.length).toBe(4)
+    await time.until(pause(time, 1001))
+    expect(channel.submissions.length).toBe(5)
+  })
+
+  test('keeps its order when its session is evicted', () => {
+    const { channel, session } = setUp({ opens: false })
+    for (const method of 'abcdef') void session.command('p', method, longArgs)
+    channel.take().answer(1)
+    for (const one of channel.submissions.splice(0)) one.fail('SessionEvicted')
+    channel.take().answer(1)
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual(Array.from('abcd'))
   })
 })
 
