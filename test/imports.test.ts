@@ -28,7 +28,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/wire': 'base src/proofs src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/tracing src/api src/documents src/sync types:execution',
   'src/sync': 'base src/waiting src/tracing src/api types:execution croner',
-  'src/stores': 'base types:src/api src/store types:execution',
+  'src/stores': 'base types:src/api src/store src/waiting types:execution',
   'src/client':
     'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage src/proofs types:execution ' +
     // With `verify`, in Node: the fast check of receipts, and the validation of a module that is deployed.
