@@ -10,8 +10,9 @@ import type { KeyId, KeyTable } from './key-table.ts'
 /** The number of a key, or the name of a document's base key, which is in another table. */
 type Attached = KeyId | string
 
-/** Checks are remembered for leases with at least this many keys, until as many more have been attached. */
-const rememberedKeys = 256
+/** Checks are remembered for leases with at least this many keys, until more than `uncheckedKeysMax` others have been attached. */
+const rememberedKeys = 16
+const uncheckedKeysMax = 256
 const rememberedChecksMax = 8
 
 export interface LeaseKeysListener {
@@ -45,7 +46,7 @@ export class LeaseKeys {
     if (set !== undefined) {
       set.add(key)
       this.unchecked.get(set)?.forEach((keys, check, checks) => {
-        if (keys.push(key) > rememberedKeys) checks.delete(check)
+        if (keys.push(key) > uncheckedKeysMax) checks.delete(check)
       })
     } else if (other !== 0) {
       this.single.delete(lease)
