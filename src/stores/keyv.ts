@@ -1,9 +1,12 @@
 /** The storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. */
-import { NitroError, systemClock, warnOnce } from '../../base/index.ts'
+import { NitroError, systemClock, systemScheduler, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
 import { FailedWrites, isOutage, warnOfFailedWrite } from './failed-writes.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
+import { SharedLeases } from './shared-leases.ts'
+import { WriteOrder } from './write-order.ts'
 
 /** What Keyv calls. Times to live are in milliseconds. */
 export interface KeyvStore {
@@ -36,6 +39,9 @@ export function keyvStore(store: Store, options: PrefixOptions = {}): KeyvStore 
   return new NitroKeyvStore(new KeySpace(store, options.prefix ?? 'cache/'))
 }
 
+/** From this length on, encoding a value costs much more than waiting for a turn. */
+const pacedLengthMin = 2048
+
 const sharedMessage = 'another Keyv uses this store; call keyvStore once for each namespace'
 
 /** Keyv 6 leaves namespaces to an adapter only if it has all of these methods. */
@@ -44,6 +50,9 @@ class NitroKeyvStore implements KeyvStore {
   readonly opts = { dialect: 'etcd' }
   readonly #root: KeySpace
   readonly #failed: FailedWrites
+  readonly #leases: SharedLeases
+  readonly #order = new WriteOrder()
+  readonly #pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
   #space: KeySpace
   #namespace: string | undefined
   #instances = 0
@@ -53,6 +62,7 @@ class NitroKeyvStore implements KeyvStore {
   constructor(root: KeySpace) {
     this.#root = root
     this.#failed = new FailedWrites(root.store)
+    this.#leases = new SharedLeases(root.store)
     this.#space = root.within('')
   }
 
@@ -99,20 +109,26 @@ class NitroKeyvStore implements KeyvStore {
           'InvalidArgument',
           'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
         )
-      const text = JSON.stringify({
-        name,
-        writtenAtMs,
-        expiresAtMs: ttl ? systemClock.wallMs() + ttl : undefined,
-        value,
-      })
-      return this.#space.store.put(key, text, { ttlMs: ttl ? leaseMs(ttl) : undefined })
+      // A time to live from the environment is a text.
+      const expiresAtMs = ttl ? systemClock.wallMs() + Number(ttl as unknown) : undefined
+      const send = (method: 'write' | 'writeAlone'): Promise<unknown> => {
+        const text = JSON.stringify({ name, writtenAtMs, expiresAtMs, value })
+        return ttl ? this.#leases[method]({ key, text, ttlMs: leaseMs(ttl) }) : this.#root.store.put(key, text)
+      }
+      return this.#order.write(
+        key,
+        () => (value.length < pacedLengthMin ? send('write') : this.#pacer.turn().then(() => send('write'))),
+        () => send('writeAlone'),
+      )
     })
     return true
   }
 
   async delete(name: string): Promise<boolean> {
     const key = this.#key(name)
-    const { previous } = await this.#failed.guard(key, () => this.#space.store.delete(key, { prev: true }))
+    const { previous } = await this.#failed.guard(key, () =>
+      this.#order.after(key, () => this.#root.store.delete(key, { prev: true })),
+    )
     return unexpired(previous?.[0]) !== undefined
   }
 
@@ -138,10 +154,13 @@ class NitroKeyvStore implements KeyvStore {
 
   async clear(): Promise<void> {
     if (this.#isShared) throw new NitroError('InvalidArgument', sharedMessage)
-    await this.#space.clear().catch((error: unknown) => {
-      warnOfFailedWrite(error)
-      throw error
-    })
+    const space = this.#space
+    await this.#order
+      .afterAll(() => space.clear())
+      .catch((error: unknown) => {
+        warnOfFailedWrite(error)
+        throw error
+      })
   }
 
   iterator(): AsyncGenerator<[string, string], void> {

@@ -1,9 +1,11 @@
 /** Reads and writes sessions so that a request which is still running cannot undo a logout. */
 import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import type { Condition } from '../api/index.ts'
-import { key, put } from '../store/index.ts'
+import { key } from '../store/index.ts'
 import { leaseMs, unexpired } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
+import { type ExpiringWrite, SharedLeases } from './shared-leases.ts'
+import { WriteOrder } from './write-order.ts'
 
 /** The fields of a session that the frameworks manage. */
 interface Session {
@@ -27,11 +29,14 @@ const longestSkippedTouchMs = 60_000
 export class SessionRecords {
   readonly #space: KeySpace
   readonly #ttlMs: number
+  readonly #leases: SharedLeases
+  readonly #order = new WriteOrder()
   readonly #seen = new WeakMap<object, Seen>()
 
   constructor(space: KeySpace, ttlMs: number) {
     this.#space = space
     this.#ttlMs = ttlMs
+    this.#leases = new SharedLeases(space.store)
   }
 
   async get(id: string): Promise<object | null> {
@@ -52,15 +57,24 @@ export class SessionRecords {
   /** A session that is known to have been stored is only replaced. Any other is written unless it was just destroyed. */
   async set(id: string, session: Session): Promise<void> {
     const { value } = key(this.#space.key(id))
-    if (this.#seenAs(id, session)) await this.#write(id, session, 'if', value.ne(destroyed))
-    else await this.#write(id, session, 'unless', value.eq(destroyed))
+    const seen = this.#seenAs(id, session)
+    if (seen === undefined) await this.#write(id, session, 'unless', value.eq(destroyed))
+    // The key outlasts the session, so after the known deadline only a read tells whether another request has renewed it.
+    else if (seen.expiresAtMs > systemClock.wallMs() || (await this.get(id)) !== null)
+      await this.#write(id, session, 'if', value.ne(destroyed))
   }
 
-  /** The stored text begins with the generation and a comma, so two comparisons check it without a read. */
+  /**
+   * The stored text begins with the generation, the id and the deadline, so two comparisons check them without a read. A deadline
+   * with more digits than the present time can sort before it, so a read confirms a refusal.
+   */
   async replace(id: string, generation: string, session: Session): Promise<void> {
     const { value } = key(this.#space.key(id))
     const start = JSON.stringify({ generation }).slice(0, -1)
-    if (await this.#write(id, session, 'if', value.gt(`${start},`), value.lt(`${start}-`))) return
+    const writeAbove = (text: string): Promise<boolean> =>
+      this.#write(id, session, 'if', value.gt(text), value.lt(`${start}-`))
+    if (await writeAbove(JSON.stringify({ generation, name: id, expiresAtMs: systemClock.wallMs() }))) return
+    if ((await this.get(id)) !== null && (await writeAbove(`${start},`))) return
     throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' })
   }
 
@@ -90,13 +104,19 @@ export class SessionRecords {
 
   async destroy(id: string): Promise<void> {
     const { store } = this.#space
+    const name = this.#space.key(id)
     try {
-      await store.put(this.#space.key(id), destroyed, { ttlMs: destroyedMs })
+      // The mark has no deadline in its value, so it needs an exact lease.
+      await this.#order.after(name, () => store.put(name, destroyed, { ttlMs: destroyedMs }))
     } catch (error) {
       if (!isNitroError(error) || !['NoSpace', 'DiskFull', 'LimitExceeded'].includes(error.code)) throw error
       // A full cluster has no room for the mark, but must not refuse a logout.
-      await store.delete(this.#space.key(id))
+      await store.delete(name)
     }
+  }
+
+  clear(): Promise<void> {
+    return this.#order.afterAll(() => this.#space.clear())
   }
 
   #seenAs(id: string, session: object): Seen | undefined {
@@ -121,11 +141,15 @@ export class SessionRecords {
     const maxAgeMs = maxAgeOf(session)
     const generation = session['__fastifySessionMetadata']?.generation ?? id
     const text = JSON.stringify({ generation, name: id, expiresAtMs, value: session })
-    const write = put(this.#space.key(id), text, { ttlMs: leaseMs(expiresAtMs - systemClock.wallMs()) })
-    const txn = this.#space.store.txn().if(...conditions)
-    const { succeeded, revision } = await (when === 'if' ? txn.then(write) : txn.else(write)).commit()
-    if (succeeded !== (when === 'if')) return false
-    this.#seen.set(session, { id, revision, expiresAtMs, maxAgeMs })
+    const ttlMs = leaseMs(expiresAtMs - systemClock.wallMs())
+    const write: ExpiringWrite = { key: this.#space.key(id), text, ttlMs, when, conditions }
+    const written = await this.#order.write(
+      write.key,
+      () => this.#leases.write(write),
+      () => this.#leases.writeAlone(write),
+    )
+    if (written === undefined) return false
+    this.#seen.set(session, { id, revision: written.revision, expiresAtMs, maxAgeMs })
     return true
   }
 }

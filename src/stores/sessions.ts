@@ -71,7 +71,7 @@ export function sessionStore<Base extends object = object>(
         list(space).then(({ length }) => length),
         done,
       ),
-    clear: (done) => callBack(space.clear(), done),
+    clear: (done) => callBack(records.clear(), done),
   }
   // The first thing that express-session calls is `on`.
   const instance = options.base ? expressStore(options.base, records) : { on: refuseBase }
