@@ -2,9 +2,10 @@
  * Values with a deadline in wall time. A lease alone would keep them too long: it lasts at least a second, stands still while the
  * cluster is down, and comes back with a backup.
  */
-import { systemClock, warnOnce } from '../../base/index.ts'
+import { systemClock, systemScheduler, warnOnce } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { Entry } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
 import type { KeySpace } from './key-space.ts'
 
 /** What is stored, as JSON. It repeats the name, because the key of a long name has only its hash. */
@@ -16,6 +17,11 @@ export interface Expiring<T> {
   readonly value: T
 }
 
+/** The type of a session, of a cache entry, and of the hits of a blocked caller. */
+type ValueType = 'object' | 'string' | 'number'
+
+const pageEntries = 1000
+
 export const shortestLeaseMs: number = defaultLimits.leaseTtlMsMin
 
 /** The nearest time to live that a lease can have. */
@@ -24,11 +30,11 @@ export function leaseMs(ms: number): number {
 }
 
 /** The content of an entry, unless it is empty or has another format. To throw would fail every request that has its cookie or key. */
-export function contentOf<T>(entry: Entry): Expiring<T> | undefined {
+export function contentOf<T>(entry: Entry, type: ValueType): Expiring<T> | undefined {
   if (entry.value.length === 0) return undefined
   try {
     const stored = entry.json<Expiring<T> | null>()
-    if (typeof stored?.name === 'string' && stored.value !== undefined) return stored
+    if (typeof stored?.name === 'string' && typeof stored.value === type && stored.value !== null) return stored
   } catch {
     // The value is not JSON.
   }
@@ -43,21 +49,24 @@ export function contentOf<T>(entry: Entry): Expiring<T> | undefined {
 }
 
 /** As {@link contentOf}, unless the entry is missing or past its deadline. */
-export function unexpired<T>(entry: Entry | undefined): Expiring<T> | undefined {
-  const stored = entry && contentOf<T>(entry)
+export function unexpired<T>(entry: Entry | undefined, type: ValueType): Expiring<T> | undefined {
+  const stored = entry && contentOf<T>(entry, type)
   return (stored?.expiresAtMs ?? Infinity) > systemClock.wallMs() ? stored : undefined
 }
 
 /** Yields names and values. Each page is read at the newest revision, so that compaction cannot end a slow loop. */
 export async function* allUnexpired<T>(
   { store, prefix }: KeySpace,
+  type: ValueType,
   isHidden?: (entry: Entry) => boolean,
 ): AsyncGenerator<[string, T], void> {
+  const pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
   const end = `${prefix.slice(0, -1)}>`
   for (let start = prefix, more = true; more;) {
-    const page = await store.range({ start, end })
+    const page = await store.range({ start, end, limit: pageEntries })
     for (const entry of page.entries) {
-      const stored = unexpired<T>(entry)
+      await pacer.turn()
+      const stored = unexpired<T>(entry, type)
       if (stored !== undefined && isHidden?.(entry) !== true) yield [stored.name, stored.value]
       start = `${entry.keyText()}\0`
     }

@@ -84,7 +84,7 @@ export function warnOfFailedWrite(error: unknown): void {
 }
 
 function isOlder(entry: Entry, atMs: number): boolean {
-  return (contentOf(entry)?.writtenAtMs ?? 0) < atMs
+  return (contentOf(entry, 'string')?.writtenAtMs ?? 0) < atMs
 }
 
 export function isOutage(error: unknown): boolean {

@@ -94,14 +94,14 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    return unexpired<Value>(await this.#failed.get(this.#key(key)))?.value
+    return unexpired<Value>(await this.#failed.get(this.#key(key)), 'string')?.value
   }
 
   async has(key: string): Promise<boolean> {
     return (await this.get(key)) !== undefined
   }
 
-  async set(name: string, value: unknown, ttl?: number): Promise<boolean> {
+  async set(name: string, value: unknown, ttl?: number | string): Promise<boolean> {
     const key = this.#key(name)
     await this.#failed.guard(key, (writtenAtMs) => {
       if (typeof value !== 'string')
@@ -110,10 +110,10 @@ class NitroKeyvStore implements KeyvStore {
           'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
         )
       // A time to live from the environment is a text.
-      const expiresAtMs = ttl ? systemClock.wallMs() + Number(ttl as unknown) : undefined
+      const expiresAtMs = ttl ? systemClock.wallMs() + Number(ttl) : undefined
       const send = (method: 'write' | 'writeAlone'): Promise<unknown> => {
         const text = JSON.stringify({ name, writtenAtMs, expiresAtMs, value })
-        return ttl ? this.#leases[method]({ key, text, ttlMs: leaseMs(ttl) }) : this.#root.store.put(key, text)
+        return ttl ? this.#leases[method]({ key, text, ttlMs: leaseMs(Number(ttl)) }) : this.#root.store.put(key, text)
       }
       return this.#order.write(
         key,
@@ -129,15 +129,15 @@ class NitroKeyvStore implements KeyvStore {
     const { previous } = await this.#failed.guard(key, () =>
       this.#order.after(key, () => this.#root.store.delete(key, { prev: true })),
     )
-    return unexpired(previous?.[0]) !== undefined
+    return unexpired(previous?.[0], 'string') !== undefined
   }
 
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
-    return inBatches(keys, (key) => this.get<Value>(key))
+    return inBatches(this.#pacer, keys, (key) => this.get<Value>(key))
   }
 
   async hasMany(keys: string[]): Promise<boolean[]> {
-    return inBatches(keys, (key) => this.has(key))
+    return inBatches(this.#pacer, keys, (key) => this.has(key))
   }
 
   async setMany<Result>(entries: { key: string; value: unknown; ttl?: number }[]): Promise<Result> {
@@ -164,7 +164,7 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   iterator(): AsyncGenerator<[string, string], void> {
-    return allUnexpired(this.#space, (entry) => this.#failed.hides(entry))
+    return allUnexpired(this.#space, 'string', (entry) => this.#failed.hides(entry))
   }
 
   /** Goes on after an error, because a key that was left out would keep its old value. In an outage the rest fail at once. */
@@ -174,7 +174,7 @@ class NitroKeyvStore implements KeyvStore {
   ): Promise<boolean[]> {
     let first: unknown
     let outage: unknown
-    const results = await inBatches(items, async (item) => {
+    const results = await inBatches(this.#pacer, items, async (item) => {
       try {
         return await (outage === undefined
           ? write(item)
@@ -199,9 +199,11 @@ class NitroKeyvStore implements KeyvStore {
 const batchSize = 100
 
 /** Bounds the requests in flight, so that a long list does not overload the member. */
-async function inBatches<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
+async function inBatches<T, R>(pacer: Pacer, items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = []
-  for (let at = 0; at < items.length; at += batchSize)
+  for (let at = 0; at < items.length; at += batchSize) {
+    if (at > 0) await pacer.turn()
     results.push(...(await Promise.all(items.slice(at, at + batchSize).map(call))))
+  }
   return results
 }

@@ -1,5 +1,5 @@
 /** The store for express-rate-limit. */
-import { NitroError, systemClock } from '../../base/index.ts'
+import { NitroError, isNitroError, messageOf, systemClock, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { Counters } from './counters.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
@@ -16,9 +16,20 @@ export interface RateLimitStore {
   init(options: { readonly windowMs: number; readonly limit?: unknown }): void
   get(key: string): Promise<RateLimitHits | undefined>
   increment(key: string): Promise<RateLimitHits>
+  /**
+   * Takes a hit back. If the limiter has `skipFailedRequests` or `skipSuccessfulRequests`, a failure gives only a process warning,
+   * because most versions of the limiter do not catch it.
+   */
   decrement(key: string): Promise<void>
   resetKey(key: string): Promise<void>
   resetAll(): Promise<void>
+}
+
+interface LimiterOptions {
+  readonly windowMs: number
+  readonly limit?: unknown
+  readonly skipFailedRequests?: unknown
+  readonly skipSuccessfulRequests?: unknown
 }
 
 /**
@@ -33,6 +44,7 @@ export function rateLimitStore(store: Store, options: PrefixOptions = {}): RateL
   prefixRules.check(options, 'rateLimitStore')
   const root = new KeySpace(store, options.prefix ?? 'rate-limits/')
   let initialized: Counters | undefined
+  let limiterDecrements = false
   const counters = (): Counters => {
     if (initialized !== undefined) return initialized
     throw new NitroError('InvalidArgument', 'the store has no window; pass it to rateLimit({ windowMs, store })')
@@ -47,16 +59,32 @@ export function rateLimitStore(store: Store, options: PrefixOptions = {}): RateL
     get prefix() {
       return (initialized?.space ?? root).prefix
     },
-    init({ windowMs, limit }) {
+    init({ windowMs, limit, skipFailedRequests, skipSuccessfulRequests }: LimiterOptions) {
       const space = root.within(`${typeof limit === 'number' ? limit : 'some'}-in-${windowMs}`)
       if (initialized !== undefined && initialized.space.prefix !== space.prefix)
         throw new NitroError('InvalidArgument', 'another limiter uses this store; call rateLimitStore once for each')
       initialized = new Counters(space, windowMs)
+      limiterDecrements ||= Boolean(skipFailedRequests || skipSuccessfulRequests)
     },
     get: async (key) => ((await counters().hasHits(key)) ? add(key, 0) : undefined),
     increment: (key) => add(key, 1),
-    decrement: async (key) => counters().takeBack(key),
-    resetKey: async (key) => counters().reset(key),
-    resetAll: async () => counters().space.clear(),
+    decrement(key) {
+      const result = warnOnFailure('decrement', async () => counters().takeBack(key))
+      return limiterDecrements ? result.catch(() => {}) : result
+    },
+    resetKey: (key) => warnOnFailure('resetKey', async () => counters().reset(key)),
+    resetAll: () => warnOnFailure('resetAll', async () => counters().space.clear()),
   }
+}
+
+/** The limiter's types allow callers to ignore these promises. A caller that awaits one still gets its rejection. */
+function warnOnFailure(method: string, work: () => Promise<void>): Promise<void> {
+  const result = work()
+  result.catch((error: unknown) =>
+    warnOnce(
+      `rateLimitStore ${method} ${isNitroError(error) ? error.code : 'error'}`,
+      () => `${method} of rateLimitStore failed, so the hits may still count: ${messageOf(error)}`,
+    ),
+  )
+  return result
 }

@@ -2,7 +2,7 @@
 import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
 import type { Condition } from '../api/index.ts'
 import { key } from '../store/index.ts'
-import { leaseMs, unexpired } from './expiry.ts'
+import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
 import { type ExpiringWrite, SharedLeases } from './shared-leases.ts'
 import { WriteOrder } from './write-order.ts'
@@ -41,11 +41,25 @@ export class SessionRecords {
 
   async get(id: string): Promise<object | null> {
     const entry = await this.#space.store.get(this.#space.key(id))
-    const stored = unexpired<Session>(entry)
+    const stored = unexpired<Session>(entry, 'object')
     if (entry === undefined || stored === undefined) return null
     const { value, expiresAtMs = Infinity } = stored
     this.#seen.set(value, { id, revision: entry.modRevision, expiresAtMs, maxAgeMs: maxAgeOf(value) })
     return value
+  }
+
+  async all(): Promise<Record<string, unknown>> {
+    // Without a prototype, `__proto__` is an id like any other.
+    const sessions = Object.create(null) as Record<string, unknown>
+    for await (const [id, session] of allUnexpired(this.#space, 'object')) sessions[id] = session
+    Object.setPrototypeOf(sessions, Object.prototype)
+    return sessions
+  }
+
+  async count(): Promise<number> {
+    let count = 0
+    for await (const _ of allUnexpired(this.#space, 'object')) count++
+    return count
   }
 
   /** Notes that the framework goes on with a copy of what `get` gave it. */
@@ -128,7 +142,7 @@ export class SessionRecords {
     if (!cookie?.expires) return systemClock.wallMs() + this.#ttlMs
     const atMs = new Date(cookie.expires).getTime()
     if (!Number.isNaN(atMs)) return atMs
-    // After a successful save, Fastify would throw in its callback, which ends the process.
+    // After a successful save, Fastify would throw an error that names no cause.
     throw new NitroError(
       'InvalidArgument',
       "the session's expiry is not a valid date; cookie.maxAge must be a finite number of milliseconds",

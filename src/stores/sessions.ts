@@ -1,7 +1,6 @@
 /** The store for express-session and `@fastify/session`. */
-import { NitroError, OptionRules, isError, warnOnce } from '../../base/index.ts'
+import { NitroError, OptionRules, isError, messageOf, systemWarn, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
-import { allUnexpired } from './expiry.ts'
 import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
 import { SessionRecords } from './session-records.ts'
 
@@ -13,7 +12,10 @@ export interface SessionStoreOptions<Base extends object = object> extends Prefi
   readonly ttlMs?: number | undefined
 }
 
-/** What the frameworks call. The callbacks receive the errors of the store. */
+/**
+ * What the frameworks call. The callbacks receive the errors of the store. If a callback throws after a success, it is called again
+ * with that exception. If it throws when it is given an error, that becomes a process warning.
+ */
 export interface SessionStore {
   /** Gives the session, or null if there is none. */
   get<Session>(id: string, done: (error: unknown, session?: Session | null) => void): void
@@ -65,12 +67,8 @@ export function sessionStore<Base extends object = object>(
     compareAndSet: (id, generation, session, done) => callBack(records.replace(id, generation, session), done),
     touch: (id, session, done) => callBack(records.touch(id, session), done),
     destroy: (id, done) => callBack(records.destroy(id), done),
-    all: (done) => callBack(list(space).then(Object.fromEntries), done),
-    length: (done) =>
-      callBack(
-        list(space).then(({ length }) => length),
-        done,
-      ),
+    all: (done) => callBack(records.all(), done),
+    length: (done) => callBack(records.count(), done),
     clear: (done) => callBack(records.clear(), done),
   }
   // The first thing that express-session calls is `on`.
@@ -94,14 +92,18 @@ function refuseBase(): never {
   throw new NitroError('InvalidArgument', 'for express-session, call sessionStore(store, { base: session.Store })')
 }
 
-async function list(space: KeySpace): Promise<[string, unknown][]> {
-  const sessions = []
-  for await (const pair of allUnexpired(space)) sessions.push(pair)
-  return sessions
+/** The callback is the only way to the framework's error handling, and nobody catches what it throws. */
+function callBack<T>(work: Promise<unknown>, given?: (error: unknown, result?: T) => unknown): void {
+  const done = given ?? warnOfFailure
+  work
+    .then((result) => done(null, result as T))
+    .catch((error: unknown) => done(error || new Error(`the callback threw ${messageOf(error)}`)))
+    .catch(warnOfException)
 }
 
-function callBack<T>(work: Promise<unknown>, done: (error: unknown, result?: T) => void = warnOfFailure): void {
-  work.then((result) => done(null, result as T), done)
+function warnOfException(error: unknown): void {
+  const text = messageOf((isError(error) && error.stack) || error)
+  systemWarn(`a callback of the session store threw, so its request may get no answer: ${text}`)
 }
 
 function warnOfFailure(error: unknown): void {

@@ -45,7 +45,7 @@ export function throttlerStorage(store: Store, options: PrefixOptions = {}): Thr
  */
 async function hit(counters: Counters, name: string, limit: number, blockMs: number): Promise<Count> {
   const { space, isShort } = counters
-  const block = isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name))) : undefined
+  const block = isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name)), 'number') : undefined
   if (block) return { hits: block.value, remainingMs: (block.expiresAtMs ?? Infinity) - systemClock.wallMs() }
   const count = await counters.add(name, 1)
   const { hits } = count

@@ -268,17 +268,20 @@ test('a touch keeps an expiry that the framework has fixed, or that has no age',
 })
 
 // jdesboeufs/connect-mongo#482
-test.each(['[object Object]', 'null', '{"cookie":{},"user":"ann"}'])(
-  'a session that was overwritten with %s counts as ended',
-  async (text) => {
-    captureWarnings()
-    const { store } = await begin()
-    const { user } = await logIn(await onExpress(store))
-    const { entries } = await store.range({ prefix: 'sessions/' })
-    await store.put(entries[0].key, text)
-    expect([await user(), await call(sessionStore(store), 'length')]).toEqual(['nobody', 0])
-  },
-)
+test.each([
+  '[object Object]',
+  'null',
+  '{"cookie":{},"user":"ann"}',
+  '{"name":"a","value":null}',
+  '{"name":"a","value":"text"}',
+])('a session that was overwritten with %s counts as ended', async (text) => {
+  captureWarnings()
+  const { store } = await begin()
+  const { user } = await logIn(await onExpress(store))
+  const { entries } = await store.range({ prefix: 'sessions/' })
+  await store.put(entries[0].key, text)
+  expect([await user(), await call(sessionStore(store), 'length')]).toEqual(['nobody', 0])
+})
 
 // compasjs/compas#267
 test.each(['session', '60000', Infinity])('a maxAge of %s fails the request, and not the process', async (maxAge) => {
