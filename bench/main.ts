@@ -22,6 +22,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['etcd', heapFlags],
   ['builds', []],
   ['million', []],
+  ['sessions', []],
   ['profile', []],
   ['crdt', []],
   ['peers', []],
