@@ -112,8 +112,16 @@ class NitroKeyvStore implements KeyvStore {
       // A time to live from the environment is a text.
       const expiresAtMs = ttl ? systemClock.wallMs() + Number(ttl) : undefined
       const send = (method: 'write' | 'writeAlone'): Promise<unknown> => {
-        const text = JSON.stringify({ name, writtenAtMs, expiresAtMs, value })
-        return ttl ? this.#leases[method]({ key, text, ttlMs: leaseMs(Number(ttl)) }) : this.#root.store.put(key, text)
+        const encode = (): string => JSON.stringify({ name, writtenAtMs, expiresAtMs, value })
+        if (!ttl) return this.#root.store.put(key, encode())
+        return this.#leases[method]({
+          key,
+          ttlMs: leaseMs(Number(ttl)),
+          // Made for each attempt, so that a burst does not keep another copy of every value on the heap.
+          get text() {
+            return encode()
+          },
+        })
       }
       return this.#order.write(
         key,
