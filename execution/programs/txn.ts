@@ -233,9 +233,9 @@ class TxnRun {
     if (op.ttlMs !== undefined) {
       leases.ttlOf(op.ttlMs)
       this.context.meter.charge(prices.writtenRecord)
-      this.growth?.items(1)
     }
-    if (!op.ignoreLease) this.growth?.move(state.leaseOf(state.index.find(op.key)), op.lease)
+    if (!op.ignoreLease)
+      this.growth?.changeLease(state.leaseOf(state.index.find(op.key)), op.lease, op.ttlMs !== undefined)
     if (op.lease === 0) return
     this.attached ??= new Map()
     const more =

@@ -52,6 +52,17 @@ export class Growth {
     this.moves.set(from, (this.moves.get(from) ?? 0) - 1).set(to, (this.moves.get(to) ?? 0) + 1)
   }
 
+  /**
+   * As {@link move}, to a new automatic lease if `isGranted`. A key that expires may always get another deadline, even if its old
+   * lease stays for other keys, or sessions could not be renewed at the quota. That adds at most one lease for each key.
+   */
+  changeLease(from: number, to: number, isGranted: boolean): void {
+    const addsLease = isGranted || this.isUncharged(to)
+    if (addsLease && this.leases.automatic.has(from) && this.state.hasReclaimingFlag()) return
+    if (isGranted) this.items(1)
+    this.move(from, to)
+  }
+
   /** Counts a lease that a client asks for, which may be that of a session. */
   lease(ttlMs: number): this {
     return this.add(itemBytes, 1, shareOfLease(ttlMs))
@@ -88,9 +99,13 @@ export class Growth {
     if (this.writes) this.admit(this)
   }
 
-  private countMoves(lease: number, change: number): void {
+  private isUncharged(lease: number): boolean {
     const { emptied, orphaned } = this.leases
-    if (emptied.has(lease) || (orphaned.has(lease) && this.state.hasReclaimingFlag())) this.items(1)
+    return emptied.has(lease) || (orphaned.has(lease) && this.state.hasReclaimingFlag())
+  }
+
+  private countMoves(lease: number, change: number): void {
+    if (this.isUncharged(lease)) this.items(1)
     else if (this.leases.automatic.get(lease) !== undefined && this.state.leaseKeys.count(lease) + change === 0) {
       this.freedBytes += itemBytes
       this.keys--

@@ -88,6 +88,14 @@ describe('an automatic lease', () => {
     expect(harness.machine.nextDeadline).toBe(19_000)
   })
 
+  test('that several keys share lets each of them get a new deadline at the quota, but admits no new key', () => {
+    const shared = [configure({ quotaKeys: 3 }), write('a', { ttlMs: dayMs }), write('b', { lease: 1 })]
+    const commands = [...shared, write('a', { ttlMs: dayMs }), write('c', { lease: 1 })]
+    const codes = (more) => machineWith({}, more).apply(commands).slice(3).map(codeOf)
+    expect(codes({})).toEqual(['ok', 'NoSpace'])
+    expect(codes({ flags: codec.flagsUpTo(23) })).toEqual(['NoSpace', 'NoSpace'])
+  })
+
   test('is the only kind that a rewrite ends', () => {
     const harness = machineWith()
     harness.apply([grant(dayMs), write('k', { lease: 1 }), put('k', 'v')])
