@@ -91,6 +91,7 @@ export const memberFrames = {
   cosign: 49,
   keyProof: 51,
   receipts: 52,
+  hungApplication: 53,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -171,6 +172,7 @@ export const capabilities = {
   requiresTls: 11,
   announcesAddress: 12,
   signedFrames: 13,
+  hungApplications: 14,
 } as const
 
 /**

@@ -326,6 +326,8 @@ export class AdminService {
       ...(group.autopilot?.zoneOf(member.id) ? { zone: group.autopilot.zoneOf(member.id) } : {}),
       ...(hasDeparted(member.id) ? { departed: true as const } : {}),
       ...(this.replica.discovery?.confirms(member) === false ? { unconfirmed: true as const } : {}),
+      // This field is for the workers of queues, and is not part of the public type.
+      ...(group.parts.hungApplications.has(member.id) ? { applicationHangs: true } : {}),
     }))
   }
 

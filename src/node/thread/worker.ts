@@ -24,7 +24,10 @@ async function open(): Promise<Opened> {
   const backup = delegatingShipping(channel, data)
   const node = await openLocalNode({ ...options, ...output.options(forwards), programs, ports, backup })
   let isReportDue = true
-  const report = (): void => void (isReportDue = true)
+  const report = (): void => {
+    isReportDue = true
+    node.replica.group?.parts.hungApplications.heard()
+  }
   const flushResults = serveEngine(channel, node, shared)
   serveMethods(channel, node, data, report)
   channel.handle({ report })

@@ -16,6 +16,7 @@ import { Scrubber } from '../scrub/scrubber.ts'
 import { MemberSpace } from '../space/member-space.ts'
 import { Autopilot } from '../voters/autopilot.ts'
 import type { DiscoveryStatus } from '../voters/options.ts'
+import { HungApplications } from './hung-applications.ts'
 
 /** What single parts need from before the member runs. */
 export interface PartInputs {
@@ -39,6 +40,7 @@ export interface Parts {
   readonly autopilot: Autopilot | undefined
   readonly modules: MemberModules
   readonly divergence: Divergence
+  readonly hungApplications: HungApplications
 }
 
 /** A member that lacks the part for one of these frames drops it without a warning. */
@@ -64,13 +66,26 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const independent = independentParts.map((make) => make(context))
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
+  const hungApplications = new HungApplications(context)
   // Every event takes this order. It matters in these places:
   // - space is first, so that no part starts work on a disk that has just become full;
   // - replay refuses a changed call before interruptions and divergence record it;
   // - divergence asks interruptions for the call that the member waits at;
   // - autopilot reports whether draws still waits for a share.
-  const all = [space, replay, interruptions, ...independent, cosigning, folds, draws, autopilot, modules, divergence]
-  const named = { space, replay, interruptions, draws, autopilot, modules, divergence }
+  const all = [
+    space,
+    replay,
+    interruptions,
+    ...independent,
+    cosigning,
+    folds,
+    draws,
+    autopilot,
+    modules,
+    divergence,
+    hungApplications,
+  ]
+  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, hungApplications }
   assert(
     Object.values(named).every((part) => all.includes(part)),
     'every part is in the list',
