@@ -14,6 +14,8 @@ export const queueLimits = {
   reasonBytes: 1024,
   /** The jobs of one request, and of one worker. */
   jobs: 1000,
+  /** A job fails once it has been lost so many times in a row. */
+  losses: 5,
   /** An answer gets no further job once it has this much data. */
   answerBytes: 262_144,
   /** The longest duration, and the last time that a `Date` can have. */

@@ -9,7 +9,6 @@ import { bytesOf, sortable, tags, workerRecord } from './keys.ts'
 import type { WorkerRecord } from './keys.ts'
 import type { Queue } from './queue.ts'
 
-const crashesMax = 5
 const crashReason = 'its worker died or lost the cluster while it ran'
 const withoutDetails = { delayMs: 0, reason: '' } as const
 
@@ -65,7 +64,7 @@ function settle(queue: Queue, job: JobRecord | undefined, { kind, delayMs, reaso
       ? { crashes: job.crashes + 1, reason: crashReason }
       : { crashes: 0, failures: job.failures + 1, reason }
   const after = { ...job, ...counts, attempts: job.attempts + 1 }
-  if (kind === 'failed' || after.crashes >= crashesMax) queue.fail(after)
+  if (kind === 'failed' || after.crashes >= queueLimits.losses) queue.fail(after)
   else queue.putBack(after, delayMs)
 }
 

@@ -61,3 +61,26 @@ test('restarts during the wait for room bury no event, even after a crash', asyn
   await fixture.world.run(5_000)
   expect((await fixture.answer(client.store.get('bill')))?.text()).toBe(bill)
 })
+
+test.each(['partition', 'key'] as const)(
+  'a handler is not repeated until there is room, in the order by %s',
+  async (order) => {
+    const fixture = await StreamFixture.begin()
+    const { app, client } = await fixture.startApp()
+    const stream = app.stream('s', { partitions: 1 })
+    await fixture.answer(stream.append('x', { key: 'k' }))
+    await fixture.answer(client.admin.configure({ quotaBytes: 10_000 }))
+    let runs = 0
+    // The first failure lets the key wait.
+    stream.consume('g', (_, context) => (++runs === 1 ? wrap('down') : write(context)), {
+      from: 'earliest',
+      attempts: 2,
+      order,
+    })
+    await fixture.world.run(20_000)
+    expect(runs).toBe(2)
+    await fixture.answer(client.admin.configure({ quotaBytes: 0 }))
+    await fixture.world.run(6_000)
+    expect([runs, (await fixture.answer(client.store.get('bill')))?.text()]).toEqual([3, bill])
+  },
+)

@@ -106,6 +106,13 @@ export interface WorkOptions {
   readonly backoff?: BackoffOptions | undefined
   /** Milliseconds after which the jobs of a worker that has gone silent go to others. Default 10,000. */
   readonly ttlMs?: number | undefined
+  /**
+   * A job fails once it has been lost so many times in a row, because its worker died, hung or lost the cluster. From 1
+   * to 5, which is the default. Below 3, jobs that merely ran beside a bad one can fail with it.
+   *
+   * A lower bound is applied by the worker that takes the job next, which counts as one more of the job's `attempts`.
+   */
+  readonly maxLosses?: number | undefined
 }
 
 /** Runs the jobs of a queue until it or its app is closed. */
@@ -139,11 +146,16 @@ export interface Queue<In = unknown, Out = In> {
   /**
    * Starts a worker. A job has succeeded when the handler returns unaborted, or its `context.txn()` commits.
    *
-   * A transaction whose conditions fail, and that writes nothing, does not count. A handler's `NoSpace` uses up no
-   * attempt.
+   * A transaction whose conditions fail, and that writes nothing, does not count.
+   *
+   * A handler's `NoSpace` uses up no attempt. Its job is delayed until the cluster has room, which workers check after
+   * pauses that grow from 2 to 30 seconds. Without room, each worker runs the handler at most once an hour.
    *
    * The jobs of a worker that dies run again, whatever `attempts` says. Jobs that this has happened to twice in a row
    * run one at a time in each app, and fail after the fifth time, so a job that kills its process fails alone.
+   *
+   * In a cluster of three or more voters, a worker whose app has a node delays such a lost job while the loss of one
+   * more voter would end the majority, for up to three minutes. A voter whose application hangs counts as lost.
    */
   work(handler: (job: Job<Out>, context: Context) => unknown, options?: WorkOptions): QueueWorker
   /** Returns undefined if there is no such job, as after its success. */

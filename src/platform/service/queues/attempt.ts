@@ -12,7 +12,7 @@ import { withParentCall } from '../parent-call.ts'
 import type { ParentCall } from '../parent-call.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
-import { noSpacePauseMs, pauseAfter } from '../streams/retries.ts'
+import { pauseAfter } from '../streams/retries.ts'
 import { describeCauses, describeThrown } from '../thrown.ts'
 import { parseTrace } from '../trace-headers.ts'
 import type { Job } from './api.ts'
@@ -32,7 +32,7 @@ export class Attempt {
   readonly aborter: AbortController = new AbortController()
   /** By the monotonic clock. */
   deadlineMs: number = Infinity
-  /** Set if the handler has failed only because the cluster has no room. */
+  /** Set if the handler has failed only because the cluster has no room. The worker then chooses the delay. */
   noSpace: NitroError | undefined
   private readonly data: Uint8Array
   private readonly claim: Claim
@@ -167,7 +167,7 @@ export class Attempt {
     }
     const isFinal = error instanceof FinalError
     this.noSpace = isFinal ? undefined : noSpaceIn(error)
-    if (this.noSpace !== undefined) return this.outcome('released', noSpacePauseMs)
+    if (this.noSpace !== undefined) return this.outcome('released')
     const pauseMs = isFinal ? undefined : pauseAfter(retries, failures + 1, 0)
     logger.error(
       fields,

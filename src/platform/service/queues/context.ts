@@ -1,6 +1,8 @@
 /** What an app gives to its queues. */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
 import type { Engine, RequestOptions, Store } from '../../../api/index.ts'
+import type { Client } from '../../../client/index.ts'
+import type { Node } from '../../../node/index.ts'
 import { unlessAborted, withinLimits } from '../../../waiting/index.ts'
 import type { Around } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
@@ -18,7 +20,7 @@ export interface QueuePorts {
   /** These throw if the cluster is out of reach, and `Closed` after the end of the app. */
   readonly namespace: () => Promise<string>
   readonly state: () => Promise<{ readonly engine: Engine; readonly store: Store }>
-  readonly known: { readonly namespace: string | undefined }
+  readonly known: { readonly namespace: string | undefined; readonly state: Node | Client | undefined }
 }
 
 export interface QueueSpec {

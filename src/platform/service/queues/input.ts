@@ -9,7 +9,7 @@ import type { QueueSpec } from './context.ts'
 
 const queueRules = new OptionRules<QueueOptions>({ schema: 'any' }, { strict: true })
 const workRules = new OptionRules<WorkOptions>(
-  { concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any' },
+  { concurrency: 'any', timeoutMs: 'any', attempts: 'any', backoff: 'any', ttlMs: 'any', maxLosses: 'any' },
   { strict: true },
 )
 
@@ -28,12 +28,20 @@ export interface WorkSettings {
   readonly handlerTimeoutMs: number | undefined
   readonly retries: RetryPolicy
   readonly ttlMs: number
+  readonly maxLosses: number
 }
 
 export function readWorkOptions(options: WorkOptions): WorkSettings {
   checkObject(options, 'the second argument of work()', '{ concurrency: 8 }')
   workRules.check(options, 'work()')
-  const { concurrency = 1, timeoutMs, attempts = 20, backoff = {}, ttlMs = 10_000 } = options
+  const {
+    concurrency = 1,
+    timeoutMs,
+    attempts = 20,
+    backoff = {},
+    ttlMs = 10_000,
+    maxLosses = queueLimits.losses,
+  } = options
   const checked = readRetryPolicy({ attempts, backoff })
   const { initialMs = 1_000, maxMs = Math.max(3_600_000, initialMs) } = backoff
   return {
@@ -41,5 +49,6 @@ export function readWorkOptions(options: WorkOptions): WorkSettings {
     handlerTimeoutMs: timeoutMs === undefined ? undefined : checkTimeout(timeoutMs),
     retries: { ...checked, initialMs, maxMs },
     ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
+    maxLosses: whole(maxLosses, 'maxLosses', 1, queueLimits.losses),
   }
 }

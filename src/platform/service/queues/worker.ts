@@ -11,6 +11,7 @@ import { holderMs } from '../../../store/index.ts'
 import { ElapsedTime, Wakeup, atMost, nextTurn, pause, unlessAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import { isOutage } from '../streams/backend.ts'
+import { Admission } from './admission.ts'
 import type { QueueStatus, QueueWorker } from './api.ts'
 import { Attempt, jobLost } from './attempt.ts'
 import type { Work } from './attempt.ts'
@@ -38,6 +39,7 @@ export class Worker implements QueueWorker {
   private readonly time: ElapsedTime
   private readonly wakeup: Wakeup
   private readonly notices: Notices
+  private readonly admission: Admission
   private readonly stopping = new AbortController()
   private readonly running = new Map<number, Attempt>()
   /** The last attempt for each key, or id without a key. A job that was lost can come back while its handler runs. */
@@ -65,6 +67,7 @@ export class Worker implements QueueWorker {
     this.time = new ElapsedTime(work)
     this.wakeup = new Wakeup(work.scheduler)
     this.notices = new Notices(work, this.wakeup.notify)
+    this.admission = new Admission(work)
     this.started = untraced(() => this.start())
     this.ended = untraced(() => this.run())
   }
@@ -202,21 +205,30 @@ export class Worker implements QueueWorker {
     this.running.set(token, attempt)
     if (state === 'suspect') this.pausedUntilMs = clock.monotonicMs() + isolationMs
     const over = (this.latest.get(name) ?? Promise.resolve()).then(async () => {
-      // After a blocked event loop, this can come before the timer that ends the hold.
-      if (this.heldUntilMs <= this.time.nowMs()) this.loseAll()
-      const outcome = await attempt.run(() => this.isLate())
-      if (outcome.kind === 'done') this.work.metrics?.add('nitrostate_queue_jobs_handled_total')
-      if (outcome.kind === 'retry' || outcome.kind === 'failed')
-        this.work.metrics?.add('nitrostate_queue_handlers_failed_total')
+      const refusal = this.admission.concerns(whole.job) ? await this.admission.check(whole.job) : undefined
+      const outcome = refusal === undefined ? await this.runAttempt(attempt) : { token, ...refusal }
       if (this.latest.get(name) === over) this.latest.delete(name)
       if (state === 'suspect') this.pausedUntilMs = 0
-      if (attempt.noSpace !== undefined) {
+      // Taking jobs and giving them back writes too, so a worker does that slowly in a full cluster.
+      if (attempt.noSpace !== undefined || (refusal !== undefined && whole.job.crashes === 0))
         this.pausedUntilMs = clock.monotonicMs() + retryMs
-        this.warn(attempt.noSpace)
-      }
+      if (attempt.noSpace !== undefined) this.warn(attempt.noSpace)
       this.report(outcome)
     })
     this.latest.set(name, over)
+  }
+
+  private async runAttempt(attempt: Attempt): Promise<Outcome> {
+    // After a blocked event loop, this can come before the timer that ends the hold.
+    if (this.heldUntilMs <= this.time.nowMs()) this.loseAll()
+    const outcome = await attempt.run(() => this.isLate())
+    const { job, noSpace } = attempt
+    if (noSpace !== undefined) return { ...outcome, delayMs: this.admission.lackedRoom(job, noSpace) }
+    if (outcome.kind !== 'released') this.admission.forget(job)
+    if (outcome.kind === 'done') this.work.metrics?.add('nitrostate_queue_jobs_handled_total')
+    if (outcome.kind === 'retry' || outcome.kind === 'failed')
+      this.work.metrics?.add('nitrostate_queue_handlers_failed_total')
+    return outcome
   }
 
   /** Handlers that block run back to back, and together would keep the worker from renewing its jobs. */

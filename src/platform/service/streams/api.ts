@@ -189,7 +189,8 @@ export interface Stream<In = unknown, Out = In> {
    *
    * A handler can commit one transaction that writes. The commit throws `LockLost` if another consumer has taken over.
    * If its conditions fail, the offset stays until the handler returns. A handler that throws `NoSpace` is retried
-   * without using up an attempt.
+   * without using up an attempt, once the cluster has room or an hour has passed. The consumer checks for room after
+   * pauses that grow from 2 to 30 seconds.
    *
    * An event that the schema refuses becomes a dead letter at once. So does, after at least three attempts, an event
    * during which the process keeps crashing, even for another cause. Any user who may read the stream can move the

@@ -5,11 +5,12 @@
  */
 import { waitingIdOf } from '../../../../execution/format/stream-query-codec.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
+import { RoomWait } from '../room.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { crashed } from './event-runner.ts'
 import type { EventRunner, Failure } from './event-runner.ts'
 import type { Place } from './offsets.ts'
-import { crashesMax, noSpacePauseMs, pauseAfter } from './retries.ts'
+import { crashesMax, pauseAfter } from './retries.ts'
 import type { WaitingKey, WaitingKeys } from './waiting-keys.ts'
 
 /** New events and waiting keys take turns of this length, so that neither starves the other. */
@@ -39,6 +40,7 @@ interface Page {
 
 export class CatchUp {
   private readonly ports: CatchUpPorts
+  private readonly roomWaits = new WeakMap<WaitingKey, RoomWait>()
   private page: Page | undefined
   /** The move that takes back the running attempt, if that was recorded in advance. */
   private withdrawal: StreamMove | undefined
@@ -119,6 +121,9 @@ export class CatchUp {
 
   private async attempt(key: WaitingKey, event: StreamEvent): Promise<void> {
     const { work, place, keys, runner, isEnding, needsCare } = this.ports
+    const room = this.roomWaits.get(key)
+    if (room !== undefined && !(await room.isOver())) return keys.postpone(key, key.stored.attempts, room.pauseMs)
+    this.roomWaits.delete(key)
     if (runner.isHeldBack) await runner.untilFree()
     if (isEnding()) return
     const { sequence } = event
@@ -137,7 +142,11 @@ export class CatchUp {
     if (outcome === 'lost' || runner.isStopped) return
     this.withdrawal = undefined
     if (typeof outcome === 'string') return keys.advance(key, sequence + 1, outcome === 'committed')
-    if (outcome.kind === 'blocked') return keys.postpone(key, attempts, noSpacePauseMs)
+    if (outcome.kind === 'blocked') {
+      const next = new RoomWait(work, outcome.noSpace, room)
+      this.roomWaits.set(key, next)
+      return keys.postpone(key, attempts, next.pauseMs)
+    }
     const triedMs = attempts === 0 ? 0 : work.clock.monotonicMs() - key.failedAtMs
     const pauseMs = outcome.kind === 'failed' ? pauseAfter(work.retries, attempts + 1, triedMs) : undefined
     if (pauseMs === undefined) return this.bury(key, event, attempts + 1, outcome)

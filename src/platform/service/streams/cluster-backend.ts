@@ -1,11 +1,12 @@
 /** Keeps an app's streams in its cluster. The consumers of a group share the partitions through `sync.assign`. */
 import { timerMsMax } from '../../../../base/index.ts'
-import type { EventStreams, OwnedItem, Store, Sync } from '../../../api/index.ts'
+import type { Admin, EventStreams, OwnedItem, Store, Sync } from '../../../api/index.ts'
 import type { GroupTerms, PartitionGrant, StreamBackend } from './backend.ts'
 import { assignmentName } from './derived-names.ts'
 
 /** A node or a client. */
 export interface ClusterState {
+  readonly admin: Admin
   readonly streams: EventStreams
   readonly store: Store
   readonly sync: Sync

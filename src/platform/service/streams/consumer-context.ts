@@ -1,6 +1,7 @@
 /** The settings and services that a stream consumer hands to its partitions. */
 import type { TurnBudget } from '../../../../base/index.ts'
 import type { Around, Context } from '../api.ts'
+import type { RoomPorts } from '../room.ts'
 import type { Event } from './api.ts'
 import type { Retrier, StreamPorts, StreamRequests } from './backend.ts'
 import type { ConsumerSettings } from './input.ts'
@@ -10,7 +11,7 @@ import type { StreamSpec } from './reader.ts'
 
 /** What the partitions of a consumer have in common. */
 export interface ConsumerContext
-  extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings {
+  extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings, RoomPorts {
   readonly owner: object
   readonly handler: (event: Event<unknown>, context: Context) => unknown
   readonly interceptors: readonly Around[]

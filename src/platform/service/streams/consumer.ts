@@ -32,7 +32,7 @@ export interface ConsumerParams
     StreamPorts,
     StreamSpec,
     ConsumerSettings,
-    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'isolation'> {
+    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'isolation' | 'known'> {
   /** The lag may have changed. */
   readonly lagged: () => void
 }

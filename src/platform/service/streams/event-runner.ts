@@ -21,6 +21,7 @@ import { describeCauses, describeThrown } from '../thrown.ts'
 export interface Failure {
   readonly kind: 'failed' | 'blocked' | 'unreadable' | 'crashed'
   readonly reason: string
+  readonly noSpace?: NitroError
 }
 
 /** A handler's calls inherit the deadline of a shutdown, and can time out this long before the handler is aborted. */
@@ -205,7 +206,7 @@ export class EventRunner {
     const noSpace = noSpaceIn(error)
     if (noSpace !== undefined) {
       retrier.warn(noSpace)
-      return { kind: 'blocked', reason }
+      return { kind: 'blocked', reason, noSpace }
     }
     if (clock.monotonicMs() >= this.scope.deadlineMs - deadlineSlackMs) return { kind: 'blocked', reason }
     // After an abort, an error is just the handler stopping.

@@ -11,6 +11,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { RoomWait } from '../room.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { PartitionGrant } from './backend.ts'
 import { CatchUp, turnMs } from './catch-up.ts'
@@ -19,7 +20,7 @@ import { EventRunner, crashed } from './event-runner.ts'
 import type { Failure } from './event-runner.ts'
 import type { Place } from './offsets.ts'
 import { waitMs } from './reader.ts'
-import { crashesMax, noSpacePauseMs, pauseAfter } from './retries.ts'
+import { crashesMax, pauseAfter } from './retries.ts'
 import { WaitingKeys } from './waiting-keys.ts'
 
 /** After a crash, attempts are recorded in advance for this many events. */
@@ -291,17 +292,21 @@ export class Partition {
       ? this.runner.alone(isCareful ? this.begun : 0, () => this.suspect(event, isCareful))
       : this.attempt(event, isCareful))
     let failedAtMs: number | undefined
+    let room: RoomWait | undefined
     while (failure !== undefined && !this.over.signal.aborted) {
-      let pauseMs: number | undefined = noSpacePauseMs
       this.isBlocked = failure.kind === 'blocked'
-      if (this.isBlocked) this.begun--
-      else {
+      if (this.isBlocked) {
+        this.begun--
+        room = new RoomWait(this.work, failure.noSpace, room)
+        do await pause(scheduler, room.pauseMs, this.owned.signal)
+        while (!this.isEnding && !(await room.isOver()))
+      } else {
         failedAtMs ??= clock.monotonicMs()
-        pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
+        const pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
         if (failure.kind === 'unreadable' || pauseMs === undefined) return this.bury(event, failure)
         if (await this.leaveBehind(event, pauseMs)) return true
+        await pause(scheduler, pauseMs, this.owned.signal)
       }
-      await pause(scheduler, pauseMs, this.owned.signal)
       if (this.isEnding) return false
       this.isBlocked = false
       failure = await this.attempt(event, this.countsFailures && isCareful)

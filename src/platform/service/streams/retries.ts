@@ -3,8 +3,6 @@
 /** With fewer crashes, an event may merely have run concurrently with the one that caused them. */
 const crashesMin = 3
 export const defaultAttempts = 5
-/** The pause before an event is tried again for which the cluster had no room. */
-export const noSpacePauseMs = 2_000
 
 export interface RetryPolicy {
   /** Either may be Infinity. */
