@@ -25,6 +25,7 @@ export class TurnBudget {
     if (this.untilMs === undefined) {
       this.untilMs = nowMs + turnMs
       this.scheduler.endOfTurn(() => this.next())
+      return true
     }
     return nowMs < this.untilMs
   }
