@@ -19,6 +19,7 @@ import { roundingJson } from './codecs/json.ts'
 import { serviceName } from './definition/names.ts'
 import type { Discovery } from './discovery/discovery.ts'
 import { discoveryKind } from './discovery/schemes.ts'
+import { guardedLogger } from './guarded-logger.ts'
 import type { Environment, Host } from './host.ts'
 import { addressesOf } from './listen-address.ts'
 import { recordsKind } from './records/schemes.ts'
@@ -127,7 +128,7 @@ export function readOptions(
     const found = textIn(environment, variable)
     return found === undefined ? undefined : checkText(found, variable)
   }
-  const logger = withChild(options.logger ?? defaultLogger)
+  const logger = guardedLogger(withChild(options.logger ?? defaultLogger))
   warnOfMistyped(environment, logger)
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')

@@ -1,9 +1,22 @@
 /** Describes what a handler has thrown, for the log and for dead letters. */
 import { inspect } from 'node:util'
 import { isError, messageOf } from '../../../base/index.ts'
+import { noSpaceIn } from './no-space.ts'
 
 /** Causes can form a cycle. */
 const causesMax = 4
+
+/** Reading what was thrown can run the application's code, and throw in turn. Such a value is replaced by its text. */
+export function readable(thrown: unknown): unknown {
+  try {
+    describeThrown(thrown)
+    describeCauses(thrown)
+    noSpaceIn(thrown)
+    return thrown
+  } catch {
+    return messageOf(thrown)
+  }
+}
 
 /** The message of an error, or the fields of an object that has no text of its own. */
 export function describeThrown(thrown: unknown): string {

@@ -124,12 +124,13 @@ describe('the subscriptions of an app', () => {
         async (message: string, context) => {
           const { signal } = context
           if (message === 'long') await new Promise((resolve) => signal.addEventListener('abort', resolve))
-          else await time.pass(100)
+          else await new Promise<void>((resolve) => time.after(100, resolve))
           handled.push(`${message} ${context.remainingMs}`)
         },
       ],
     ])
     for (const message of ['1', '2', 'long', 'never']) await tell('a', message)
+    await time.pass(100)
     const beganMs = time.monotonicMs()
     await time.until(subscriptions.drain(1_000))
     expect(time.monotonicMs() - beganMs).toBe(1_000)

@@ -3,13 +3,14 @@
  * order.
  */
 import { stackOf } from '../../../../base/index.ts'
-import type { Logger, Metrics, TurnBudget } from '../../../../base/index.ts'
+import type { Logger, Metrics } from '../../../../base/index.ts'
+import type { Pacer } from '../../../waiting/index.ts'
 import { withParentCall } from '../parent-call.ts'
 import type { Around, Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
-import { describeThrown } from '../thrown.ts'
+import { describeThrown, readable } from '../thrown.ts'
 import type { MessageContext } from './message-context.ts'
 
 /** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */
@@ -30,8 +31,7 @@ export interface InboxPorts {
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   readonly interceptors: readonly Around[]
-  /** A time budget shared by all inboxes of the app, so that synchronous handlers don't starve the event loop. */
-  readonly turns: TurnBudget
+  readonly pacer: Pacer
   readonly limits: InboxLimits
   /** Called when the inbox is empty and its handler has finished. */
   readonly idle: () => void
@@ -79,7 +79,7 @@ export class Inbox {
   private async work(): Promise<void> {
     this.isWorking = true
     for (;;) {
-      await this.turn()
+      await this.ports.pacer.turn()
       const next = this.waiting.shift()
       if (next === undefined) break
       this.bytes -= next.bytes
@@ -87,11 +87,6 @@ export class Inbox {
     }
     this.isWorking = false
     this.ports.idle()
-  }
-
-  private async turn(): Promise<void> {
-    const { turns } = this.ports
-    if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
   }
 
   private async handle({ message, context }: PendingMessage): Promise<void> {
@@ -112,7 +107,12 @@ export class Inbox {
       metrics?.add('nitrostate_service_messages_failed_total')
       // During shutdown, most errors are just handlers reacting to the abort.
       const level = context.signal.aborted ? 'debug' : 'error'
-      const fields = { topic, ...(queue === '' ? {} : { queue }), reason: describeThrown(error), stack: stackOf(error) }
+      const fields = {
+        topic,
+        ...(queue === '' ? {} : { queue }),
+        reason: describeThrown(readable(error)),
+        stack: stackOf(error),
+      }
       logger[level](fields, 'the handler of a topic failed')
     }
     metrics?.add('nitrostate_service_messages_handled_total')

@@ -2,10 +2,11 @@
  * The receiving side of broadcasts. It puts incoming messages into the inboxes of an app's subscriptions, and reports
  * to the sender how many accepted them.
  */
-import { NitroError, TurnBudget, checkObject, messageOf } from '../../../../base/index.ts'
+import { NitroError, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
 import type { Engine } from '../../../api/index.ts'
+import { Pacer } from '../../../waiting/index.ts'
 import type { Around, Context, Delivery, Handler, Handlers } from '../api.ts'
 import { messageBytesOf } from '../serve/context.ts'
 import { lazyTxnFactory } from '../serve/lazy-txn.ts'
@@ -55,10 +56,10 @@ export class Subscriptions {
 
   constructor(subscriptions: readonly Subscription[], options: SubscriptionsOptions) {
     const { clock, scheduler, logger, metrics, interceptors, engine, limits = defaultLimits } = options
-    const turns = new TurnBudget({ clock, scheduler })
+    const pacer = new Pacer({ clock, scheduler })
     const idle = (): void => this.notifyIfIdle()
     this.options = options
-    this.inboxes = subscriptions.map((one) => new Inbox(one, { logger, metrics, interceptors, turns, limits, idle }))
+    this.inboxes = subscriptions.map((one) => new Inbox(one, { logger, metrics, interceptors, pacer, limits, idle }))
     const deadline = (): number => this.deadlineMs
     this.scope = {
       signal: this.ending.signal,

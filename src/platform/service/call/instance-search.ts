@@ -11,6 +11,7 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
+import type { Pacer } from '../../../waiting/index.ts'
 import type { CallOptions } from '../api.ts'
 import { isRanked, ofFirstPriority } from '../discovery/srv-choice.ts'
 import type { RpcConnection } from '../wire/connection.ts'
@@ -27,6 +28,7 @@ import type { InstanceWaiter, Route } from './directory.ts'
 /** What all calls of an app share. */
 export interface CallerPorts {
   readonly clock: Clock
+  readonly pacer: Pacer
   readonly deadlines: Deadlines
   readonly aborts: AbortListeners
   readonly random: FastRandom

@@ -35,7 +35,8 @@ export class StreamingCall<T> extends Request implements AsyncIterableIterator<T
       this.hasBegun = true
       this.begin()
     }
-    return this.queue.take()
+    // Results that have gathered would otherwise all be read in one turn.
+    return this.queue.take().finally(() => this.ports.pacer.turn())
   }
 
   /** Stops iterating, which also cancels the call on the server. */

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
+import { Pacer } from '../../../waiting/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
 import { isBranch, valueAt } from './merge.ts'
@@ -193,8 +194,11 @@ class LiveConfig<T> implements Config<T> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
+    const pacer = new Pacer(this.ports)
     let seen: unknown
-    while (!this.stop.signal.aborted) {
+    for (;;) {
+      await pacer.turn()
+      if (this.stop.signal.aborted) return
       const { accepted, changed } = this
       if (accepted === seen) await changed
       else {

@@ -1,5 +1,5 @@
 /** One attempt at a job: runs the handler with its context, and decides the outcome. */
-import { NitroError, fraction, isNitroError, messageOf, stackOf } from '../../../../base/index.ts'
+import { NitroError, fraction, isNitroError, stackOf } from '../../../../base/index.ts'
 import { commitArgs, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { Claim, JobRecord, Outcome, WholeJob } from '../../../../execution/format/queue-codec.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
@@ -13,7 +13,7 @@ import type { ParentCall } from '../parent-call.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
 import { pauseAfter } from '../streams/retries.ts'
-import { describeCauses, describeThrown } from '../thrown.ts'
+import { describeCauses, describeThrown, readable } from '../thrown.ts'
 import { parseTrace } from '../trace-headers.ts'
 import type { Job } from './api.ts'
 import type { QueuePorts, QueueSpec } from './context.ts'
@@ -178,18 +178,6 @@ export class Attempt {
     const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`
     if (pauseMs === undefined) return this.outcome('failed', 0, stored)
     return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
-  }
-}
-
-/** Reading what was thrown can run the application's code, and throw in turn. */
-function readable(thrown: unknown): unknown {
-  try {
-    describeThrown(thrown)
-    describeCauses(thrown)
-    noSpaceIn(thrown)
-    return thrown
-  } catch {
-    return messageOf(thrown)
   }
 }
 

@@ -8,7 +8,7 @@ import type { Timer } from '../../../../base/index.ts'
 import { decode, encode, exchangeArgs, exchangeResult } from '../../../../execution/format/queue-codec.ts'
 import type { Outcome, WholeJob } from '../../../../execution/format/queue-codec.ts'
 import { holderMs } from '../../../store/index.ts'
-import { ElapsedTime, Wakeup, atMost, nextTurn, pause, unlessAborted } from '../../../waiting/index.ts'
+import { ElapsedTime, Pacer, Wakeup, atMost, nextTurn, pause, unlessAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import { isOutage } from '../streams/backend.ts'
 import { Admission } from './admission.ts'
@@ -40,6 +40,7 @@ export class Worker implements QueueWorker {
   private readonly wakeup: Wakeup
   private readonly notices: Notices
   private readonly admission: Admission
+  private readonly pacer: Pacer
   private readonly stopping = new AbortController()
   private readonly running = new Map<number, Attempt>()
   /** The last attempt for each key, or id without a key. A job that was lost can come back while its handler runs. */
@@ -68,6 +69,7 @@ export class Worker implements QueueWorker {
     this.wakeup = new Wakeup(work.scheduler)
     this.notices = new Notices(work, this.wakeup.notify)
     this.admission = new Admission(work)
+    this.pacer = new Pacer(work)
     this.started = untraced(() => this.start())
     this.ended = untraced(() => this.run())
   }
@@ -219,6 +221,7 @@ export class Worker implements QueueWorker {
   }
 
   private async runAttempt(attempt: Attempt): Promise<Outcome> {
+    await this.pacer.turn()
     // After a blocked event loop, this can come before the timer that ends the hold.
     if (this.heldUntilMs <= this.time.nowMs()) this.loseAll()
     const outcome = await attempt.run(() => this.isLate())
@@ -231,7 +234,7 @@ export class Worker implements QueueWorker {
     return outcome
   }
 
-  /** Handlers that block run back to back, and together would keep the worker from renewing its jobs. */
+  /** An exchange takes several turns. Handlers that block each of them for long would keep the worker from renewing its jobs. */
   private isLate(): boolean {
     const nowMs = this.work.clock.monotonicMs()
     this.busySinceMs ??= nowMs

@@ -3,8 +3,8 @@
  * `Table` per name.
  */
 import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../../base/index.ts'
-import type { Random } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
+import { Pacer } from '../../../waiting/index.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
 import type { Schema } from '../definition/contract.ts'
 import { serviceName } from '../definition/names.ts'
@@ -76,7 +76,7 @@ export class Tables {
     }
     if (!isFieldList(indexes))
       throw wrongOption('indexes', indexes, `a list of at most ${indexesMax} fields, such as ['email']`)
-    return new DeclaredTable(() => this.tables.get(name), schema, [...indexes], this.ports.random)
+    return new DeclaredTable(() => this.tables.get(name), schema, [...indexes], this.ports)
   }
 
   async names(): Promise<readonly string[]> {
@@ -132,13 +132,13 @@ class DeclaredTable<T, In> implements Records<T, In> {
   private readonly lookUp: () => Table
   private readonly schema: Schema<In, T> | undefined
   private readonly indexes: readonly string[]
-  private readonly random: Random
+  private readonly ports: TablesPorts
 
-  constructor(lookUp: () => Table, schema: Schema<In, T> | undefined, indexes: readonly string[], random: Random) {
+  constructor(lookUp: () => Table, schema: Schema<In, T> | undefined, indexes: readonly string[], ports: TablesPorts) {
     this.lookUp = lookUp
     this.schema = schema
     this.indexes = indexes
-    this.random = random
+    this.ports = ports
   }
 
   private get table(): Table {
@@ -165,7 +165,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const encoding = this.encode(value)
     // Encoding may fail while the write is still queued. The error is thrown when the write runs.
     encoding.catch(() => undefined)
-    const version = hex(this.random.bytes(versionBytes))
+    const version = hex(this.ports.random.bytes(versionBytes))
     await this.table.write(id, this.indexes, async (): Promise<Decide> => {
       const encoded = await encoding
       return async (stored) => {
@@ -227,7 +227,9 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const query = queryOf(given, this.indexes)
     let left = query.limit
     if (left === 0) return
+    const pacer = new Pacer(this.ports)
     for await (const match of matchesOf(this.table, this.indexes, query)) {
+      await pacer.turn()
       yield { ...storedOf<T>(match), cursor: cursorOf(match.position, query.order) }
       if (--left === 0) return
     }

@@ -3,6 +3,7 @@
  * drains them at shutdown.
  */
 import { NitroError, TurnBudget } from '../../../../base/index.ts'
+import { Pacer } from '../../../waiting/index.ts'
 import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
 import type { CodecTable } from '../codecs/table.ts'
@@ -30,12 +31,16 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
 class CallDispatcher implements Dispatcher, StepContext {
   readonly options: DispatcherOptions
   readonly inFlight: InFlightCalls
-  readonly turns: TurnBudget
+  readonly pacer: Pacer
   readonly beginTxn: BeginTxn
   running = 0
   onDone: (() => void) | undefined = undefined
   private readonly endpoints: EndpointTable
   private readonly codecs: CodecTable
+  /** Calls start as they arrive while this has time, which spares most of them a promise. */
+  private readonly turns: TurnBudget
+  /** The calls that wait for the pacer, oldest first, with the times of their arrival. */
+  private readonly backlog = new Map<InboundCall, number>()
   private isDraining = false
   private readonly whenDrained: (() => void)[] = []
 
@@ -44,6 +49,7 @@ class CallDispatcher implements Dispatcher, StepContext {
     const { clock, scheduler, engine } = options
     this.inFlight = new InFlightCalls(clock, scheduler)
     this.turns = new TurnBudget({ clock, scheduler })
+    this.pacer = new Pacer(options)
     this.beginTxn = lazyTxnFactory(engine, clock, scheduler)
     this.codecs = codecTable(options.codecs)
     this.endpoints = new EndpointTable(options.version, this.codecs.protobuf?.rpcs)
@@ -66,9 +72,36 @@ class CallDispatcher implements Dispatcher, StepContext {
   }
 
   take(inbound: InboundCall): void {
+    const { backlog, options } = this
+    if (this.isDraining) return inbound.fail(stopping(false), noHeaders)
+    if (backlog.size === 0 && this.turns.hasTime) return this.start(inbound, 0)
+    backlog.set(inbound, options.clock.monotonicMs())
+    void this.pacer.turn().then(() => this.startWaiting(inbound))
+    // Waiting must not make calls exceed the limit that they would have kept by starting at once.
+    if (backlog.size + this.running >= options.limits.callsMax)
+      this.startWaiting(backlog.keys().next().value ?? inbound)
+  }
+
+  private startWaiting(inbound: InboundCall): void {
+    const arrivedMs = this.backlog.get(inbound)
+    this.backlog.delete(inbound)
+    if (arrivedMs !== undefined) this.start(inbound, this.options.clock.monotonicMs() - arrivedMs)
+    if (this.isDraining && this.isIdle) this.drained()
+  }
+
+  private refuseWaiting(): void {
+    for (const inbound of this.backlog.keys()) inbound.fail(stopping(false), noHeaders)
+    this.backlog.clear()
+  }
+
+  private get isIdle(): boolean {
+    return this.running + this.backlog.size === 0
+  }
+
+  private start(inbound: InboundCall, waitedMs: number): void {
     let call: HandledCall
     try {
-      call = this.accept(inbound)
+      call = this.accept(inbound, waitedMs)
     } catch (error) {
       return inbound.fail(error as NitroError, noHeaders)
     }
@@ -87,19 +120,21 @@ class CallDispatcher implements Dispatcher, StepContext {
       this.count(call)
       this.onDone?.()
     }
-    if (this.isDraining && this.running === 0) this.drained()
+    if (this.isDraining && this.isIdle) this.drained()
   }
 
   drain(limitMs: number): Promise<void> {
     this.isDraining = true
+    if (limitMs === 0) this.refuseWaiting()
     const { scheduler } = this.options
     return new Promise((resolve) => {
       const abort = (): void => {
+        this.refuseWaiting()
         this.inFlight.abort(({ hasBegun }) => stopping(hasBegun))
         // Handlers that end when they are aborted do so in this turn.
         scheduler.endOfTurn(() => this.drained())
       }
-      const timer = this.running === 0 ? undefined : scheduler.after(limitMs, abort)
+      const timer = this.isIdle ? undefined : scheduler.after(limitMs, abort)
       this.whenDrained.push(() => {
         timer?.cancel()
         resolve()
@@ -121,23 +156,22 @@ class CallDispatcher implements Dispatcher, StepContext {
     for (const run of this.whenDrained.splice(0)) run()
   }
 
-  private accept(inbound: InboundCall): HandledCall {
+  private accept(inbound: InboundCall, waitedMs: number): HandledCall {
     const { clock, limits, timeoutMs } = this.options
     const { head } = inbound
-    if (this.isDraining) throw stopping(false)
     const route = this.endpoints.find(head.service, head.endpoint)
     const isProtoJson = route.rpc !== undefined && head.codec === 'json' && head.headers.has(protoJsonHeader)
     const codec = (isProtoJson ? this.codecs.protobuf?.protoJson : undefined) ?? this.codecs.named(head.codec)
     if (this.running >= limits.callsMax) {
       throw new NitroError('Overloaded', `this app runs ${this.running} calls already`)
     }
-    if (head.timeoutMs !== undefined && head.timeoutMs <= 0) {
+    if (head.timeoutMs !== undefined && head.timeoutMs <= waitedMs) {
       throw new NitroError('Timeout', 'the deadline passed on the way', { executed: 'no' })
     }
     // Streaming calls have no default timeout.
     const isStream = route.input.isMany || route.manyOutputs
     const limitMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
-    return new HandledCall(inbound, route, codec, clock, limitMs)
+    return new HandledCall(inbound, route, codec, clock, head.timeoutMs === undefined ? limitMs : limitMs - waitedMs)
   }
 }
 

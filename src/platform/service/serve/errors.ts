@@ -4,7 +4,7 @@ import type { ErrorCode, Logger } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import type { SchemaIssue } from '../definition/contract.ts'
 import { noSpaceIn } from '../no-space.ts'
-import { describeThrown } from '../thrown.ts'
+import { describeThrown, readable } from '../thrown.ts'
 import type { HandledCall } from './handled-call.ts'
 
 /** The errors that are passed on to callers. The messages of other errors could reveal internals. */
@@ -25,7 +25,8 @@ export function invalidOutput(issues: readonly SchemaIssue[]): Error {
 }
 
 /** Returns the error to send to the caller. Once the handler has started, `executed` is never `no`. */
-export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): NitroError {
+export function errorFor(call: HandledCall, caught: unknown, logger: Logger): NitroError {
+  const thrown = readable(caught)
   const { service, endpoint } = call.route
   if (!call.hasBegun) {
     const error = asNitroError(thrown)

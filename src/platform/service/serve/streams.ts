@@ -3,8 +3,8 @@
  * backpressure.
  */
 import { NitroError, plainBytes } from '../../../../base/index.ts'
-import type { TurnBudget } from '../../../../base/index.ts'
 import { isPromise } from '../../../api/codec.ts'
+import type { Pacer } from '../../../waiting/index.ts'
 import type { InboundCall } from '../wire/inbound-call.ts'
 import type { Side } from './endpoints.ts'
 import type { HandledCall } from './handled-call.ts'
@@ -14,11 +14,13 @@ import { inputOf, outputOf } from './messages.ts'
 export type ResponseStream = AsyncIterable<unknown> | Iterable<unknown>
 
 /** Yields the decoded inputs of a call. An invalid message throws in the handler's loop. */
-export async function* inputsOf(call: HandledCall, bytesMax: number): AsyncGenerator {
+export async function* inputsOf(call: HandledCall, bytesMax: number, pacer: Pacer): AsyncGenerator {
   const { inbound } = call
   for await (const message of inbound.input === undefined ? inbound.messages() : [inbound.input]) {
     const input = inputOf(call, message, bytesMax)
-    yield isPromise(input) ? await input : input
+    const checked: unknown = isPromise(input) ? await input : input
+    await pacer.turn()
+    yield checked
   }
 }
 
@@ -57,7 +59,7 @@ export async function sendAll(
   call: HandledCall,
   answers: ResponseStream,
   bytesMax: number,
-  turns: TurnBudget,
+  pacer: Pacer,
 ): Promise<void> {
   const { inbound } = call
   const iterator = Symbol.asyncIterator in answers ? answers[Symbol.asyncIterator]() : answers[Symbol.iterator]()
@@ -73,11 +75,10 @@ export async function sendAll(
     try {
       const message = outputOf(call, step.value, bytesMax)
       const slow = inbound.send(isPromise(message) ? await message : message)
-      if (slow === undefined && turns.hasTime) continue
       await new Promise<void>((resolve) => {
         wake = resolve
-        if (slow === undefined) turns.later(resolve)
-        else void slow.then(resolve)
+        if (slow === undefined) pacer.run(resolve)
+        else void slow.then(() => pacer.run(resolve))
       })
     } catch (error) {
       await closeIterator(iterator)

@@ -80,8 +80,13 @@ export class StoredSettings implements Settings {
     setRules.check(given, 'set()')
     const { secret = false, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
-    if (!secret) return this.change((leaves) => replaced(leaves, path, leavesOf(path, value)), options)
-    const sealed = await this.cipher.seal(locationOf(await this.prefix(), path), checkedValue(path, value))
+    // The value is copied before the first wait, because the caller may change it.
+    if (!secret) {
+      const added = leavesOf(path, value)
+      return this.change((leaves) => replaced(leaves, path, added), options)
+    }
+    const copy = checkedValue(path, value)
+    const sealed = await this.cipher.seal(locationOf(await this.prefix(), path), copy)
     return this.change((leaves) => replaced(leaves, path, [{ path, content: { sealed } }]), options)
   }
 

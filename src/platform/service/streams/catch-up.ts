@@ -100,7 +100,7 @@ export class CatchUp {
   /** Takes the due keys whose offsets are at `from` or later through the page. Tries at least one event, if there is any. */
   private async handlePage({ events, upTo }: Page, from: number, untilMs: number): Promise<void> {
     const { work, place, keys, runner, isEnding } = this.ports
-    const { clock, turns } = work
+    const { clock } = work
     const nowMs = clock.monotonicMs()
     const due = new Set([...keys.byId.values()].filter((key) => key.readyAtMs <= nowMs && key.stored.next >= from))
     let end = Math.min(upTo, place.next)
@@ -109,7 +109,6 @@ export class CatchUp {
       if (sequence >= end) break
       const key = keys.byId.get(id)
       if (key === undefined || !due.has(key) || sequence < key.stored.next) continue
-      if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
       await (key.stored.crashes > 0
         ? runner.alone(key.stored.crashes, () => this.attempt(key, event).then(() => keys.write()))
         : this.attempt(key, event))
@@ -124,7 +123,8 @@ export class CatchUp {
     const room = this.roomWaits.get(key)
     if (room !== undefined && !(await room.isOver())) return keys.postpone(key, key.stored.attempts, room.pauseMs)
     this.roomWaits.delete(key)
-    if (runner.isHeldBack) await runner.untilFree()
+    await work.pacer.turn()
+    while (runner.isHeldBack && !isEnding()) await runner.untilFree().then(() => work.pacer.turn())
     if (isEnding()) return
     const { sequence } = event
     if (key.stored.next < sequence) keys.advance(key, sequence)

@@ -1,5 +1,5 @@
 /** The settings and services that a stream consumer hands to its partitions. */
-import type { TurnBudget } from '../../../../base/index.ts'
+import type { Pacer } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
 import type { RoomPorts } from '../room.ts'
 import type { Event } from './api.ts'
@@ -18,7 +18,7 @@ export interface ConsumerContext
   readonly drainMs: number
   /** Aborts when the consumer leaves its group, to close or to start over. */
   readonly leaving: AbortSignal
-  readonly turns: TurnBudget
+  readonly pacer: Pacer
   readonly isolation: Isolation
   readonly retrier: Retrier
   readonly places: OffsetCommitter

@@ -7,7 +7,7 @@
  */
 import { NitroError, isNitroError, messageOf, untraced } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { Pacer, atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
@@ -32,7 +32,7 @@ export interface ConsumerParams
     StreamPorts,
     StreamSpec,
     ConsumerSettings,
-    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'isolation' | 'known'> {
+    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'isolation' | 'known'> {
   /** The lag may have changed. */
   readonly lagged: () => void
 }
@@ -214,6 +214,7 @@ export class GroupConsumer implements Consumer {
     const work: ConsumerContext = {
       ...params,
       owner: this,
+      pacer: new Pacer(params),
       retrier,
       places,
       streams: backend.streams,

@@ -12,7 +12,7 @@ import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
 import { crashesMax } from './retries.ts'
-import { describeCauses, describeThrown } from '../thrown.ts'
+import { describeCauses, describeThrown, readable } from '../thrown.ts'
 
 /**
  * Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. One
@@ -92,7 +92,7 @@ export class EventRunner {
       const running = withParentCall(attempt, () => this.callInSpan(event, attempt))
       await (limit === undefined ? running : Promise.race([running, limit.expired]))
     } catch (error) {
-      failure = this.refused(attempt) ?? this.failed(event, number, error)
+      failure = this.refused(attempt) ?? this.failed(event, number, readable(error))
     }
     isolation.handlerEnded(attempt)
     limit?.cancel()

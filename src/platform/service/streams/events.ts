@@ -122,7 +122,7 @@ export function decodeEvent(event: StreamEvent, schema: Schema | undefined): Eve
 }
 
 function eventOf({ sequence, key, atMs, burial }: StreamEvent, value: unknown): Event<unknown> {
-  return { value, sequence, key: key && text(key), at: newDate(atMs), burial }
+  return { value, sequence, key: key && text(key), at: newDate(atMs), burial: burial && { ...burial } }
 }
 
 function nameBytes(given: unknown, what: string): Uint8Array | undefined {

@@ -189,14 +189,13 @@ export class Partition {
   }
 
   private async handleAll(): Promise<void> {
-    const { clock, places, turns } = this.work
+    const { clock, places } = this.work
     const { place, keys } = this
     await this.takeOver()
     while (!this.isEnding) {
       const { events, upTo } = await this.read()
       for (const event of events) {
         if (keys.isFull || (keys.byId.size > 0 && clock.monotonicMs() >= this.turnEndsMs)) await this.serveWaiting()
-        if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
         while (places.isDue) await places.sent()
         if (this.isEnding) return
         if (keys.holdsBack(event)) this.moveTo(event.sequence + 1)
@@ -344,17 +343,18 @@ export class Partition {
   /** A stored count never falls, so an attempt is counted in advance only after a crash, and otherwise once it has failed. */
   private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure | undefined> {
     const { place, over, runner } = this
-    const { places } = this.work
+    const { pacer, places } = this.work
     place.next = event.sequence
-    if (runner.isHeldBack) {
-      await runner.untilFree()
-      if (this.isEnding) return undefined
-    }
+    await pacer.turn()
+    while (runner.isHeldBack && !this.isEnding) await runner.untilFree().then(() => pacer.turn())
+    if (this.isEnding) return undefined
     if (isCounted || (this.countsFailures && this.begun > 0)) {
       runner.isAttempting = true
       // After a crash, the previous owner may have made one unrecorded attempt.
       place.attempts = isCounted ? Math.max(1, this.begun) + 1 : this.begun
       await places.write(place)
+      // One write can end the wait of many partitions.
+      await pacer.turn()
       if (over.signal.aborted) return undefined
     }
     this.begun++

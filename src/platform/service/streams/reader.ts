@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../../api/index.ts'
-import { onAbort, pause } from '../../../waiting/index.ts'
+import { Pacer, onAbort, pause } from '../../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'
@@ -31,11 +31,13 @@ export async function* readEvents(
   ending: AbortSignal,
 ): AsyncGenerator<Event<unknown>> {
   signal?.throwIfAborted()
+  const pacer = new Pacer(ports)
   const either = new AbortController()
   const leave = [signal, ending].map((one) => onAbort(one, () => either.abort()))
   try {
     for await (const { events } of pages(ports, stream, from, follow, either.signal)) {
       for (const event of events) {
+        await pacer.turn()
         either.signal.throwIfAborted()
         yield decodeEvent(event, stream.schema)
       }

@@ -2,7 +2,7 @@
  * Implements `app.stream()`. It shares one appender among all handles with the same name, tracks consumers, and drains
  * both at shutdown.
  */
-import { NitroError, OptionRules, TurnBudget, checkObject, messageOf } from '../../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
@@ -102,7 +102,6 @@ export class Streams {
     ({ appender, beginning }) => appender.isIdle && beginning.size === 0,
   )
   private readonly consumers = new Set<GroupConsumer>()
-  private readonly turns: TurnBudget
   private readonly ending = new AbortController()
   private adapted: AdapterBackend | undefined
   private readonly isolation: Isolation
@@ -111,7 +110,6 @@ export class Streams {
 
   constructor(options: StreamsOptions) {
     this.options = { ...options, backend: () => this.backend() }
-    this.turns = new TurnBudget(options)
     this.isolation = new Isolation(options.scheduler)
   }
 
@@ -255,7 +253,6 @@ export class Streams {
       ...terms,
       group,
       handler,
-      turns: this.turns,
       isolation: this.isolation,
       lagged: () => this.measureLag(),
     })
