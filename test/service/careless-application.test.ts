@@ -17,7 +17,7 @@ test.each([
   onTestFinished(() => warning.mockRestore())
   const fixture = await StreamFixture.begin()
   const { app } = await fixture.startApp(options)
-  const handle = vi.fn(() => Promise.reject(thrown))
+  const handle = vi.fn(() => Promise.reject(thrown as Error))
   app.queue('q').work(handle, { attempts: 1 })
   app.stream('s', { partitions: 1 }).consume('g', handle, { from: 'earliest', attempts: 1 })
   await fixture.answer(app.handle({ handle }).subscribe('news', handle).start())

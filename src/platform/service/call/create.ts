@@ -4,7 +4,6 @@
  */
 import { NitroError, isBytes, nearestName, untraced } from '../../../../base/index.ts'
 import { injectContext } from '../../../tracing/index.ts'
-import { Pacer } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import type { ParentCall } from '../parent-call.ts'
 import type { BroadcastOptions, CallOptions, Delivery, PassingCall } from '../api.ts'
@@ -83,7 +82,7 @@ class AppCaller implements Caller, EndpointInvoker {
       aborts: new AbortListeners(),
       random: new FastRandom(random),
       timeoutMs: checkTimeout(options.timeoutMs),
-      pacer: new Pacer({ clock, scheduler }),
+      scheduler,
       deadlines: new Deadlines(clock, scheduler),
       notFound: (service) => this.notFound(service),
     }

@@ -10,8 +10,7 @@
  * `seek` waits for the registry, for a connection or for the replacement of a draining instance, or it fails the call.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
-import type { Pacer } from '../../../waiting/index.ts'
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import { isRanked, ofFirstPriority } from '../discovery/srv-choice.ts'
 import type { RpcConnection } from '../wire/connection.ts'
@@ -28,7 +27,7 @@ import type { InstanceWaiter, Route } from './directory.ts'
 /** What all calls of an app share. */
 export interface CallerPorts {
   readonly clock: Clock
-  readonly pacer: Pacer
+  readonly scheduler: Scheduler
   readonly deadlines: Deadlines
   readonly aborts: AbortListeners
   readonly random: FastRandom

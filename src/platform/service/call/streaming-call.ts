@@ -2,6 +2,7 @@
  * An outgoing service call with streamed responses, as a single-use async iterator. The call is sent on the first
  * `next()`.
  */
+import { Pacer } from '../../../waiting/index.ts'
 import { ResponseQueue } from './responses.ts'
 import type { Route } from './directory.ts'
 import { Request } from './request.ts'
@@ -11,6 +12,7 @@ import type { CallerPorts, SearchOptions } from './instance-search.ts'
 export class StreamingCall<T> extends Request implements AsyncIterableIterator<T> {
   private readonly read: (message: Uint8Array) => T
   private readonly queue = new ResponseQueue<T>((bytes) => this.outgoing?.consumed(bytes))
+  private readonly pacer = new Pacer(this.ports)
   private hasBegun = false
   private hasLeft = false
 
@@ -36,7 +38,8 @@ export class StreamingCall<T> extends Request implements AsyncIterableIterator<T
       this.begin()
     }
     // Results that have gathered would otherwise all be read in one turn.
-    return this.queue.take().finally(() => this.ports.pacer.turn())
+    const result = this.queue.take()
+    return this.pacer.isDue() ? result.then((step) => this.pacer.turn().then(() => step)) : result
   }
 
   /** Stops iterating, which also cancels the call on the server. */

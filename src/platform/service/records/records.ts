@@ -229,7 +229,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
     if (left === 0) return
     const pacer = new Pacer(this.ports)
     for await (const match of matchesOf(this.table, this.indexes, query)) {
-      await pacer.turn()
+      if (pacer.isDue()) await pacer.turn()
       yield { ...storedOf<T>(match), cursor: cursorOf(match.position, query.order) }
       if (--left === 0) return
     }

@@ -31,12 +31,12 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
 class CallDispatcher implements Dispatcher, StepContext {
   readonly options: DispatcherOptions
   readonly inFlight: InFlightCalls
-  readonly pacer: Pacer
   readonly beginTxn: BeginTxn
   running = 0
   onDone: (() => void) | undefined = undefined
   private readonly endpoints: EndpointTable
   private readonly codecs: CodecTable
+  private readonly pacer: Pacer
   /** Calls start as they arrive while this has time, which spares most of them a promise. */
   private readonly turns: TurnBudget
   /** The calls that wait for the pacer, oldest first, with the times of their arrival. */

@@ -11,7 +11,7 @@
  */
 import { asNitroError } from '../../../../base/index.ts'
 import { isPromise } from '../../../api/codec.ts'
-import type { Pacer } from '../../../waiting/index.ts'
+import { Pacer } from '../../../waiting/index.ts'
 import { withParentCall } from '../parent-call.ts'
 import { endCallSpan } from '../spans.ts'
 import { interceptHandler } from './interceptors.ts'
@@ -29,7 +29,6 @@ import type { InFlightCalls } from './in-flight.ts'
 export interface StepContext {
   readonly options: DispatcherOptions
   readonly inFlight: InFlightCalls
-  readonly pacer: Pacer
   readonly beginTxn: BeginTxn
   /** Called when the handler has finished and the caller has its result. Idempotent. */
   end(call: HandledCall): void
@@ -53,7 +52,8 @@ function admitted(host: StepContext, call: HandledCall, user: string | undefined
   const { inbound, route } = call
   call.user = user
   if (route.input.isMany || inbound.input === undefined) followCaller(host, call)
-  if (route.input.isMany) begin(host, call, inputsOf(call, host.options.limits.messageBytesMax, host.pacer))
+  if (route.input.isMany)
+    begin(host, call, inputsOf(call, host.options.limits.messageBytesMax, new Pacer(host.options)))
   else if (inbound.input === undefined) wait(host, call, onlyInput(inbound), read)
   else read(host, call, inbound.input)
 }
@@ -105,7 +105,7 @@ function handled(host: StepContext, call: HandledCall, result: unknown): void {
     call.dropDefaultDeadline()
     followCaller(host, call)
     // A generator runs in the async context of the code that calls `next()`.
-    const sending = withParentCall(call, () => sendAll(call, answers, messageBytesMax, host.pacer))
+    const sending = withParentCall(call, () => sendAll(call, answers, messageBytesMax, new Pacer(host.options)))
     return wait(host, call, sending, sent)
   }
   const message = outputOf(call, result, messageBytesMax)

@@ -75,6 +75,7 @@ export async function sendAll(
     try {
       const message = outputOf(call, step.value, bytesMax)
       const slow = inbound.send(isPromise(message) ? await message : message)
+      if (slow === undefined && !pacer.isDue()) continue
       await new Promise<void>((resolve) => {
         wake = resolve
         if (slow === undefined) pacer.run(resolve)

@@ -37,7 +37,7 @@ export async function* readEvents(
   try {
     for await (const { events } of pages(ports, stream, from, follow, either.signal)) {
       for (const event of events) {
-        await pacer.turn()
+        if (pacer.isDue()) await pacer.turn()
         either.signal.throwIfAborted()
         yield decodeEvent(event, stream.schema)
       }
