@@ -82,6 +82,7 @@ class AppCaller implements Caller, EndpointInvoker {
       aborts: new AbortListeners(),
       random: new FastRandom(random),
       timeoutMs: checkTimeout(options.timeoutMs),
+      scheduler,
       deadlines: new Deadlines(clock, scheduler),
       notFound: (service) => this.notFound(service),
     }

@@ -10,7 +10,7 @@
  * `seek` waits for the registry, for a connection or for the replacement of a draining instance, or it fails the call.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import { isRanked, ofFirstPriority } from '../discovery/srv-choice.ts'
 import type { RpcConnection } from '../wire/connection.ts'
@@ -27,6 +27,7 @@ import type { InstanceWaiter, Route } from './directory.ts'
 /** What all calls of an app share. */
 export interface CallerPorts {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly deadlines: Deadlines
   readonly aborts: AbortListeners
   readonly random: FastRandom

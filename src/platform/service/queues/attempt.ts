@@ -1,5 +1,5 @@
 /** One attempt at a job: runs the handler with its context, and decides the outcome. */
-import { NitroError, fraction, isNitroError, messageOf, stackOf } from '../../../../base/index.ts'
+import { NitroError, fraction, isNitroError, stackOf } from '../../../../base/index.ts'
 import { commitArgs, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { Claim, JobRecord, Outcome, WholeJob } from '../../../../execution/format/queue-codec.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
@@ -12,8 +12,8 @@ import { withParentCall } from '../parent-call.ts'
 import type { ParentCall } from '../parent-call.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
-import { noSpacePauseMs, pauseAfter } from '../streams/retries.ts'
-import { describeCauses, describeThrown } from '../thrown.ts'
+import { pauseAfter } from '../streams/retries.ts'
+import { describeCauses, describeThrown, readable } from '../thrown.ts'
 import { parseTrace } from '../trace-headers.ts'
 import type { Job } from './api.ts'
 import type { QueuePorts, QueueSpec } from './context.ts'
@@ -32,7 +32,7 @@ export class Attempt {
   readonly aborter: AbortController = new AbortController()
   /** By the monotonic clock. */
   deadlineMs: number = Infinity
-  /** Set if the handler has failed only because the cluster has no room. */
+  /** Set if the handler has failed only because the cluster has no room. The worker then chooses the delay. */
   noSpace: NitroError | undefined
   private readonly data: Uint8Array
   private readonly claim: Claim
@@ -167,7 +167,7 @@ export class Attempt {
     }
     const isFinal = error instanceof FinalError
     this.noSpace = isFinal ? undefined : noSpaceIn(error)
-    if (this.noSpace !== undefined) return this.outcome('released', noSpacePauseMs)
+    if (this.noSpace !== undefined) return this.outcome('released')
     const pauseMs = isFinal ? undefined : pauseAfter(retries, failures + 1, 0)
     logger.error(
       fields,
@@ -178,18 +178,6 @@ export class Attempt {
     const stored = fields.cause === undefined ? reason : `${reason}: ${fields.cause}`
     if (pauseMs === undefined) return this.outcome('failed', 0, stored)
     return this.outcome('retry', Math.ceil(pauseMs * (1 + fraction(random) / 4)), stored)
-  }
-}
-
-/** Reading what was thrown can run the application's code, and throw in turn. */
-function readable(thrown: unknown): unknown {
-  try {
-    describeThrown(thrown)
-    describeCauses(thrown)
-    noSpaceIn(thrown)
-    return thrown
-  } catch {
-    return messageOf(thrown)
   }
 }
 

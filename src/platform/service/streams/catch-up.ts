@@ -5,11 +5,12 @@
  */
 import { waitingIdOf } from '../../../../execution/format/stream-query-codec.ts'
 import type { StreamEvent, StreamMove } from '../../../api/index.ts'
+import { RoomWait } from '../room.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { crashed } from './event-runner.ts'
 import type { EventRunner, Failure } from './event-runner.ts'
 import type { Place } from './offsets.ts'
-import { crashesMax, noSpacePauseMs, pauseAfter } from './retries.ts'
+import { crashesMax, pauseAfter } from './retries.ts'
 import type { WaitingKey, WaitingKeys } from './waiting-keys.ts'
 
 /** New events and waiting keys take turns of this length, so that neither starves the other. */
@@ -39,6 +40,7 @@ interface Page {
 
 export class CatchUp {
   private readonly ports: CatchUpPorts
+  private readonly roomWaits = new WeakMap<WaitingKey, RoomWait>()
   private page: Page | undefined
   /** The move that takes back the running attempt, if that was recorded in advance. */
   private withdrawal: StreamMove | undefined
@@ -98,7 +100,7 @@ export class CatchUp {
   /** Takes the due keys whose offsets are at `from` or later through the page. Tries at least one event, if there is any. */
   private async handlePage({ events, upTo }: Page, from: number, untilMs: number): Promise<void> {
     const { work, place, keys, runner, isEnding } = this.ports
-    const { clock, turns } = work
+    const { clock } = work
     const nowMs = clock.monotonicMs()
     const due = new Set([...keys.byId.values()].filter((key) => key.readyAtMs <= nowMs && key.stored.next >= from))
     let end = Math.min(upTo, place.next)
@@ -107,7 +109,6 @@ export class CatchUp {
       if (sequence >= end) break
       const key = keys.byId.get(id)
       if (key === undefined || !due.has(key) || sequence < key.stored.next) continue
-      if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
       await (key.stored.crashes > 0
         ? runner.alone(key.stored.crashes, () => this.attempt(key, event).then(() => keys.write()))
         : this.attempt(key, event))
@@ -119,7 +120,11 @@ export class CatchUp {
 
   private async attempt(key: WaitingKey, event: StreamEvent): Promise<void> {
     const { work, place, keys, runner, isEnding, needsCare } = this.ports
-    if (runner.isHeldBack) await runner.untilFree()
+    const room = this.roomWaits.get(key)
+    if (room !== undefined && !(await room.isOver())) return keys.postpone(key, key.stored.attempts, room.pauseMs)
+    this.roomWaits.delete(key)
+    await work.pacer.turn()
+    while (runner.isHeldBack && !isEnding()) await runner.untilFree().then(() => work.pacer.turn())
     if (isEnding()) return
     const { sequence } = event
     if (key.stored.next < sequence) keys.advance(key, sequence)
@@ -137,7 +142,11 @@ export class CatchUp {
     if (outcome === 'lost' || runner.isStopped) return
     this.withdrawal = undefined
     if (typeof outcome === 'string') return keys.advance(key, sequence + 1, outcome === 'committed')
-    if (outcome.kind === 'blocked') return keys.postpone(key, attempts, noSpacePauseMs)
+    if (outcome.kind === 'blocked') {
+      const next = new RoomWait(work, outcome.noSpace, room)
+      this.roomWaits.set(key, next)
+      return keys.postpone(key, attempts, next.pauseMs)
+    }
     const triedMs = attempts === 0 ? 0 : work.clock.monotonicMs() - key.failedAtMs
     const pauseMs = outcome.kind === 'failed' ? pauseAfter(work.retries, attempts + 1, triedMs) : undefined
     if (pauseMs === undefined) return this.bury(key, event, attempts + 1, outcome)

@@ -1,6 +1,7 @@
 /** The settings and services that a stream consumer hands to its partitions. */
-import type { TurnBudget } from '../../../../base/index.ts'
+import type { Pacer } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
+import type { RoomPorts } from '../room.ts'
 import type { Event } from './api.ts'
 import type { Retrier, StreamPorts, StreamRequests } from './backend.ts'
 import type { ConsumerSettings } from './input.ts'
@@ -10,14 +11,14 @@ import type { StreamSpec } from './reader.ts'
 
 /** What the partitions of a consumer have in common. */
 export interface ConsumerContext
-  extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings {
+  extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings, RoomPorts {
   readonly owner: object
   readonly handler: (event: Event<unknown>, context: Context) => unknown
   readonly interceptors: readonly Around[]
   readonly drainMs: number
   /** Aborts when the consumer leaves its group, to close or to start over. */
   readonly leaving: AbortSignal
-  readonly turns: TurnBudget
+  readonly pacer: Pacer
   readonly isolation: Isolation
   readonly retrier: Retrier
   readonly places: OffsetCommitter

@@ -12,7 +12,7 @@ import type { PartitionScope } from './attempt.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { UnreadableEvent, decodeEvent } from './events.ts'
 import { crashesMax } from './retries.ts'
-import { describeCauses, describeThrown } from '../thrown.ts'
+import { describeCauses, describeThrown, readable } from '../thrown.ts'
 
 /**
  * Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. One
@@ -21,6 +21,7 @@ import { describeCauses, describeThrown } from '../thrown.ts'
 export interface Failure {
   readonly kind: 'failed' | 'blocked' | 'unreadable' | 'crashed'
   readonly reason: string
+  readonly noSpace?: NitroError
 }
 
 /** A handler's calls inherit the deadline of a shutdown, and can time out this long before the handler is aborted. */
@@ -91,7 +92,7 @@ export class EventRunner {
       const running = withParentCall(attempt, () => this.callInSpan(event, attempt))
       await (limit === undefined ? running : Promise.race([running, limit.expired]))
     } catch (error) {
-      failure = this.refused(attempt) ?? this.failed(event, number, error)
+      failure = this.refused(attempt) ?? this.failed(event, number, readable(error))
     }
     isolation.handlerEnded(attempt)
     limit?.cancel()
@@ -205,7 +206,7 @@ export class EventRunner {
     const noSpace = noSpaceIn(error)
     if (noSpace !== undefined) {
       retrier.warn(noSpace)
-      return { kind: 'blocked', reason }
+      return { kind: 'blocked', reason, noSpace }
     }
     if (clock.monotonicMs() >= this.scope.deadlineMs - deadlineSlackMs) return { kind: 'blocked', reason }
     // After an abort, an error is just the handler stopping.

@@ -11,6 +11,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { RoomWait } from '../room.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { PartitionGrant } from './backend.ts'
 import { CatchUp, turnMs } from './catch-up.ts'
@@ -19,7 +20,7 @@ import { EventRunner, crashed } from './event-runner.ts'
 import type { Failure } from './event-runner.ts'
 import type { Place } from './offsets.ts'
 import { waitMs } from './reader.ts'
-import { crashesMax, noSpacePauseMs, pauseAfter } from './retries.ts'
+import { crashesMax, pauseAfter } from './retries.ts'
 import { WaitingKeys } from './waiting-keys.ts'
 
 /** After a crash, attempts are recorded in advance for this many events. */
@@ -188,14 +189,13 @@ export class Partition {
   }
 
   private async handleAll(): Promise<void> {
-    const { clock, places, turns } = this.work
+    const { clock, places } = this.work
     const { place, keys } = this
     await this.takeOver()
     while (!this.isEnding) {
       const { events, upTo } = await this.read()
       for (const event of events) {
         if (keys.isFull || (keys.byId.size > 0 && clock.monotonicMs() >= this.turnEndsMs)) await this.serveWaiting()
-        if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
         while (places.isDue) await places.sent()
         if (this.isEnding) return
         if (keys.holdsBack(event)) this.moveTo(event.sequence + 1)
@@ -291,17 +291,21 @@ export class Partition {
       ? this.runner.alone(isCareful ? this.begun : 0, () => this.suspect(event, isCareful))
       : this.attempt(event, isCareful))
     let failedAtMs: number | undefined
+    let room: RoomWait | undefined
     while (failure !== undefined && !this.over.signal.aborted) {
-      let pauseMs: number | undefined = noSpacePauseMs
       this.isBlocked = failure.kind === 'blocked'
-      if (this.isBlocked) this.begun--
-      else {
+      if (this.isBlocked) {
+        this.begun--
+        room = new RoomWait(this.work, failure.noSpace, room)
+        do await pause(scheduler, room.pauseMs, this.owned.signal)
+        while (!this.isEnding && !(await room.isOver()))
+      } else {
         failedAtMs ??= clock.monotonicMs()
-        pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
+        const pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
         if (failure.kind === 'unreadable' || pauseMs === undefined) return this.bury(event, failure)
         if (await this.leaveBehind(event, pauseMs)) return true
+        await pause(scheduler, pauseMs, this.owned.signal)
       }
-      await pause(scheduler, pauseMs, this.owned.signal)
       if (this.isEnding) return false
       this.isBlocked = false
       failure = await this.attempt(event, this.countsFailures && isCareful)
@@ -339,17 +343,18 @@ export class Partition {
   /** A stored count never falls, so an attempt is counted in advance only after a crash, and otherwise once it has failed. */
   private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure | undefined> {
     const { place, over, runner } = this
-    const { places } = this.work
+    const { pacer, places } = this.work
     place.next = event.sequence
-    if (runner.isHeldBack) {
-      await runner.untilFree()
-      if (this.isEnding) return undefined
-    }
+    await pacer.turn()
+    while (runner.isHeldBack && !this.isEnding) await runner.untilFree().then(() => pacer.turn())
+    if (this.isEnding) return undefined
     if (isCounted || (this.countsFailures && this.begun > 0)) {
       runner.isAttempting = true
       // After a crash, the previous owner may have made one unrecorded attempt.
       place.attempts = isCounted ? Math.max(1, this.begun) + 1 : this.begun
       await places.write(place)
+      // One write can end the wait of many partitions.
+      await pacer.turn()
       if (over.signal.aborted) return undefined
     }
     this.begun++
