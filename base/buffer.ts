@@ -280,7 +280,8 @@ export class ByteReader {
   }
 
   raw(length: number): Uint8Array {
-    if (length === 0) return emptyBytes
+    // Not the shared `emptyBytes`: an application may transfer the buffer of a decoded value.
+    if (length === 0) return new Uint8Array(0)
     const start = this.need(length)
     return this.bytes.subarray(start, start + length)
   }

@@ -11,6 +11,7 @@
 import { builtInTag, isBytes } from './realms.ts'
 import { NitroError } from './errors.ts'
 import { isTypoOf, nearestName } from './spelling.ts'
+import { copyData } from './value-copies.ts'
 import { runningProgram, warnOnce } from './warnings.ts'
 
 /**
@@ -155,6 +156,21 @@ export class OptionRules<Options> {
         report(isRefused, name, `${name} must be ${typeNames[type]}, not ${describe(value)}`)
       }
     }
+  }
+
+  /**
+   * The options as they are now, for a function that reads them after it has returned. Inherited options are included.
+   * Those of the type `bytes`, and those named in `deep`, are copied too. What is no object is left for {@link check}.
+   */
+  copy<Given>(options: Given, deep: readonly (keyof Options)[] = []): Given {
+    if (!isRecord(options)) return options
+    const copy: Record<string, unknown> = { ...options }
+    for (const [name, type] of this.known) {
+      const value = options[name]
+      if (value !== undefined)
+        copy[name] = type === 'bytes' || deep.includes(name as keyof Options) ? copyData(value) : value
+    }
+    return copy as Given
   }
 
   private names(): string[] {

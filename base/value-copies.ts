@@ -1,4 +1,4 @@
-/** Copies stored values for an application, which may change what it gets. */
+/** Copies the data that an application gives or gets, because it may change that afterwards. */
 import { equalBytes } from './bytes.ts'
 import { isBytes, isPlainObject } from './realms.ts'
 import type { Value, ValueMap } from './value.ts'
@@ -18,6 +18,25 @@ export function copyValue(value: Value | undefined): Value | undefined {
     const field = copy[key]
     if (typeof field === 'object' && Object.hasOwn(copy, key)) copy[key] = copyValue(field)
   }
+  return copy
+}
+
+/**
+ * A deep copy of the bytes, arrays and plain objects in unchecked data, which may have cycles. Functions and instances of
+ * other classes are not copied. A Buffer stays a Buffer, but with memory of its own.
+ */
+export function copyData<T>(data: T): T {
+  return typeof data === 'object' ? (copyPart(data, new Map()) as T) : data
+}
+
+function copyPart(part: unknown, seen: Map<object, object>): unknown {
+  if (typeof part !== 'object' || part === null) return part
+  if (isBytes(part)) return Uint8Array.prototype.slice.call(part)
+  if (!Array.isArray(part) && !isPlainObject(part)) return part
+  if (seen.has(part)) return seen.get(part)
+  const copy = (Array.isArray(part) ? part.slice() : { ...part }) as Record<string, unknown>
+  seen.set(part, copy)
+  for (const key of Object.keys(copy)) copy[key] = copyPart(copy[key], seen)
   return copy
 }
 
