@@ -235,7 +235,6 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     }
     const traced = tracedEngine((agreement ?? verifier)?.over(direct) ?? direct)
     const { commandAs: _, ...engine } = traced
-    this.engine = engine
     const documentsPorts: DocumentsPorts = {
       ...common,
       logger: settings.logger,
@@ -258,6 +257,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
         doubtWatches: verifier && (() => verifier.doubtWatches()),
       },
     })
+    this.engine = interfaces.engine
     this.store = interfaces.store
     this.leases = interfaces.leases
     this.streams = interfaces.streams

@@ -10,7 +10,6 @@ import {
   systemRandom,
   systemScheduler,
   timerMsMax,
-  withChild,
 } from '../../base/index.ts'
 import type { BasicLogger, Clock, DeviceKeys, Logger, Random, Scheduler } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -21,7 +20,7 @@ import type { DocumentWarning } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
-import { Reporter } from '../waiting/index.ts'
+import { Reporter, guardedLogger } from '../waiting/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
 import type { DialName } from './dialing.ts'
 import type { Identity } from './login/identity.ts'
@@ -255,7 +254,7 @@ export function checkOptions(options: AnyConnectOptions, platform: Platform): Cl
     agree: options.agree === true,
     verify: checkVerify(options),
     capabilities: [capabilities.errorMessages],
-    logger: withChild(options.logger ?? silentLogger),
+    logger: guardedLogger(options.logger ?? silentLogger),
     signal: options.signal,
     credentials: credentialsOf(options, platform),
     identity: options.identity,
@@ -326,7 +325,8 @@ function credentialsOf(options: AnyConnectOptions, platform: Platform): Credenti
   if (as !== undefined) {
     if (typeof as.user !== 'string' || as.user === '') throw invalid("as must be like { user: 'ada' }")
     if (identity === undefined) throw invalid('as needs the identity of the gateway')
-    if ([user, password, token, owner].every((one) => one === undefined)) return { as }
+    if ([user, password, token, owner].every((one) => one === undefined))
+      return { as: { user: as.user, address: as.address } }
     throw invalid('as is given beside a user, token or owner; one of them is enough')
   }
   if (owner !== undefined) {

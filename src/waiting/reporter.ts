@@ -1,6 +1,6 @@
 /** Reports the errors that no caller receives, so that none is silent and none ends the process. */
-import { messageOf, silentLogger, stackOf, systemWarn } from '../../base/index.ts'
-import type { BasicLogger, LogFields } from '../../base/index.ts'
+import { copyData, messageOf, silentLogger, stackOf, systemWarn, warnOnce, withChild } from '../../base/index.ts'
+import type { BasicLogger, LogFields, Logger } from '../../base/index.ts'
 
 const fieldLengthMax = 200
 
@@ -53,6 +53,33 @@ export class Reporter {
     if (this.logger === silentLogger) warn()
     else catching(() => this.logger[level](fields, message), warn)
   }
+}
+
+/**
+ * Wraps the logger of an application, so that it can neither fail its caller nor change the data that is logged. A warning or
+ * an error that it fails to write becomes a process warning.
+ */
+export function guardedLogger(given: BasicLogger): Logger {
+  if (given === silentLogger) return silentLogger
+  const logger = withChild(given)
+  const failed = (error: unknown): void => warnOnce('failed logger', () => `the logger has failed: ${reasonOf(error)}`)
+  const at =
+    (level: Exclude<keyof Logger, 'child'>) =>
+    (fields: LogFields, message: string): void =>
+      catching(
+        () => logger[level](copyData(fields), message),
+        level === 'warn' || level === 'error' ? () => systemWarn(warningOf(fields, message)) : failed,
+      )
+  const levels = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+  const child = (fields: LogFields): Logger => {
+    try {
+      return guardedLogger(logger.child(copyData(fields)))
+    } catch (error) {
+      failed(error)
+      return withChild(levels).child(fields)
+    }
+  }
+  return { ...levels, child }
 }
 
 /** Calls `callback`, and passes to `failed` what it throws or rejects with. */

@@ -5,7 +5,7 @@
  * A request is in exactly one state: in flight (it then has a tag), waiting for its next attempt, in a subclass's own
  * queue, or settled. A settled request stays settled, and code that still finds one in a list skips it.
  */
-import { AssertionError, NitroError, briefCopy, checkTimeout, isBytes, messageOf } from '../../base/index.ts'
+import { AssertionError, NitroError, checkTimeout, isBytes, messageOf, plainBytes } from '../../base/index.ts'
 import type { Backoff, Clock, Executed, Random, Scheduler, Timer } from '../../base/index.ts'
 import { decodeResult, okStatus } from '../../execution/codec.ts'
 import { requestRules } from '../api/codec.ts'
@@ -36,7 +36,7 @@ export abstract class Request<V = Uint8Array> {
   readonly program: string
   readonly method: string
   readonly args: Uint8Array
-  /** Makes the value of an answer's payload; if undefined, the value is a view of the payload. */
+  /** Makes the value of an answer's payload; if undefined, the value is a copy of the payload. */
   reader: PayloadReader<V> | undefined = undefined
   /** Set by {@link Requests.begin}. */
   resolve: (value: V) => void = unset
@@ -321,25 +321,25 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
 /** Makes a value of the payload, which is `frame[start, end)`. */
 export type PayloadReader<T> = (frame: Uint8Array, start: number, end: number) => T
 
-const viewOf: PayloadReader<Uint8Array> = (frame, start, end) => frame.subarray(start, end)
-const copyOf: PayloadReader<Uint8Array> = (frame, start, end) => briefCopy(frame.subarray(start, end))
+/**
+ * An application may overwrite or transfer the whole buffer of a result. A frame also holds the results of other callers, and on a
+ * member it may be the answer that the machine stores and hashes.
+ */
+const copyOf: PayloadReader<Uint8Array> = (frame, start, end) =>
+  // The constructor saves zeroing new memory, but for a short result the view would cost more.
+  end - start > 64 ? new Uint8Array(frame.subarray(start, end)) : plainBytes(frame).slice(start, end)
 
-/** Requests to the machine. Outcomes are encoded results. Values are made of their payloads by readers, or are views of the payloads. */
+/** Requests to the machine. Outcomes are encoded results. Values are made of their payloads by readers, or are copies of the payloads. */
 export abstract class MachineRequests<R extends Request<unknown>> extends Requests<R, unknown> {
   completed(tag: number, result: Uint8Array): void {
     this.completedIn(tag, result, 0, result.length)
   }
 
-  completedIn(tag: number, frame: Uint8Array, start: number, end: number): void {
-    this.outcome(tag, frame, start, end, viewOf)
-  }
-
   completedLent(tag: number, result: Uint8Array): void {
-    this.outcome(tag, result, 0, result.length, copyOf)
+    this.completedIn(tag, result, 0, result.length)
   }
 
-  /** `own` reads the payload for a request without a reader. */
-  private outcome(tag: number, frame: Uint8Array, start: number, end: number, own: PayloadReader<Uint8Array>): void {
+  completedIn(tag: number, frame: Uint8Array, start: number, end: number): void {
     const request = this.take(tag)
     if (request === undefined) return
     if (start === end || frame[start] !== okStatus) {
@@ -348,7 +348,7 @@ export abstract class MachineRequests<R extends Request<unknown>> extends Reques
     }
     let value: unknown
     try {
-      value = (request.reader ?? own)(frame, start + 1, end)
+      value = (request.reader ?? copyOf)(frame, start + 1, end)
     } catch (error) {
       this.fail(request, error)
       return

@@ -100,7 +100,7 @@ export abstract class FramedRequests<R extends SignedRequest> extends MachineReq
         kind,
         program,
         method,
-        args,
+        args: new Uint8Array(args),
         result: new Uint8Array(result),
         signal,
       })

@@ -1,4 +1,5 @@
 /** Builds the methods of `admin`, `auth` and `trust` from their rows, for clients and for nodes. */
+import { copyData } from '../../../base/index.ts'
 import type { Auth, RequestOptions, Trust } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../envelopes.ts'
 import { adminCalls } from './admin.ts'
@@ -44,14 +45,17 @@ function methodsOf(rows: Readonly<Record<string, ReplyRow | StreamRow>>, sender:
   )
 }
 
+/** Parameters are kept for retries, and a member's results hold its own data, such as its keys. So both are copied. */
 function methodOf(call: string, row: ReplyRow | StreamRow, sender: CallSender): (...args: never) => unknown {
   if (row.kind === 'stream') {
     return async function* (...args) {
-      yield* sender.stream(call, ...row.request(...args))
+      const [params, options] = row.request(...args)
+      for await (const chunk of sender.stream(call, copyData(params), options)) yield copyData(chunk)
     }
   }
   return async (...args) => {
-    const [params, options] = row.request(...args)
-    return row.result(await sender[row.kind](call, params, options), params)
+    const [given, options] = row.request(...args)
+    const params = copyData(given)
+    return row.result(copyData(await sender[row.kind](call, params, options)), params)
   }
 }
