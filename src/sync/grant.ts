@@ -3,7 +3,7 @@
  * access. The grant is lost when its session is lost or its maximum hold time has elapsed, and once reported, `lost` is
  * final.
  */
-import { NitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, copyData, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { Condition, Hold, HoldState, RequestOptions } from '../api/index.ts'
@@ -45,7 +45,7 @@ export class Grant implements Hold {
     this.unexplainedMs = time.unexplainedMs
     this.facts = facts
     this.resource = facts.resource
-    this.name = facts.resource.name
+    this.name = facts.resource.name.slice()
     this.token = facts.token
     this.sequence = facts.sequence
     this.leave = facts.shared.use((reason) => this.end('lost', this.lostError('its session is over', reason)))
@@ -79,7 +79,7 @@ export class Grant implements Hold {
   }
 
   guard(): Condition {
-    return { target: 'held', grant: { ...this.resource, token: this.token } }
+    return { target: 'held', grant: { ...copyData(this.resource), token: this.token } }
   }
 
   /** Ends the grant locally. Later calls do nothing. */
@@ -131,7 +131,7 @@ export class Grant implements Hold {
   }
 
   private lostError(why: string, cause: unknown): NitroError {
-    const message = `${text(this.name)} is no longer held under token ${this.token}: ${why}`
+    const message = `${text(this.resource.name)} is no longer held under token ${this.token}: ${why}`
     return new NitroError('LockLost', message, { details: { token: this.token }, cause })
   }
 }

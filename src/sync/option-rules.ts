@@ -106,5 +106,5 @@ export function readSyncOptions<Options extends object>(
       ? durationOf(options as Record<string, number>, name, name === 'maxHold')
       : Reflect.get(options, name)
   }
-  return copy as Options
+  return rules.copy(copy) as Options
 }
