@@ -32,11 +32,7 @@ export interface WatchOptions extends KeyRange {
 /** `put`: a key was written. `delete`: a key was deleted. `emit`: a program sent an event under a key. */
 export type WatchEventType = 'put' | 'delete' | 'emit'
 
-/**
- * One event.
- *
- * Its bytes may be shared with other watches. Do not write into them, and keep `keyText()` or a copy instead of `key`.
- */
+/** One event. */
 export interface WatchEvent {
   readonly type: WatchEventType
   readonly key: Uint8Array

@@ -9,15 +9,16 @@ import {
   systemRandom,
   systemScheduler,
   systemWasm,
-  withChild,
 } from '../../base/index.ts'
 import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
+import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter, withOutputRepair } from './containment/index.ts'
+import { guardedHandlers, guardedMetrics, guardedPrint } from './guarded-callbacks.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
@@ -62,7 +63,7 @@ export function operatorOf(options: NodeOptions): OperatorCertificates | undefin
     wallMs: () => clock.wallMs(),
     // Even an in-memory node reads these from the real file system, where the operator has put them.
     files: ports.files ?? nodeFiles,
-    logger: logger ?? ports.logger ?? silentLogger,
+    logger: guardedLogger(logger ?? ports.logger ?? silentLogger),
   })
 }
 
@@ -72,12 +73,12 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const clock = options.ports?.clock ?? systemClock
   const memory = options.dataDir === undefined
   const given = options.ports ?? {}
-  const { insecure, http, http2, webSocket } = options
+  const { insecure } = options
+  const logger = guardedLogger(options.logger ?? given.logger ?? silentLogger)
   const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
-  const taken = { http, http2, webSocket, allowOrigins, linksPages: true, takesProvisionalLinks: true }
+  const taken = { ...guardedHandlers(options, logger), allowOrigins, linksPages: true, takesProvisionalLinks: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })
-  const logger = withChild(options.logger ?? given.logger ?? silentLogger)
-  const metrics = options.metrics ?? given.metrics ?? silentMetrics
+  const metrics = guardedMetrics(options.metrics ?? given.metrics ?? silentMetrics)
   const connectionRefused = (): void => metrics.add('nitrostate_server_connections_refused_total')
   return {
     clock,
@@ -108,7 +109,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     loadSimplex: given.loadSimplex,
     loadModules: given.loadModules,
     interrupter: interrupterOf(options),
-    print: options.print ?? given.print,
+    print: guardedPrint(options.print ?? given.print),
   }
 }
 

@@ -2,7 +2,7 @@
  * Implements `openNode`, the composition root of a node. It connects a replica, the listening port, the local engine
  * and the user-facing interfaces (store, leases, admin and so on).
  */
-import { NitroError, OptionRules, checkTimeout, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, checkTimeout, copyData, utf8 } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -40,6 +40,7 @@ import { CommandSession, QueryRetrier, WatchSession, createRightsQueries, create
 import { AuditRecorder } from './admin/audit-recorder.ts'
 import { AdminService } from './admin/admin-service.ts'
 import { AuditStream } from './admin/audit-stream.ts'
+import { perPrincipal } from './auth/per-principal.ts'
 import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { nodeFor } from './auth/node-for.ts'
@@ -238,7 +239,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly sessions: Sessions
   private readonly reader: QueryRetrier
   private readonly watches: WatchSession
-  private readonly acting = new WeakMap<Principal, NodeFor<List>>()
+  private readonly acting = perPrincipal((principal) => this.actingFor(principal))
   private readonly shared: SharedParts<List>
   private readonly syncs = new OpenSyncs()
   private readonly nodeTrust: NodeTrust
@@ -274,17 +275,18 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     this.reader = new QueryRetrier({ ...timing, channel: replica })
     this.watches = new WatchSession({ ...timing, channel: new LocalWatches(() => replica.group?.watches) })
-    this.engine = tracedEngine({
+    const engine = tracedEngine({
       command: (program, method, args, options) => this.commands.command(program, method, args, options),
       query: (program, method, args, options?: ReadOptions) => this.reader.query(program, method, args, options),
       watch: (request, listener) => this.watches.watch(request, listener),
     })
     const rooms = new NodeRooms(replica)
     this.rooms = rooms
-    const { engine, syncs } = this
+    const { syncs } = this
     const session: OpenSession = (options) => this.sessions.open(options)
     this.shared = { timing, logger: ports.logger, session, programs, syncs }
     const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => 'owner')], this.shared)
+    this.engine = interfaces.engine
     this.store = interfaces.store
     this.leases = interfaces.leases
     this.streams = interfaces.streams
@@ -404,12 +406,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   as(principal: Principal): NodeFor<List> {
-    let acting = this.acting.get(principal)
-    if (acting === undefined) {
-      acting = this.actingFor(principal)
-      this.acting.set(principal, acting)
-    }
-    return acting
+    return this.acting(principal)
   }
 
   private actingFor(principal: Principal): NodeFor<List> {
@@ -443,11 +440,11 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   }
 
   act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T> {
-    return this.auditRecorder.during(actor, deed, work)
+    return this.auditRecorder.during(copyData(actor), copyData(deed), work)
   }
 
   status(): NodeStatus {
-    return this.service.status()
+    return copyData(this.service.status())
   }
 
   position(): NodePosition {

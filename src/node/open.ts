@@ -4,6 +4,7 @@ import { loadOnDemand, untraced } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
+import { copyOptions } from './options.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
 
 /**
@@ -26,7 +27,7 @@ export function openNode(
   given?: NodeOptions<readonly Program[], BasicLogger> | ThreadNodeOptions<BasicLogger>,
 ): Promise<Node> {
   // The logger gets its `child` where the ports are made.
-  const options = given as NodeOptions | ThreadNodeOptions | undefined
+  const options = given && copyOptions(given as NodeOptions | ThreadNodeOptions)
   if (options?.thread !== true) return untraced(() => openLocalNode(options))
   return loadOnDemand('threads', () => import('./thread/thread-node.ts')).then(({ openThreadNode }) =>
     untraced(() => openThreadNode(options)),

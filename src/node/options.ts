@@ -204,6 +204,23 @@ export interface ThreadNodeOptions<Log extends BasicLogger = Logger> extends Omi
 
 const nodeRules = new OptionRules<NodeOptions>(optionTypes, { strict: true })
 
+/** The options as they are now. A node reads them while it opens, and keeps some. */
+export function copyOptions<Options extends NodeOptions | ThreadNodeOptions>(options: Options): Options {
+  const copy = nodeRules.copy(options, [
+    'peers',
+    'join',
+    'discover',
+    'limits',
+    'initialSettings',
+    'allowOrigin',
+    'companyLogins',
+    'backup',
+    'sizes',
+  ])
+  // The programs themselves are code.
+  return Array.isArray(copy?.programs) ? { ...copy, programs: [...copy.programs] } : copy
+}
+
 export const optionNames: readonly string[] = Object.keys(nodeRules.types)
 
 /**

@@ -24,7 +24,6 @@ import type {
   UserAddOptions,
   UserManagement,
 } from '../api/index.ts'
-import { owned } from './entry.ts'
 import { unlessSecret } from './secret-names.ts'
 
 /** Turns passwords into credentials, and makes signing keys. */
@@ -112,7 +111,7 @@ export class EngineAuth implements UserManagement {
   }
 
   async roleGet(name: string, options?: ReadOptions): Promise<AuthRole> {
-    return { name, permissions: decodePermissions(owned(await this.query('roleGet', name, options))) }
+    return { name, permissions: decodePermissions(await this.query('roleGet', name, options)) }
   }
 
   async roleList(options?: ReadOptions): Promise<readonly string[]> {
@@ -171,6 +170,6 @@ function checkPassword(password: string | undefined): string {
 
 function bytesOf(input: string | Uint8Array): Uint8Array {
   if (typeof input === 'string') return utf8(input)
-  if (isBytes(input)) return input
+  if (isBytes(input)) return new Uint8Array(input)
   throw new NitroError('InvalidArgument', `a key is a string or a Uint8Array, not ${typeof input}`)
 }

@@ -1,5 +1,5 @@
 /** Implements the store's `putIfRevision` and `update` as compare-and-swap transactions on one key. */
-import { NitroError, isBytes, latin1 } from '../../base/index.ts'
+import { NitroError, copyData, isBytes, latin1 } from '../../base/index.ts'
 import type { Clock, Logger, Scheduler } from '../../base/index.ts'
 import type {
   BytesLike,
@@ -100,6 +100,8 @@ export async function update(
         before = turn.queue.entry
       }
       const current = turn
+      // Read first, because the function may change its entry.
+      const modRevision = before?.modRevision ?? 0
       let isSlow = false
       const value = await within(ports.scheduler, leftMs(), signal, change(before), turnMsOf(attempt), () => {
         isSlow = true
@@ -107,10 +109,10 @@ export async function update(
       })
       const options = { signal, timeoutMs: leftMs() }
       if (value === undefined || (value === null && before === undefined))
-        return { revision: before?.modRevision ?? 0, entry: before, attempts: attempt }
+        return { revision: modRevision, entry: before, attempts: attempt }
       const expiry = { lease, ttlMs: ttlAppliesTo === 'all keys' || before === undefined ? ttlMs : undefined }
       const sentMs = ports.clock.monotonicMs()
-      const result = await compareAndSwap(store, own, before, value, expiry, options)
+      const result = await compareAndSwap(store, own, modRevision, value, expiry, options)
       turn = result.succeeded || isSlow ? undefined : queueOf(updater, own).join()
       const queue = (turn ?? current)?.queue
       queue?.record(result, ports.clock.monotonicMs() - sentMs)
@@ -144,30 +146,27 @@ async function within(
 ): Promise<Change> {
   if (value === null || typeof value !== 'object' || isBytes(value)) {
     signal?.throwIfAborted()
-    return value
+    // The function of another update may reuse the buffer before this one goes on.
+    return copyData(value)
   }
   const late = (): Error =>
     new NitroError('Timeout', 'the function given to update did not end in time', { executed: 'no' })
   const timer = scheduler.after(turnMs, endTurn)
-  return inTime(scheduler, leftMs, value, signal, late).finally(() => timer.cancel())
+  return inTime(scheduler, leftMs, Promise.resolve(value).then(copyData), signal, late).finally(() => timer.cancel())
 }
 
 /** Replaces the record if it has not changed since it was read. Resolves with the key's current record. */
 async function compareAndSwap(
   store: Store,
   name: BytesLike,
-  before: Entry | undefined,
+  modRevision: number,
   value: BytesLike | null,
   { lease, ttlMs }: Pick<UpdateOptions, 'lease' | 'ttlMs'>,
   options: RequestOptions,
 ): Promise<{ readonly succeeded: boolean; readonly revision: number; readonly entry: GetOpResult }> {
-  const keepsLease = lease === undefined && ttlMs === undefined && before !== undefined
+  const keepsLease = lease === undefined && ttlMs === undefined && modRevision !== 0
   const write: Op = value === null ? del(name) : put(name, value, { lease, ttlMs, ignoreLease: keepsLease })
-  const txn = store
-    .txn()
-    .if(key(name).mod.eq(before?.modRevision ?? 0))
-    .then(write, get(name))
-    .else(get(name))
+  const txn = store.txn().if(key(name).mod.eq(modRevision)).then(write, get(name)).else(get(name))
   const { succeeded, revision, results } = await txn.commit(options)
   return { succeeded, revision, entry: results.at(-1) as GetOpResult }
 }

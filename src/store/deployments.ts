@@ -79,7 +79,8 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
   return {
     async deployProgram(name, module, options) {
       const left = deadline(options)
-      const answer = await change('deploy', { name: deployedName(name), module: stripCustomSections(module) }, left)
+      const args = { name: deployedName(name), module: new Uint8Array(stripCustomSections(module)) }
+      const answer = await change('deploy', args, left)
       const deployed = programOf(answer)
       const { version } = deployed
       for (let ms = answer.count('inMs'); await wait(ms, left); ms = pollMs) {

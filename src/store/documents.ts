@@ -1,5 +1,5 @@
 /** The document methods of a store. They load the document code and open the device's storage on first use. */
-import { NitroError, silentLogger, systemRandom, untraced } from '../../base/index.ts'
+import { NitroError, copyData, silentLogger, systemRandom, untraced } from '../../base/index.ts'
 import type { Logger, Random } from '../../base/index.ts'
 import type {
   BytesLike,
@@ -78,16 +78,22 @@ export class LazyDocuments implements DocumentStore {
 
   async doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {
     docRules.check(options, 'doc')
+    const args = [copyData(key), docRules.copy(options)] as const
     const documents = await this.load()
-    return untraced(() => documents.doc(key, options))
+    return untraced(() => documents.doc(...args))
   }
 
   async presence(key: BytesLike): Promise<OpenPresence> {
+    const own = copyData(key)
     const documents = await this.load()
-    return untraced(() => documents.presence(key))
+    return untraced(() => documents.presence(own))
   }
 
-  async *docs(options?: DocumentsOptions): AsyncGenerator<DocumentEntry, void, undefined> {
+  docs(options?: DocumentsOptions): AsyncGenerator<DocumentEntry, void, undefined> {
+    return this.list(docsRules.copy(options))
+  }
+
+  private async *list(options?: DocumentsOptions): AsyncGenerator<DocumentEntry, void, undefined> {
     docsRules.check(options, 'docs')
     yield* (await this.load()).docs(options)
   }
@@ -97,12 +103,14 @@ export class LazyDocuments implements DocumentStore {
     options?: RequestOptions,
   ): Promise<{ readonly revision: number; readonly deleted: boolean }> {
     deleteDocRules.check(options, 'deleteDoc')
-    return (await this.load()).deleteDoc(key, options)
+    const args = [copyData(key), deleteDocRules.copy(options)] as const
+    return (await this.load()).deleteDoc(...args)
   }
 
   async forgetDoc(key: BytesLike, options?: RequestOptions): Promise<{ readonly revision: number }> {
     deleteDocRules.check(options, 'forgetDoc')
-    return (await this.load()).forgetDoc(key, options)
+    const args = [copyData(key), deleteDocRules.copy(options)] as const
+    return (await this.load()).forgetDoc(...args)
   }
 
   keepDocs(options: KeepDocumentsOptions): KeptDocuments {
@@ -113,7 +121,8 @@ export class LazyDocuments implements DocumentStore {
         "keepDocs needs local storage: give connect a storage, as in storage: 'notes'",
       )
     }
-    const kept = this.load().then((documents) => documents.keepDocs(options))
+    const own = keepDocsRules.copy(options)
+    const kept = this.load().then((documents) => documents.keepDocs(own))
     const fresh = kept.then((one) => one.fresh)
     fresh.catch(() => undefined)
     const close = async (): Promise<void> => (await kept).close()

@@ -36,7 +36,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
       if (method === 'value') await engine.command('nitro draws', 'draw', name, { signal, timeoutMs })
       do {
         const bytes = await engine.query('nitro draws', method, name, { signal, timeoutMs: leftMs() })
-        const fields = new Fields(decodeValue(Uint8Array.from(bytes)), "the node's answer")
+        const fields = new Fields(decodeValue(bytes), "the node's answer")
         if (!fields.has('why')) return fields
         why = fields.text('why')
         if (fields.has('unable')) details.unable = fields.texts('unable')

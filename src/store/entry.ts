@@ -53,7 +53,7 @@ export class StoredVersion extends StoredEntry implements EntryVersion {
 }
 
 export function entryOfGet(payload: Uint8Array): Entry | undefined {
-  return entryOf(decodeGetResult(owned(payload)).record)
+  return entryOf(decodeGetResult(payload).record)
 }
 
 export function entryOf(record: KvEntry | undefined): Entry | undefined {
@@ -68,16 +68,14 @@ export function pageOf({ revision, count, more, records }: CodedRangeResult): Ra
   return { revision, count, more, entries: entriesOf(records) }
 }
 
-/** The most that one read of a socket returns. A long answer may keep that much, because long copies cause full collections. */
-const readBytes = 64 << 10
-
-/**
- * Copies an answer if needed. An answer may be a small view into a frame with many answers, and an entry that a caller keeps must
- * not keep the whole frame in memory. An answer may also be a Buffer, but callers expect a plain Uint8Array.
- */
-export function owned(payload: Uint8Array): Uint8Array {
-  const { length } = payload
-  const keptBytesMax = Math.max(2 * length, length >= readBytes / 4 ? readBytes : 0)
-  const own = payload.constructor === Uint8Array && payload.buffer.byteLength <= keptBytesMax
-  return own ? payload : new Uint8Array(payload)
+/** An entry that shares no memory with the record. */
+export function copyEntry({ key, value, createRevision, modRevision, version, lease }: KvEntry): Entry {
+  return new StoredEntry({
+    key: key.slice(),
+    value: new Uint8Array(value),
+    createRevision,
+    modRevision,
+    version,
+    lease,
+  })
 }

@@ -9,6 +9,7 @@ import type { LazyDocuments } from './documents.ts'
 import { createDraws } from './draws.ts'
 import { createLeases } from './leases.ts'
 import { createPrograms } from './programs.ts'
+import { publicEngine } from './public-engine.ts'
 import { EngineStore } from './store.ts'
 import type { StoreEngine } from './store.ts'
 import { createStreams } from './streams.ts'
@@ -38,7 +39,8 @@ export interface InterfaceParts<List extends readonly Program[]> {
 
 /** Makes each interface when it is first used, because most code that acts for a user needs only one. */
 export function createInterfaces<List extends readonly Program[]>(parts: InterfaceParts<List>): EngineInterfaces<List> {
-  const { engine, storeEngine = engine, session, documents, programs, ports, syncs } = parts
+  const { storeEngine = parts.engine, session, documents, programs, ports, syncs } = parts
+  const engine = publicEngine(parts.engine, ports.logger)
   const made: { -readonly [Name in keyof EngineInterfaces<List>]?: EngineInterfaces<List>[Name] } = {}
   return {
     engine,

@@ -30,7 +30,6 @@ import type {
   TimeToLiveOptions,
 } from '../api/index.ts'
 import { unlessAborted } from '../waiting/index.ts'
-import { owned } from './entry.ts'
 import { checkNumber, checkTtl } from './input.ts'
 import { leaseRules, timeToLiveRules } from './options.ts'
 
@@ -122,7 +121,7 @@ class EngineLeases implements Leases {
   async timeToLive(id: number, options: TimeToLiveOptions = {}): Promise<TimeToLive> {
     timeToLiveRules.check(options, 'timeToLive')
     const args = encodeTimeToLiveArgs(checkId(id), options.keys === true)
-    return decodeTimeToLiveResult(owned(await this.engine.query('lease', 'timeToLive', args, options)))
+    return decodeTimeToLiveResult(await this.engine.query('lease', 'timeToLive', args, options))
   }
 
   async list(options?: ReadOptions): Promise<readonly number[]> {

@@ -24,7 +24,7 @@ export function createSettingsAdmin(engine: Engine): SettingsAdmin {
     async setFuel(signed, options) {
       requestRules.check(options, 'setFuel')
       if (!isBytes(signed)) throw new NitroError('InvalidArgument', 'setFuel takes the bytes of a signed order')
-      return decodeFuelReport(await engine.command(program, 'setFuel', signed, options))
+      return decodeFuelReport(await engine.command(program, 'setFuel', new Uint8Array(signed), options))
     },
     async usage(options) {
       readRules.check(options, 'usage')

@@ -2,7 +2,7 @@
  * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
  * and decodes the responses into entries. Its only state is a buffer for arguments, and the queues of conflicting updates.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes, copyData } from '../../base/index.ts'
 import {
   decodeCompactResult,
   decodeDeleteResult,
@@ -71,7 +71,7 @@ import { putIfRevision, update } from './conditional.ts'
 import type { UpdatePorts, Updater } from './conditional.ts'
 import { add } from './counter.ts'
 import { deleteInSteps, hasTooManyKeys } from './delete-steps.ts'
-import { StoredVersion, entriesOf, entryOf, entryOfGet, owned, pageOf } from './entry.ts'
+import { StoredVersion, entriesOf, entryOf, entryOfGet, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
 import type { StateOfRange } from './follow.ts'
 import {
@@ -85,7 +85,16 @@ import {
   valueBytes,
 } from './input.ts'
 import { ownRange } from './operations.ts'
-import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
+import {
+  conditionalRules,
+  deleteRules,
+  followRules,
+  getRules,
+  historyRules,
+  putRules,
+  rangeRules,
+  watchRules,
+} from './options.ts'
 import { LeasedWrite, sendOrFallBack } from './ttl.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
@@ -157,8 +166,8 @@ export class EngineStore implements Store {
           // By now the caller may have reused the buffers of `op`.
           new LeasedWrite(engine, ports, remaining).put(decodeWriteArgs(new ByteReader(args))),
         ))
-    const { revision, previous } = decodeWriteResult(op.prevKv ? owned(payload) : payload)
-    return options.prev === true ? { revision, previous: entryOf(previous) } : { revision }
+    const { revision, previous } = decodeWriteResult(payload)
+    return op.prevKv ? { revision, previous: entryOf(previous) } : { revision }
   }
 
   private putArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
@@ -210,7 +219,7 @@ export class EngineStore implements Store {
     }
     const args = encodeRemoveArgs({ range, prevKv: true })
     const payload = await this.engine.command('kv', 'remove', args, options)
-    const { revision, deleted, previous } = decodeRemoveResult(owned(payload))
+    const { revision, deleted, previous } = decodeRemoveResult(payload)
     return { revision, deleted, previous: entriesOf(previous) }
   }
 
@@ -220,10 +229,14 @@ export class EngineStore implements Store {
   }
 
   private async page(request: RangeRequest, options?: ReadOptions): Promise<RangeResult> {
-    return pageOf(decodeRangeResult(owned(await this.engine.query('kv', 'range', encodeRangeArgs(request), options))))
+    return pageOf(decodeRangeResult(await this.engine.query('kv', 'range', encodeRangeArgs(request), options)))
   }
 
-  async *entries(options: EntriesOptions = {}): AsyncIterable<Entry> {
+  entries(options: EntriesOptions = {}): AsyncIterable<Entry> {
+    return this.readEntries(rangeRules.copy(options))
+  }
+
+  private async *readEntries(options: EntriesOptions): AsyncIterable<Entry> {
     rangeRules.check(options, 'entries')
     const { sort = 'key', countOnly } = options as RangeOptions
     if (countOnly) throw new NitroError('InvalidArgument', 'entries with countOnly would give nothing')
@@ -245,11 +258,12 @@ export class EngineStore implements Store {
     let request = first
     for (;;) {
       const page = await this.page({ ...request, limit: limit() }, options)
+      // Copied first, because the caller may change its entries.
+      const last = page.entries.at(-1)?.key.slice()
       yield page
-      const last = page.entries.at(-1)
       if (!page.more || last === undefined) return
       const revision = request.revision || page.revision
-      const rest = request.reverse === true ? { fromKey: false, end: last.key } : { start: keyAfter(last.key) }
+      const rest = request.reverse === true ? { fromKey: false, end: last } : { start: keyAfter(last) }
       request = { ...request, ...rest, revision }
     }
   }
@@ -258,7 +272,7 @@ export class EngineStore implements Store {
     historyRules.check(options, 'history')
     const revision = checkNumber(options.revision, 'revision')
     const args = encodeHistoryArgs({ key: keyBytes(key), revision, limit: checkLimit(options.limit) })
-    const { versions, ...facts } = decodeHistoryResult(owned(await this.engine.query('kv', 'history', args, options)))
+    const { versions, ...facts } = decodeHistoryResult(await this.engine.query('kv', 'history', args, options))
     return { ...facts, versions: versions.map((version) => new StoredVersion(version)) }
   }
 
@@ -298,14 +312,14 @@ export class EngineStore implements Store {
   }
 
   watch(options: WatchOptions = {}): Watch {
-    return openWatch(this.engine, this.ports.scheduler, options)
+    return openWatch(this.engine, this.ports.scheduler, watchRules.copy(options))
   }
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {
     return follow(
       { read: (of, reading) => this.wholeRange(of, reading), watch: (watched) => this.watch(watched) },
-      range,
-      options,
+      followRules.copy(watchRules.copy(range)),
+      followRules.copy(options),
     )
   }
 
@@ -314,7 +328,8 @@ export class EngineStore implements Store {
   }
 
   async updates(key: BytesLike): Promise<UpdateLog> {
-    return new (await import('./updates.ts')).EngineUpdates(this.engine, key, this.ports.logger)
+    const own = copyData(key)
+    return new (await import('./updates.ts')).EngineUpdates(this.engine, own, this.ports.logger)
   }
 
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {

@@ -48,7 +48,6 @@ import type {
   StreamStatus,
   StreamWaitingKeys,
 } from '../api/index.ts'
-import { owned } from './entry.ts'
 import { checkNumber, requireNumber } from './input.ts'
 import {
   streamAppendRules,
@@ -84,7 +83,7 @@ export function createStreams(engine: Engine): EventStreams {
 
   /** Undefined if the member is of a release without this query. Flag 13 is off in its cluster then. */
   function newerQuery(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array | undefined> {
-    return engine.query('nitro streams', method, args, options).then(owned, (error: unknown) => {
+    return engine.query('nitro streams', method, args, options).catch((error: unknown) => {
       if (isNitroError(error, 'UnknownMethod')) return undefined
       // Release 0.2.0 first checks the prefix of an unknown query as if it were a name.
       if (method === 'jobList' && isNitroError(error, 'PermissionDenied')) return undefined
@@ -106,6 +105,7 @@ export function createStreams(engine: Engine): EventStreams {
         ...appendArgs(stream, events),
         settings: options?.streamSettings && checkSettings(options.streamSettings, 'append'),
       }
+      const isDelayed = events.some(({ delayMs = 0, dueAtMs }) => delayMs > 0 || dueAtMs !== undefined)
       try {
         const payload = await sendWithExtras(engine, [append], options, {
           encode: (argsOf) => argsOf(append),
@@ -113,7 +113,6 @@ export function createStreams(engine: Engine): EventStreams {
         })
         return decodeAppended(payload)
       } catch (error) {
-        const isDelayed = events.some(({ delayMs = 0, dueAtMs }) => delayMs > 0 || dueAtMs !== undefined)
         throw isDelayed ? explainJobsError(error, 'a delayed event') : error
       }
     },
@@ -137,7 +136,7 @@ export function createStreams(engine: Engine): EventStreams {
       const payload = await engine.query('nitro streams', 'read', args, given).catch((error: unknown) => {
         throw explainStreamError(error, stream)
       })
-      const { events, ...page } = decodeStreamReading(owned(payload))
+      const { events, ...page } = decodeStreamReading(payload)
       return { ...page, events: events.map((event) => eventOf(event, page.partitions)) }
     },
 
@@ -252,7 +251,7 @@ export function createStreams(engine: Engine): EventStreams {
       for (let after = emptyBytes; ;) {
         const args = encodeStreamStatus(name, group, after)
         const newer = await newerQuery('jobStatus', args, options)
-        const payload = newer ?? owned(await engine.query('nitro streams', 'status', args, options))
+        const payload = newer ?? (await engine.query('nitro streams', 'status', args, options))
         const facts = decodeStreamFacts(payload, newer !== undefined)
         if (facts === undefined) return undefined
         const { settings, found, more, delayed = 0, ...row } = facts
@@ -271,7 +270,7 @@ export function createStreams(engine: Engine): EventStreams {
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)
         const newer = await newerQuery('jobList', args, options)
-        const payload = newer ?? owned(await engine.query('nitro streams', 'list', args, options))
+        const payload = newer ?? (await engine.query('nitro streams', 'list', args, options))
         const { streams, more } = decodeStreams(payload, newer !== undefined)
         for (const { name, delayed = 0, ...row } of streams) yield { name: text(name), ...row, delayed }
         const last = streams.at(-1)

@@ -7,7 +7,6 @@ import { cutReads, decodeRangeResult, encodeRangeArgs, withReads } from '../../e
 import type { OperationAnswer, RangeResult, Revised, Txn, TxnAnswer } from '../../execution/codec.ts'
 import type { Engine, RequestOptions } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
-import { owned } from './entry.ts'
 
 const defaultTimeoutMs = 10_000
 
@@ -35,7 +34,7 @@ export async function completeTruncatedReads(
     for (const { answer: read, request } of cut) {
       const timeoutMs = Math.max(1, untilMs - clock.monotonicMs())
       const payload = await engine.query('kv', 'range', encodeRangeArgs(request), { ...options, timeoutMs })
-      reads.set(read, decodeRangeResult(owned(payload)))
+      reads.set(read, decodeRangeResult(payload))
     }
   } catch (error) {
     if (!isNitroError(error)) throw error

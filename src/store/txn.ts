@@ -2,13 +2,12 @@
  * The builder of store transactions. Its public types are inferred from the operations, while the code here works on
  * untyped lists.
  */
-import { NitroError, shareAcrossCopies } from '../../base/index.ts'
+import { NitroError, copyData, shareAcrossCopies } from '../../base/index.ts'
 import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution/codec.ts'
 import type { Operation, OperationAnswer, Txn as CodedTxn, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { completeTruncatedReads } from './truncated-reads.ts'
-import { owned } from './entry.ts'
 import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
 import { explainTxnError } from './stream-operations.ts'
@@ -62,12 +61,20 @@ async function send(engine: Engine, request: CodedTxn, options?: RequestOptions)
   })
 }
 
-function sendWithTtl({ engine, ports }: TxnStore, request: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
+/** The engines whose cluster has taken a time to live. Others may need the transaction again, after the caller has changed it. */
+const takingTtl = new WeakSet<Engine>()
+
+function sendWithTtl({ engine, ports }: TxnStore, given: CodedTxn, options?: RequestOptions): Promise<Uint8Array> {
+  const request = takingTtl.has(engine) ? given : copyData(given)
   return sendOrFallBack(
     engine,
     ports,
     options,
-    () => send(engine, request, options),
+    async () => {
+      const payload = await send(engine, request, options)
+      takingTtl.add(engine)
+      return payload
+    },
     (remaining) => new LeasedWrite(engine, ports, remaining).txn(request, (leased, rest) => send(engine, leased, rest)),
   )
 }
@@ -169,7 +176,7 @@ class TxnBuilder implements Op<Outcome> {
     } catch (error) {
       throw explainTxnError(error, request)
     }
-    const answer = await completeTruncatedReads(engine, request, decodeTxnResult(owned(payload)), {
+    const answer = await completeTruncatedReads(engine, request, decodeTxnResult(payload), {
       ...ports,
       beganMs,
       options,

@@ -4,7 +4,7 @@
  */
 import type { Scheduler } from '../../base/index.ts'
 import type { Entry } from '../api/index.ts'
-import { entryOf } from './entry.ts'
+import { copyEntry } from './entry.ts'
 
 /** A key as a transaction has seen it. */
 export interface KeyAtRevision {
@@ -73,14 +73,5 @@ export class UpdateQueue {
 
 /** Callers may change the bytes that they are given. */
 function copyOf(entry: Entry | undefined): Entry | undefined {
-  if (entry === undefined) return undefined
-  const { key, value, createRevision, modRevision, version, lease } = entry
-  return entryOf({
-    key: new Uint8Array(key),
-    value: new Uint8Array(value),
-    createRevision,
-    modRevision,
-    version,
-    lease,
-  })
+  return entry && copyEntry(entry)
 }

@@ -23,10 +23,10 @@ describe('events', () => {
     }
   })
 
-  test('an entry of a small delivery is not copied, and is the same each time', () => {
+  test('an entry of a small delivery is copied too, and is the same each time', () => {
     const record = recordIn(1_000)
     const event = new StoredEvent({ kind: 'put', key: record.key, entry: record, previous: undefined })
-    expect(event.entry?.value).toBe(record.value)
+    expect(event.entry?.value.buffer).not.toBe(record.value.buffer)
     expect(event.entry).toBe(event.entry)
     expect(event.previous).toBeUndefined()
     expect(event.keyText()).toBe('key')

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
-import { owned } from '../../src/store/entry.ts'
 import type { Engine } from '../../src/api/index.ts'
 import { createPrograms, createStore, get, txn } from '../../src/store/index.ts'
 import { CommandSession, QueryRetrier } from '../../src/wire/index.ts'
@@ -13,9 +12,8 @@ interface LocalEngine extends Engine {
   close(): void
 }
 
-function localEngine(): LocalEngine {
+function localEngine(channel = new MachineHost()): LocalEngine {
   const time = new VirtualTime()
-  const channel = new MachineHost()
   const common = { channel, clock: time, scheduler: time, random: seededRandom(1) }
   const session = new CommandSession(common)
   const queries = new QueryRetrier(common)
@@ -94,29 +92,19 @@ describe('transactions', () => {
 
 describe('entries', () => {
   test('an entry does not keep the frame alive that its answer came in', async () => {
-    const engine = localEngine()
-    const frame = new Uint8Array(1 << 20)
-    const framed: Engine = {
-      command: engine.command,
-      watch: engine.watch,
-      async query(program, method, args, options) {
-        const payload = await engine.query(program, method, args, options)
-        frame.set(payload, 1000)
-        return Buffer.from(frame.buffer, 1000, payload.length)
-      },
+    const host = new MachineHost()
+    host.query = (program, method, args, _consistency, _timeoutMs, done, tag) => {
+      const result = host.machine.query(program, method, args)
+      const frame = Buffer.alloc(1 << 20)
+      frame.set(result, 1000)
+      done.completedIn(tag, frame, 1000, 1000 + result.length)
     }
-    const store = createStore(framed, engine.time)
+    const engine = localEngine(host)
+    const store = createStore(engine, engine.time)
     await store.put('a', 'some value')
     const entry = await store.get('a')
     expect(entry?.value.buffer.byteLength).toBeLessThan(1000)
     expect(entry?.value).toEqual(utf8('some value'))
-  })
-
-  test('a long answer keeps one read of a socket alive, but no more', () => {
-    const keptBytes = (length, frameBytes) => owned(new Uint8Array(frameBytes).subarray(0, length)).buffer.byteLength
-    expect(keptBytes(20_000, 65_536)).toBe(65_536)
-    expect(keptBytes(20_000, 65_537)).toBe(20_000)
-    expect(keptBytes(10_000, 65_536)).toBe(10_000)
   })
 })
 

@@ -11,6 +11,7 @@ import {
   ByteWriter,
   NitroError,
   concatBytes,
+  copyData,
   emptyBytes,
   latin1,
   sameSecret,
@@ -61,8 +62,9 @@ export class LocalDevices implements Devices {
     this.options = options
   }
 
-  async add(invite: string, publicKey: Uint8Array, options?: RequestOptions): Promise<DeviceLogin> {
+  async add(invite: string, givenKey: Uint8Array, options?: RequestOptions): Promise<DeviceLogin> {
     requestRules.check(options, 'add')
+    const publicKey = copyData(givenKey)
     const { admitted, crypto, signatures, tokenOf } = this.options
     if (!signatures.isPublicKey(publicKey)) throw new NitroError('InvalidArgument', 'the key is no point on P-256')
     const { number, secret } = decodeInvite(invite)
@@ -103,11 +105,12 @@ export class LocalDevices implements Devices {
   async login(
     device: string,
     challenge: string,
-    signature: Uint8Array,
+    givenSignature: Uint8Array,
     options?: RequestOptions,
     loggedIn?: string,
   ): Promise<DeviceLogin> {
     requestRules.check(options, 'login')
+    const signature = copyData(givenSignature)
     const { engine, logTime, signatures, tokenOf } = this.options
     const endMs = this.endOf(device, challenge)
     const mustBeOpen = (): void => {

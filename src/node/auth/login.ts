@@ -306,7 +306,8 @@ export class ConnectionLogin {
     this.shownToken = shown
     const ofToken = shown === undefined ? undefined : await this.auth.principalOf(shown, revision)
     this.token = shown && ofToken?.user ? this.auth.credentials.token(shown, ofToken) : undefined
-    this.tokenPrincipal = ofToken
+    // The application gets the same object from `principalOf`.
+    this.tokenPrincipal = ofToken && { ...ofToken }
     this.isProven = shown !== undefined && shown === this.issuedToken
     this.renews = params['renews'] === true
     this.named = named

@@ -2,7 +2,7 @@
  * Implements `node.auth`. It manages users and roles through the log, and authenticates callers by password, token,
  * certificate or owner proof, which only a node can do.
  */
-import { NitroError, OptionRules, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
+import { NitroError, OptionRules, copyData, emptyBytes, flagNumbers, isNitroError } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
@@ -263,7 +263,8 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     if (claims.endMs <= this.logTime() && !mayBeExpired) throw invalidToken()
     const user = auth.users.get(nameOf(claims.user))
     if (user === undefined || user.credentialRevision > claims.authRevision) throw invalidToken()
-    if (known.principal.authRevision !== auth.revision) {
+    // The application gets this object too, and may have changed it.
+    if (known.principal.user !== claims.user || known.principal.authRevision !== auth.revision) {
       known.principal = { user: claims.user, authRevision: auth.revision }
     }
     return known.principal
@@ -375,7 +376,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
     const auth = this.options.replica.group?.applier.machine?.auth
     if (auth?.enabled !== true) return anonymous
     let principal = this.certifiedUsers.get(user)
-    if (principal?.authRevision !== auth.revision) {
+    if (principal?.user !== user || principal.authRevision !== auth.revision) {
       if (this.certifiedUsers.size >= certifiedUsersMax) this.certifiedUsers.clear()
       principal = { user, authRevision: auth.revision }
       this.certifiedUsers.set(user, principal)
@@ -384,7 +385,7 @@ export class LocalAuth extends EngineAuth implements Omit<NodeAuth, keyof Rights
   }
 
   loginKeys(): readonly LoginKey[] {
-    return this.options.tokenIssuer.publicKeys(this.machine())
+    return copyData(this.options.tokenIssuer.publicKeys(this.machine()))
   }
 
   /**

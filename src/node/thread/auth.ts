@@ -23,7 +23,7 @@ export function nodeAuthOver(client: MethodClient): NodeAuth {
   // Callers rely on getting the same object until the principal changes.
   const interned = (copy: Principal): Principal => {
     const known = copy.user === '' ? anonymous : principals.get(copy.user)
-    if (known?.authRevision === copy.authRevision) return known
+    if (known?.user === copy.user && known.authRevision === copy.authRevision) return known
     if (principals.size >= principalsMax) principals.clear()
     principals.set(copy.user, copy)
     return copy

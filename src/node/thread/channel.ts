@@ -93,7 +93,7 @@ export class Channel<Own, Other> {
         if (callId === undefined) handler(...args)
         else void this.answer(callId, () => handler(...args))
       } catch (error) {
-        // The error of a logger or listener stays uncaught, but must not swallow the rest of the batch.
+        // The error of a handler stays uncaught, but must not swallow the rest of the batch.
         queueMicrotask(() => {
           throw error
         })

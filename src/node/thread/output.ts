@@ -1,6 +1,7 @@
 /** Forwards the log, the metrics and the printed text of the node's thread, in bounded memory and without waiting. */
-import { withChild } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
+import { guardedLogger } from '../../waiting/index.ts'
+import { guardedMetrics, guardedPrint } from '../guarded-callbacks.ts'
 import type { NodeOptions } from '../options.ts'
 import { copyOf } from './copies.ts'
 import { messageBytes, slots, unreadBytesMax } from './protocol.ts'
@@ -102,9 +103,11 @@ export class OutputSender {
 export function receiveOutput(
   channel: ApplicationEnd,
   shared: Int32Array,
-  { logger, metrics, print }: Pick<NodeOptions, 'logger' | 'metrics' | 'print'>,
+  options: Pick<NodeOptions, 'logger' | 'metrics' | 'print'>,
 ): void {
-  const log = logger && withChild(logger)
+  const log = options.logger && guardedLogger(options.logger)
+  const metrics = options.metrics && guardedMetrics(options.metrics)
+  const print = guardedPrint(options.print)
   channel.handle({
     output(output, sizeBytes) {
       Atomics.sub(shared, slots.unreadOutputBytes, sizeBytes)

@@ -2,15 +2,18 @@
  * The `Node` that an application gets with `thread: true`. Store, sessions, locks and the like are built on this thread,
  * as a client builds them, so an application that hangs loses its locks.
  */
-import { NitroError, isNitroError, systemClock, systemRandom, systemScheduler, withChild } from '../../../base/index.ts'
+import { NitroError, copyData, isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
 import { setStoppedGauges } from '../../replica/index.ts'
 import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
+import { guardedLogger } from '../../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
 import type { NodeFor } from '../auth/node-for.ts'
+import { perPrincipal } from '../auth/per-principal.ts'
+import { guardedMetrics } from '../guarded-callbacks.ts'
 import { nodeInterfaces } from '../interfaces.ts'
 import { OpenSyncs } from '../open-syncs.ts'
 import { closeRules } from '../node.ts'
@@ -25,10 +28,10 @@ import type { Opened } from './protocol.ts'
 
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
-  const node = new Interfaces(thread, await thread.open(), options.logger && withChild(options.logger)).node()
+  const node = new Interfaces(thread, await thread.open(), options.logger && guardedLogger(options.logger)).node()
   const { metrics } = options
   // A thread that dies sends no last report.
-  if (metrics) void thread.ended.then(() => setStoppedGauges(metrics))
+  if (metrics) void thread.ended.then(() => setStoppedGauges(guardedMetrics(metrics)))
   return Object.assign(node, { metrics })
 }
 
@@ -44,7 +47,6 @@ class Interfaces {
   private readonly engine: Engine
   private readonly sessions: Sessions
   private readonly syncs = new OpenSyncs()
-  private readonly acting = new WeakMap<Principal, NodeFor>()
   private readonly stopped: Promise<NitroError | undefined>
 
   constructor(thread: NodeThread, opened: Opened, logger: Logger | undefined) {
@@ -89,10 +91,10 @@ class Interfaces {
       trust: owner.methods<Trust>(['trust'], opened.trustMethods),
       address: opened.address,
       stopped,
-      as: (principal) => this.as(principal),
+      as: perPrincipal((principal) => this.as(principal)),
       act: (actor, deed, work) => this.act(actor, deed, work),
-      status: () => ({ ...thread.status }),
-      position: () => thread.position,
+      status: () => copyData(thread.status),
+      position: () => ({ ...thread.position }),
       ready: (options) =>
         owner.call<void>(['ready'], [options]).catch(async (error: unknown) => {
           throw isNitroError(error, 'Closed') ? (error.cause ?? error) : error
@@ -120,20 +122,17 @@ class Interfaces {
 
   /** A principal's requests go through the node's own `as`, which has the state to check them. */
   private as(principal: Principal): NodeFor {
-    const known = this.acting.get(principal)
-    if (known !== undefined) return known
-    const caller = copyOf({ user: principal.user, authRevision: principal.authRevision }) as Principal
+    const caller = copyOf(principal) as Principal
     const client = new MethodClient(this.thread, caller)
     const engine: Engine = {
       ...client.methods<Omit<Engine, 'watch'>>(['engine'], ['command', 'query']),
       watch: (request, listener) => this.watches.watch({ ...request, caller }, listener),
     }
-    const acting = this.over(tracedEngine(engine), client, caller)
-    this.acting.set(principal, acting)
-    return acting
+    return this.over(tracedEngine(engine), client, caller)
   }
 
   private async act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T> {
+    const copies = [copyOf(actor), copyOf(deed)] as const
     let failure: { readonly code: unknown } | undefined
     try {
       return await work()
@@ -141,7 +140,7 @@ class Interfaces {
       failure = { code: copyOf(Reflect.get(Object(error) as object, 'code')) }
       throw error
     } finally {
-      await this.thread.channel.call('acted', copyOf(actor), copyOf(deed), failure).catch(() => undefined)
+      await this.thread.channel.call('acted', ...copies, failure).catch(() => undefined)
     }
   }
 

@@ -87,7 +87,7 @@ export function createCollection<T, Input>(
       collectionDeleteRules.check(options, 'delete')
       return store.delete(format.keyOf(id), options)
     },
-    list: (options) => list(parts, format, options ?? {}),
+    list: (options) => list(parts, format, collectionListRules.copy(options ?? {})),
     watch: (options) => watch(store, format, options ?? {}),
     mirror: (options) => openMirror(parts, format, options ?? {}),
   }

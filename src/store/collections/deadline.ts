@@ -36,8 +36,9 @@ export class Deadline {
     write: (valid: T, options: Options | RequestOptions) => Promise<Result>,
   ): Promise<Result> {
     if (!isPromise(validation)) return write(validation, options ?? {})
+    const own = { ...options }
     const valid = await this.wait<T>(validation)
-    return write(valid, { ...options, signal: this.signal, timeoutMs: this.leftMs() })
+    return write(valid, { ...own, signal: this.signal, timeoutMs: this.leftMs() })
   }
 
   private leftMs(): number {

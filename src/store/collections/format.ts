@@ -6,6 +6,7 @@
  */
 import {
   NitroError,
+  copyData,
   isNitroError,
   messageOf,
   parseExactJson,
@@ -67,9 +68,9 @@ export class CollectionFormat<T> {
   }
 
   /** Throws `InvalidArgument`. */
-  encode(id: string, input: unknown): MaybePromise<Encoded<T>> {
+  encode(id: string, given: unknown): MaybePromise<Encoded<T>> {
     const key = this.keyOf(id)
-    const roundTrips = (output: T): MaybePromise<Encoded<T>> =>
+    const roundTrips = (input: unknown, output: T): MaybePromise<Encoded<T>> =>
       orElse(
         () => this.roundTrip(output, output),
         (error) => {
@@ -78,7 +79,11 @@ export class CollectionFormat<T> {
         },
       )
     return orElse(
-      () => andThen(this.validate(input), roundTrips),
+      () => {
+        // A schema may be asynchronous, and the caller may change its value meanwhile.
+        const input = this.schema === undefined ? given : copyData(given)
+        return andThen(this.validate(input), (output) => roundTrips(input, output))
+      },
       (cause) => {
         const details = { ...(isNitroError(cause) && cause.details), key, id }
         throw new NitroError('InvalidArgument', `cannot write ${JSON.stringify(key)}: ${reasonOf(cause)}`, {

@@ -22,7 +22,8 @@ export function collectionOps<T, Input>(format: CollectionFormat<T>): Collection
     },
     async putAsync(id, value, options) {
       collectionPutOpRules.check(options, 'put in a transaction')
-      return put(format.keyOf(id), (await format.encode(id, value)).json, options)
+      const own = collectionPutOpRules.copy(options)
+      return put(format.keyOf(id), (await format.encode(id, value)).json, own)
     },
     get: (id) =>
       getAs(id, (entry) => {

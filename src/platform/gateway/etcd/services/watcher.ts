@@ -10,6 +10,7 @@ import { compareBytes, isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent } from '../../../../../execution/codec.ts'
 import type { Engine, WatchDelivery, WatchHandle, WatchRequest } from '../../../../api/index.ts'
 import { RpcError, formatRpcError } from '../../../../../net/grpc/index.ts'
+import type { SharingListener } from '../../../../store/index.ts'
 import { isOutdatedLogin } from '../node/stream-login.ts'
 import type { StreamCall } from '../rpc/call.ts'
 import { rpcErrorOf } from '../rpc/errors.ts'
@@ -101,12 +102,14 @@ export class Watcher {
   start(engine: Engine, request: WatchRequest, compactRevision = 0): void {
     if (this.isOver || this.isCanceled) return
     this.compactRevision = compactRevision
-    this.handle = engine.watch(request, {
+    const listener: SharingListener = {
+      sharesEvents: true,
       opened: (revision) => this.enqueue(() => this.opened(revision)),
       delivered: (delivery) => this.enqueue(() => this.delivered(delivery)),
       progress: (revision) => this.enqueue(() => this.progressed(revision)),
       ended: (error) => this.enqueueEnd(error),
-    })
+    }
+    this.handle = engine.watch(request, listener)
     if (this.isAsked) this.handle.requestProgress()
   }
 
