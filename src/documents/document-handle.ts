@@ -20,7 +20,7 @@ import type {
   Receipt,
   RequestOptions,
 } from '../api/index.ts'
-import { pause } from '../waiting/index.ts'
+import { Pacer, pause } from '../waiting/index.ts'
 import { CommitPipeline } from './commit-pipeline.ts'
 import { checkCount } from './checks.ts'
 import { Events } from './events.ts'
@@ -127,7 +127,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.trimmer = parts.trimsHistory
       ? new HistoryTrimmer(this.pipeline, this.persistence, stored?.record?.document.length)
       : undefined
-    this.watcher = new DocumentWatcher(log.engine, name, {
+    this.watcher = new DocumentWatcher(log.engine, name, new Pacer(ports), {
       merged: (updates, at) => this.merged(updates, at),
       created: (at) => this.pipeline.committedInto(at, () => undefined),
       deleted: () => this.gone(),

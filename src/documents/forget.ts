@@ -2,6 +2,7 @@
 import { ByteReader, NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { RequestOptions } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
 import { DocumentWatcher } from './watcher.ts'
 import type { DocumentLog } from './log.ts'
 import { within } from './retry.ts'
@@ -23,7 +24,7 @@ export async function forget(
   let watcher: DocumentWatcher | undefined
   const released = new Promise<number>((resolve, reject) => {
     const ignore = (): void => undefined
-    watcher = new DocumentWatcher(engine, name, {
+    watcher = new DocumentWatcher(engine, name, new Pacer(ports), {
       merged: ignore,
       created: ignore,
       reached: ignore,

@@ -5,6 +5,7 @@
 import { fromLatin1, isNitroError } from '../../base/index.ts'
 import { documentBounds, documentEventOf, documentWatchFilters } from '../../execution/format/document-codec.ts'
 import type { Engine, WatchDelivery, WatchHandle } from '../api/index.ts'
+import type { Pacer } from '../waiting/index.ts'
 import { spansRestore } from './restore-gap.ts'
 
 /** Receives the events of a {@link DocumentWatcher}. */
@@ -34,13 +35,15 @@ export class DocumentWatcher {
   private readonly engine: Engine
   private readonly name: string
   private readonly owner: DocumentWatchListener
+  private readonly pacer: Pacer
   private handle: WatchHandle | undefined
   /** Bytes received while catching up; undefined once the watch has reached the end of the log. */
   private backlog: number | undefined = 0
   /** The latest revision that was reported. A backup without documents has no history that could end the watch. */
   private revision = 0
 
-  constructor(engine: Engine, name: string, owner: DocumentWatchListener) {
+  constructor(engine: Engine, name: string, pacer: Pacer, owner: DocumentWatchListener) {
+    this.pacer = pacer
     this.engine = engine
     this.name = name
     this.owner = owner
@@ -63,23 +66,37 @@ export class DocumentWatcher {
         },
         {
           opened: () => handle.requestProgress(),
-          delivered: (delivery) => this.delivered(handle, delivery),
-          progress: (reached) => {
-            if (!this.advance(reached)) return
-            this.backlog = undefined
-            this.owner.reached(reached)
-          },
-          ended: (error) => {
-            this.handle = undefined
-            if (isNitroError(error, 'Compacted')) this.owner.behind()
-            else this.owner.ended(error)
-          },
+          delivered: (delivery) => this.pace(handle, () => this.delivered(handle, delivery)),
+          progress: (reached) =>
+            this.pace(handle, () => {
+              if (!this.advance(reached)) return
+              this.backlog = undefined
+              this.owner.reached(reached)
+            }),
+          ended: (error) =>
+            this.pace(handle, () => {
+              this.handle = undefined
+              if (isNitroError(error, 'Compacted')) this.owner.behind()
+              else this.owner.ended(error)
+            }),
         },
       )
       this.handle = handle
     } catch (error) {
       this.owner.ended(error as Error)
     }
+  }
+
+  /** The owner calls the application's listeners, and many documents may change at once. The watch's credit bounds the backlog. */
+  private pace(handle: WatchHandle, report: () => void): void {
+    this.pacer.run(() => {
+      try {
+        if (this.handle === handle) report()
+      } catch (error) {
+        this.close()
+        this.owner.ended(error as Error)
+      }
+    })
   }
 
   private delivered(handle: WatchHandle, delivery: WatchDelivery): void {

@@ -6,9 +6,12 @@ import { emptyBytes, equalBytes, fraction } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { decode, encode, roomMessage } from '../../../net/gossip/codec.ts'
 import type { RelayConnection, RelayHandle, RoomMessage, TellMessage } from '../../../net/gossip/codec.ts'
+import { Pacer, Reporter } from '../../waiting/index.ts'
 import type { DocumentPorts } from '../sender.ts'
 
 const retryMs = 500
+/** A relay has no flow control, so beyond this many waiting frames the oldest is handled at once. */
+const backlogMax = 4096
 
 export interface SeatListener {
   entered?(): void
@@ -48,15 +51,21 @@ export class RelayClient {
   private readonly line: RelayConnection
   private readonly ports: DocumentPorts
   private readonly rooms = new Map<string, Room>()
+  private readonly pacer: Pacer
+  private readonly backlog: (() => void)[] = []
   private end: RelayHandle | undefined
 
   constructor(line: RelayConnection, ports: DocumentPorts) {
     this.line = line
     this.ports = ports
+    this.pacer = new Pacer(ports)
   }
 
   join(name: string, seat: string, listener: SeatListener): Seat {
-    this.end ??= this.line.open({ reset: () => this.reset(), frame: (bytes) => this.receive(bytes) })
+    this.end ??= this.line.open({
+      reset: () => this.pace(() => this.reset()),
+      frame: (bytes) => this.pace(() => this.receive(bytes)),
+    })
     const room: Room = this.rooms.get(name) ?? {
       name,
       seats: new Map(),
@@ -93,11 +102,21 @@ export class RelayClient {
     if (this.rooms.size > 0) return
     this.end?.close()
     this.end = undefined
+    this.backlog.length = 0
   }
 
   private send(message: RoomMessage): void {
     this.end?.send(encode(roomMessage, message))
   }
+
+  /** Frames reach the application's listeners, and many may arrive at once. */
+  private pace(step: () => void): void {
+    if (this.backlog.push(step) > backlogMax) this.takeOldest()
+    else this.pacer.run(this.takeOldest)
+  }
+
+  private readonly takeOldest = (): void =>
+    new Reporter(this.ports.logger).call(() => this.backlog.shift()?.(), "a relay's frame was not handled")
 
   private reset(): void {
     for (const room of this.rooms.values()) {
