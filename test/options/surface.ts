@@ -28,6 +28,25 @@ export function functionsWithOptions(): Map<string, Map<string, string>> {
   }
 }
 
+/** The methods of the exported interfaces that the matching files declare, named as by {@link functionsWithOptions}. */
+export function methodsDeclaredIn(files: RegExp): Set<string> {
+  const api = new API({ cwd: root })
+  try {
+    const [project] = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.package.json')] }).getProjects()
+    const { checker } = project
+    const callables = [...exportedSymbols(project)]
+      .filter(({ flags, declarations }) => flags & SymbolFlags.Interface && files.test(declarations[0].path))
+      .flatMap((symbol) => [...callablesOf(checker, symbol)])
+    return new Set(
+      callables
+        .filter(([, type]) => checker.getSignaturesOfType(type, SignatureKind.Call).length > 0)
+        .map(([name]) => name),
+    )
+  } finally {
+    api.close()
+  }
+}
+
 function exportedSymbols({ checker, program }: Project): Set<Symbol> {
   const entries = [...readSource('package.json').text.matchAll(/"types": "\.\/dist\/(.+)\.d\.ts"/g)]
   const modules = entries.map(([, path]) =>

@@ -121,6 +121,7 @@ export const long = [
   'test/node/directory-gone.test.ts',
   'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',
+  'test/node/ownership/hosts.test.ts',
   'test/node/recovery/{command,endless-work}.test.ts',
   'test/node/thread/monitoring.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',
