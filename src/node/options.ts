@@ -218,7 +218,7 @@ export function copyOptions<Options extends NodeOptions | ThreadNodeOptions>(opt
     'sizes',
   ])
   // The programs themselves are code.
-  return Array.isArray(copy?.programs) ? { ...copy, programs: [...copy.programs] } : copy
+  return Array.isArray(copy?.programs) ? { ...copy, programs: copy.programs.slice() } : copy
 }
 
 export const optionNames: readonly string[] = Object.keys(nodeRules.types)
