@@ -17,6 +17,7 @@ import type {
   OpenPresence,
   RequestOptions,
 } from '../api/index.ts'
+import { Pacer } from '../waiting/index.ts'
 import { checkDocumentOptions, checkListOptions, keyOf, toBytes } from './checks.ts'
 import { forget } from './forget.ts'
 import { initialOf } from './initial-content.ts'
@@ -136,10 +137,12 @@ export class Documents implements DocumentStore {
       throw new NitroError('InvalidArgument', `limit is ${limit}; it must be a whole number from 1 on`)
     }
     const start = latin1(toBytes(prefix))
+    const pacer = new Pacer(this.ports)
     let after = ''
     for (let left = limit; left > 0;) {
       const page = await this.log.list(start, after, Math.min(left, pageDocuments), options)
       for (const { key, created, changed, lease, sizeBytes } of page.documents) {
+        if (pacer.isDue()) await pacer.turn()
         yield { key: text(key), createRevision: created, modRevision: changed, lease, sizeBytes }
       }
       const last = page.documents.at(-1)

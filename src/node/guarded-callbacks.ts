@@ -1,27 +1,15 @@
 /** Keeps the errors of the callbacks among a node's options away from the member, which would stop or end the process. */
-import { silentMetrics, warnOnce } from '../../base/index.ts'
 import type { Logger, Metrics } from '../../base/index.ts'
 import type { TextSocket } from '../../net/node.ts'
 import { arePulled } from '../replica/index.ts'
-import { Reporter, catching, reasonOf } from '../waiting/index.ts'
+import { Reporter, catching, guardedMetrics, warnOfFailed } from '../waiting/index.ts'
 import type { NodeOptions } from './options.ts'
 
 type Handlers = Pick<NodeOptions, 'http' | 'http2' | 'webSocket'>
 
-const warnOfFailed =
-  (option: string) =>
-  (error: unknown): void =>
-    warnOnce(`failed ${option}`, () => `the option ${option} has failed: ${reasonOf(error)}`)
-
-export function guardedMetrics(metrics: Metrics): Metrics {
-  if (metrics === silentMetrics) return metrics
-  const failed = warnOfFailed('metrics')
-  return {
-    add: (...args) => catching(() => metrics.add(...args), failed),
-    set: (name, value) => catching(() => metrics.set(name, value), failed),
-    observe: (name, value) => catching(() => metrics.observe(name, value), failed),
-    ...(arePulled(metrics) && { measureOnRead: metrics.measureOnRead.bind(metrics) }),
-  }
+export function guardedNodeMetrics(metrics: Metrics): Metrics {
+  const guarded = guardedMetrics(metrics)
+  return arePulled(metrics) ? Object.assign(guarded, { measureOnRead: metrics.measureOnRead.bind(metrics) }) : guarded
 }
 
 export function guardedPrint(print: NodeOptions['print']): NodeOptions['print'] {

@@ -18,7 +18,7 @@ import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, read
 import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter, withOutputRepair } from './containment/index.ts'
-import { guardedHandlers, guardedMetrics, guardedPrint } from './guarded-callbacks.ts'
+import { guardedHandlers, guardedNodeMetrics, guardedPrint } from './guarded-callbacks.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
@@ -78,7 +78,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
   const taken = { ...guardedHandlers(options, logger), allowOrigins, linksPages: true, takesProvisionalLinks: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })
-  const metrics = guardedMetrics(options.metrics ?? given.metrics ?? silentMetrics)
+  const metrics = guardedNodeMetrics(options.metrics ?? given.metrics ?? silentMetrics)
   const connectionRefused = (): void => metrics.add('nitrostate_server_connections_refused_total')
   return {
     clock,

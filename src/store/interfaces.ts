@@ -52,7 +52,7 @@ export function createInterfaces<List extends readonly Program[]>(parts: Interfa
       return (made.leases ??= createLeases(engine, ports.scheduler))
     },
     get streams() {
-      return (made.streams ??= createStreams(engine))
+      return (made.streams ??= createStreams(engine, ports))
     },
     get draws() {
       return (made.draws ??= createDraws(engine, ports))

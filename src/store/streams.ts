@@ -48,6 +48,7 @@ import type {
   StreamStatus,
   StreamWaitingKeys,
 } from '../api/index.ts'
+import { Pacer, type PacerPorts } from '../waiting/index.ts'
 import { checkNumber, requireNumber } from './input.ts'
 import {
   streamAppendRules,
@@ -74,7 +75,7 @@ import { sendWithExtras } from './stream-extras.ts'
 const answerMs = 10_000
 
 /** The streams of the cluster that an engine reaches. */
-export function createStreams(engine: Engine): EventStreams {
+export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
   function command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
     return engine.command('nitro streams', method, args, options).catch((error: unknown) => {
       throw explainStreamError(error, stream)
@@ -267,12 +268,16 @@ export function createStreams(engine: Engine): EventStreams {
     async *list(options: ReadOptions & { readonly prefix?: string | undefined } = {}): AsyncIterable<StreamInfo> {
       streamListRules.check(options, 'list')
       const prefix = utf8(options.prefix ?? '')
+      const pacer = new Pacer(ports)
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)
         const newer = await newerQuery('jobList', args, options)
         const payload = newer ?? (await engine.query('nitro streams', 'list', args, options))
         const { streams, more } = decodeStreams(payload, newer !== undefined)
-        for (const { name, delayed = 0, ...row } of streams) yield { name: text(name), ...row, delayed }
+        for (const { name, delayed = 0, ...row } of streams) {
+          if (pacer.isDue()) await pacer.turn()
+          yield { name: text(name), ...row, delayed }
+        }
         const last = streams.at(-1)
         if (!more || last === undefined) return
         after = last.name

@@ -1,6 +1,15 @@
 /** Reports the errors that no caller receives, so that none is silent and none ends the process. */
-import { copyData, messageOf, silentLogger, stackOf, systemWarn, warnOnce, withChild } from '../../base/index.ts'
-import type { BasicLogger, LogFields, Logger } from '../../base/index.ts'
+import {
+  copyData,
+  messageOf,
+  silentLogger,
+  silentMetrics,
+  stackOf,
+  systemWarn,
+  warnOnce,
+  withChild,
+} from '../../base/index.ts'
+import type { BasicLogger, LogFields, Logger, Metrics } from '../../base/index.ts'
 
 const fieldLengthMax = 200
 
@@ -80,6 +89,22 @@ export function guardedLogger(given: BasicLogger): Logger {
     }
   }
   return { ...levels, child }
+}
+
+/** Wraps the metrics of an application, so that they cannot fail their caller. */
+export function guardedMetrics(metrics: Metrics): Metrics {
+  if (metrics === silentMetrics) return metrics
+  const failed = warnOfFailed('metrics')
+  return {
+    add: (...args) => catching(() => metrics.add(...args), failed),
+    set: (...args) => catching(() => metrics.set(...args), failed),
+    observe: (...args) => catching(() => metrics.observe(...args), failed),
+  }
+}
+
+/** Returns a handler that gives one process warning for all errors of an option's callbacks. */
+export function warnOfFailed(option: string): (error: unknown) => void {
+  return (error) => warnOnce(`failed ${option}`, () => `the option ${option} has failed: ${reasonOf(error)}`)
 }
 
 /** Calls `callback`, and passes to `failed` what it throws or rejects with. */

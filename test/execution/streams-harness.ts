@@ -36,7 +36,7 @@ export class StreamHarness extends MachineHarness {
       },
     }
     const time = new VirtualTime()
-    this.streams = createStreams(engine)
+    this.streams = createStreams(engine, { clock: time, scheduler: time })
     this.store = createStore(engine, { clock: time, scheduler: time, random: seededRandom(1), defaultTimeoutMs: 1000 })
   }
 

@@ -1,7 +1,7 @@
 /** Forwards the log, the metrics and the printed text of the node's thread, in bounded memory and without waiting. */
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
 import { guardedLogger } from '../../waiting/index.ts'
-import { guardedMetrics, guardedPrint } from '../guarded-callbacks.ts'
+import { guardedNodeMetrics, guardedPrint } from '../guarded-callbacks.ts'
 import type { NodeOptions } from '../options.ts'
 import { copyOf } from './copies.ts'
 import { messageBytes, slots, unreadBytesMax } from './protocol.ts'
@@ -106,7 +106,7 @@ export function receiveOutput(
   options: Pick<NodeOptions, 'logger' | 'metrics' | 'print'>,
 ): void {
   const log = options.logger && guardedLogger(options.logger)
-  const metrics = options.metrics && guardedMetrics(options.metrics)
+  const metrics = options.metrics && guardedNodeMetrics(options.metrics)
   const print = guardedPrint(options.print)
   channel.handle({
     output(output, sizeBytes) {

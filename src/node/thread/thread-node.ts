@@ -13,7 +13,7 @@ import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
 import type { NodeFor } from '../auth/node-for.ts'
 import { perPrincipal } from '../auth/per-principal.ts'
-import { guardedMetrics } from '../guarded-callbacks.ts'
+import { guardedNodeMetrics } from '../guarded-callbacks.ts'
 import { nodeInterfaces } from '../interfaces.ts'
 import { OpenSyncs } from '../open-syncs.ts'
 import { closeRules } from '../node.ts'
@@ -31,7 +31,7 @@ export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): 
   const node = new Interfaces(thread, await thread.open(), options.logger && guardedLogger(options.logger)).node()
   const { metrics } = options
   // A thread that dies sends no last report.
-  if (metrics) void thread.ended.then(() => setStoppedGauges(guardedMetrics(metrics)))
+  if (metrics) void thread.ended.then(() => setStoppedGauges(guardedNodeMetrics(metrics)))
   return Object.assign(node, { metrics })
 }
 

@@ -1,14 +1,7 @@
 /** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
-import {
-  NitroError,
-  OptionRules,
-  checkObject,
-  largeIntegersOf,
-  nearestName,
-  readOrigin,
-  withChild,
-} from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, largeIntegersOf, nearestName, readOrigin } from '../../../base/index.ts'
 import type { BasicLogger, LargeIntegers, Logger } from '../../../base/index.ts'
+import { guardedLogger, guardedMetrics } from '../../waiting/index.ts'
 import { chooseAdapter } from './adapters/choice.ts'
 import type { Choice } from './adapters/choice.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
@@ -19,7 +12,6 @@ import { roundingJson } from './codecs/json.ts'
 import { serviceName } from './definition/names.ts'
 import type { Discovery } from './discovery/discovery.ts'
 import { discoveryKind } from './discovery/schemes.ts'
-import { guardedLogger } from './guarded-logger.ts'
 import type { Environment, Host } from './host.ts'
 import { addressesOf } from './listen-address.ts'
 import { recordsKind } from './records/schemes.ts'
@@ -128,7 +120,7 @@ export function readOptions(
     const found = textIn(environment, variable)
     return found === undefined ? undefined : checkText(found, variable)
   }
-  const logger = guardedLogger(withChild(options.logger ?? defaultLogger))
+  const logger = guardedLogger(options.logger ?? defaultLogger)
   warnOfMistyped(environment, logger)
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
@@ -171,7 +163,7 @@ export function readOptions(
     ),
     limits: checkLimits(options.limits ?? {}),
     logger,
-    metrics: options.metrics ?? metricsOf(options.cluster),
+    metrics: options.metrics ? guardedMetrics(options.metrics) : metricsOf(options.cluster),
     ports: options.ports ?? {},
   }
 }

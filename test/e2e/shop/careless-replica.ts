@@ -1,8 +1,8 @@
 /**
- * A replica of the shop, with a careless application in the same process. The application begins at the first line of the
- * standard input, and prints its counts as a line of JSON at each further one.
+ * A replica of the shop, with a careless application in the same process. The application begins when the standard
+ * input ends, and prints its counts as a line of JSON at SIGUSR2.
  */
-import { createInterface } from 'node:readline'
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Keyv } from 'keyv'
 import { get, put } from 'nitrostate'
@@ -55,7 +55,8 @@ async function wipeResults(): Promise<void> {
 }
 
 async function wipeEvents(): Promise<void> {
-  for await (const { events } of store.watch({ prefix: 'careless/', prev: true })) wipe(...events)
+  for await (const { events } of store.watch({ prefix: 'careless/', prev: true }))
+    for (const { entry, previous } of events) wipe(entry, previous)
 }
 
 function invalidateCache(): void {
@@ -102,13 +103,12 @@ function summary() {
   return { ...counts, ...memory, thrown, failures: failures.slice(0, 3), lock: lock.state, term, worstLateMs }
 }
 
-const lines = createInterface(process.stdin)[Symbol.asyncIterator]()
-await lines.next()
+await once(process.stdin.resume(), 'end')
 const lock = await sync.lock(own)
 void repeat(20, wipeResults)
 void repeat(1_000, wipeEvents)
 invalidateCache()
 await throwInCallbacks()
 workThroughJobs()
+process.on('SIGUSR2', () => console.log(JSON.stringify(summary())))
 console.log('began')
-for await (const _ of lines) console.log(JSON.stringify(summary()))

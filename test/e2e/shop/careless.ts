@@ -31,11 +31,8 @@ export async function careless(report: Report, directory: string, isShort: boole
   await first.admin.configure({ quotaKeys: 6_000 })
   const { term } = await first.admin.status()
   const processes = shop.serving.map(({ process }) => process)
-  const ask = (pattern: RegExp): Promise<string[]> => {
-    for (const child of processes) child.input('\n')
-    return Promise.all(processes.map((child) => child.wrote(pattern)))
-  }
-  await ask(/^began/m)
+  for (const child of processes) child.closeInput()
+  await Promise.all(processes.map((child) => child.wrote(/^began/m)))
 
   await report.check(`no login is refused while ${plan.jobs} jobs pass through`, async () => {
     const isOver = new AbortController()
@@ -47,13 +44,10 @@ export async function careless(report: Report, directory: string, isShort: boole
     for (const child of processes) expect(child.running, () => child.tail(30))
   })
   if (!areAlive) return
-  await ask(/^\{.*\n/m)
-  await checkCounts(
-    report,
-    processes.map(({ out }) => JSON.parse(out.slice(out.indexOf('{'))) as Counts),
-    plan,
-    term,
-  )
+  for (const child of processes) child.signal('SIGUSR2')
+  const lines = await Promise.all(processes.map((child) => child.wrote(/^\{"jobs".*\n/m)))
+  const counts = lines.map((line) => JSON.parse(line) as Counts)
+  await checkCounts(report, counts, plan, term)
   await report.check('every replica is ready, and none has found its state to differ', async () => {
     for (const { name, ready, waiting } of await statuses()) expect(ready, `${name}: ${waiting}`)
     const alarms = shop.log.filter((line) => /diverge|state differs/i.test(line))
