@@ -19,8 +19,8 @@ const monthMs = 30 * 86_400_000
 const counts = { jobs: 0, longJobs: 0, wiped: 0, invalidated: 0 }
 const thrown = { job: 0, session: 0, mirror: 0, update: 0, schedule: 0 }
 const failures: string[] = []
-/** Each array takes a MiB of the heap. */
-const kept = Array.from({ length: Number(process.env['KEPT_MIB']) }, () => Array.from({ length: 1 << 17 }, () => 0.5))
+const mebibyte = Array.from({ length: 1 << 17 }, () => 0.5)
+const kept = Array.from({ length: Number(process.env['KEPT_MIB']) }, () => mebibyte.slice())
 
 function slip(where: keyof typeof thrown): never {
   thrown[where]++
@@ -110,5 +110,5 @@ void repeat(1_000, wipeEvents)
 invalidateCache()
 await throwInCallbacks()
 workThroughJobs()
-process.on('SIGUSR2', () => console.log(JSON.stringify(summary())))
-console.log('began')
+process.on('SIGUSR2', () => process.stdout.write(`${JSON.stringify(summary())}\n`))
+process.stdout.write('began\n')

@@ -18,7 +18,12 @@ const longJobsInRow = 20
 
 export async function careless(report: Report, directory: string, isShort: boolean): Promise<void> {
   const plan = isShort ? plans.short : plans.whole
-  const settings = { NODE_OPTIONS: `--max-old-space-size=${heapMib}`, KEPT_MIB: `${heapMib / 2}`, PASSWORD_COST: '64' }
+  const settings = {
+    // The manual advises this young generation for small heaps. With Node 24's own, most of the run would go into collecting garbage.
+    NODE_OPTIONS: `--max-old-space-size=${heapMib} --max-semi-space-size=16`,
+    KEPT_MIB: `${heapMib / 2}`,
+    PASSWORD_COST: '64',
+  }
   await using shop = await Deployment.start(directory, settings, 'test/e2e/shop/careless-replica.ts')
   await using first = await shop.connect(0)
   await using second = await shop.connect(1)
