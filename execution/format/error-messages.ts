@@ -189,15 +189,20 @@ function lackOfFuel({ name, limit }: ErrorDetails): string | undefined {
   return `the request needs more than the ${formatDetail(limit)} fuel that a member can have: read less at once, or ${moreMemberFuel}`
 }
 
-function lackOfSpace({ resource, member, limit, used, needed }: ErrorDetails): string | undefined {
+/** The message of `NoSpace`. `consumers` says what takes the room, which only a node knows. */
+export function lackOfSpace(
+  { resource, member, limit, used, needed }: ErrorDetails,
+  consumers?: string,
+): string | undefined {
+  const taken = consumers === undefined ? '' : `. ${consumers}`
   if (resource === 'disk' || resource === 'memory') {
     const what = resource === 'disk' ? 'disk space' : 'memory'
-    return `the member ${formatDetail(member)} is short of ${what} and too few others have room, so the cluster takes no new data: delete data, or give the members more ${what}`
+    return `the member ${formatDetail(member)} is short of ${what} and too few others have room, so the cluster takes no new data${taken}: delete data, or give the members more ${what}`
   }
   if (resource !== 'quotaBytes' && resource !== 'quotaKeys') return undefined
   const unit = resource === 'quotaBytes' ? 'bytes' : 'keys'
   const cause = `the quota of ${formatDetail(limit)} ${unit} is reached (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
-  return `${cause}: delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
+  return `${cause}${taken}: delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
 }
 
 function tooLarge(what: string, { name, bytes, limit }: ErrorDetails): string | undefined {

@@ -20,7 +20,7 @@ type Amounts = Readonly<Partial<Record<Kind, number>>>
 /** `resource` is that of a `NoSpace`. */
 export function describeConsumers(space: Space, { state, leases }: MeasuredParts, resource: unknown): string {
   const ofQueues = state.index.count(queueTag, prefixEnd(queueTag))
-  const queues = ofQueues === 0 ? '' : `; ${ofQueues} of the ${state.index.size} keys belong to job queues`
+  const queues = ofQueues === 0 ? '' : ` (${ofQueues} of the ${state.index.size} keys belong to job queues)`
   if (resource === 'memory')
     return `Beside what the process and any application in it need, the state takes ${listed(space.footprint, sizeText)}${queues}`
   const measure = resource === 'quotaKeys' ? 'count' : 'bytes'

@@ -5,6 +5,7 @@
  */
 import { NitroError } from '../../base/index.ts'
 import type { Usage } from '../format/cluster-codec.ts'
+import { lackOfSpace } from '../format/error-messages.ts'
 import { decodeResult, explainedResult, okStatus } from '../format/result.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
 import { Allowance, shares } from './allowance.ts'
@@ -84,7 +85,7 @@ export class Space {
     const decoded = decodeResult(result)
     if (decoded.ok || decoded.error.code !== 'NoSpace') return undefined
     const { error } = decoded
-    return explainedResult(error, `${error.message}. ${this.consumersOf(error.details['resource'])}`)
+    return explainedResult(error, lackOfSpace(error.details, this.consumersOf(error.details['resource'])))
   }
 
   /** The quotas whose alarm is raised. */

@@ -74,7 +74,7 @@ export const leases: readonly Mutant[] = [
     why: 'a key that is written again with a time to live is deleted when its previous lease ends',
     climate: 'engine',
     patches: [
-      { file: 'execution/keys/lease-keys.ts', find: 'from !== 0 && this.detach', replace: 'to === 0 && this.detach' },
+      { file: 'execution/keys/lease-keys.ts', find: 'from !== 0 && this.remove', replace: 'to === 0 && this.remove' },
     ],
     breaks: ['lease bound', 'one history', 'equal state'],
   },
