@@ -87,7 +87,9 @@ function harmless({ member, resource }: ShortageReport): ShortageReport {
 
 export function readSettings({ settings, state }: ClusterContext): Uint8Array {
   const known = Object.entries(settings.values).filter(([name]) => state.hasExpiryFlag() || !(name in requestSettings))
-  return okResult(encodeValue(Object.fromEntries(known)))
+  // This is no setting. It tells the ready stores that their keys may share leases under a quota.
+  const renewal = state.hasReclaimingFlag() && { renewsAtQuota: true }
+  return okResult(encodeValue({ ...Object.fromEntries(known), ...renewal }))
 }
 
 export function readUsage({ space }: ClusterContext): Uint8Array {

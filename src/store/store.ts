@@ -128,6 +128,10 @@ export class EngineStore implements Store {
   private readonly documents: DocumentStore
   private readonly updater: Updater
 
+  static engineOf(store: EngineStore): Engine {
+    return store.engine
+  }
+
   constructor(engine: StoreEngine, ports: UpdatePorts, documents: DocumentStore) {
     this.engine = engine
     this.ports = ports

@@ -7,7 +7,7 @@
  */
 import { isNitroError, systemClock, systemScheduler } from '../../base/index.ts'
 import type { Condition, Store, WriteOptions } from '../api/index.ts'
-import { key as keyTest, put, range } from '../store/index.ts'
+import { LeaseSharing, key as keyTest, put, range } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { leaseMs } from './expiry.ts'
 import { isOutage } from './failed-writes.ts'
@@ -45,6 +45,7 @@ const refusals = new Set<string>(['LeaseNotFound', 'LimitExceeded', 'PermissionD
 
 export class SharedLeases {
   readonly #store: Store
+  readonly #sharing: LeaseSharing
   readonly #writesMax: number
   readonly #bucketsMax: number
   readonly #pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
@@ -56,12 +57,15 @@ export class SharedLeases {
   /** The README gives the reasons for the number of writes that share a lease. */
   constructor(store: Store, writesMax: number = 1000, bucketsMax: number = 256) {
     this.#store = store
+    this.#sharing = new LeaseSharing(store, systemClock)
     this.#writesMax = writesMax
     this.#bucketsMax = bucketsMax
   }
 
   /** Resolves with undefined if the conditions prevent the write. It may be sent late or repeatedly. */
   async write(write: ExpiringWrite): Promise<Written | undefined> {
+    const isSafe = this.#sharing.isSafe()
+    if (isSafe !== true && !(await isSafe)) return this.writeAlone(write)
     let denials = 0
     for (let attempt = 0; attempt < 2 && !this.#isWriteOnly; attempt++) {
       const widthMs = 2 ** Math.floor(Math.log2(write.ttlMs / 20))

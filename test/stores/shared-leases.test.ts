@@ -1,10 +1,11 @@
 import { promisify } from 'node:util'
-import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { keyvStore, sessionStore } from '../../src/stores/index.ts'
 import { SharedLeases } from '../../src/stores/shared-leases.ts'
 import { UsersWorld } from '../node/auth/users.ts'
+import { World } from '../node/world.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin, passWallTime } from './world.ts'
 
@@ -127,6 +128,39 @@ test.each(['unknown', 'gone'])('a write whose lease is %s does not undo a later 
   await Promise.all([...fill(2 * hour), cache.clear()])
   expect(await sizes(store)).toEqual([])
 })
+
+test('a clear deletes the writes before it and none after it, and a write ends with the delete behind it', async () => {
+  const cache = keyvStore((await begin()).store)
+  const set = (key) => cache.set(key, key, hour)
+  await Promise.all([set('a'), cache.clear(), set('b'), cache.clear(), set('c'), cache.set('d', 'd')])
+  expect(await cache.getMany(['a', 'b', 'c', 'd'])).toEqual([undefined, undefined, 'c', 'd'])
+  const [written, deleted] = [set('e'), vi.fn()]
+  void cache.delete('e').then(deleted)
+  await written
+  expect(deleted).toHaveBeenCalled()
+})
+
+test.each([
+  [23, 0, [3]],
+  [23, 6, [1, 1, 1]],
+  [24, 4, [3]],
+])(
+  'with flags up to %i and a quota of %i keys, leases have %j keys, and all can be renewed',
+  async (flagsUpTo, quotaKeys, shared) => {
+    using _ = vi.spyOn(systemClock, 'wallMs').mockReturnValue(1_800_000_000_000)
+    const world = new World()
+    world.usual = { ...world.usual, flagsUpTo }
+    const [node] = await world.form('a')
+    onTestFinished(() => node.close().then(() => world.stop()))
+    await world.pass(2_000)
+    await node.admin.configure({ quotaKeys: quotaKeys && 100 })
+    const cache = keyvStore(node.store)
+    for (const key of 'abc') await cache.set(key, '', hour)
+    expect(await sizes(node.store)).toEqual(shared)
+    await node.admin.configure({ quotaKeys })
+    for (const key of 'abc') expect(await cache.set(key, '', 2 * hour)).toBe(true)
+  },
+)
 
 test('a session whose key outlasts it is neither visible nor revived, unless another request has renewed it', async () => {
   const { store } = await begin()

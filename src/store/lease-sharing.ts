@@ -1,0 +1,43 @@
+/**
+ * Tells whether keys may share automatic leases. At a full quota, a cluster without flag 24 gives a key a new deadline only if that
+ * ends its old lease, so sessions on a shared one could not be renewed.
+ */
+import { Fields, decodeValue, emptyBytes } from '../../base/index.ts'
+import type { Clock } from '../../base/index.ts'
+import type { Engine, Store } from '../api/index.ts'
+import { EngineStore } from './store.ts'
+
+const answerLastsMs = 1_000
+const readOptions = { consistency: 'committed', timeoutMs: 500 } as const
+
+export class LeaseSharing {
+  /** Undefined once the flag is known to be on, and for a store of another make, which cannot be asked. */
+  private engine: Engine | undefined
+  private readonly clock: Clock
+  private answer = Promise.resolve(false)
+  private askedMs = -Infinity
+
+  constructor(store: Store, clock: Clock) {
+    this.engine = store instanceof EngineStore ? EngineStore.engineOf(store) : undefined
+    this.clock = clock
+  }
+
+  /** Never rejects. */
+  isSafe(): true | Promise<boolean> {
+    if (this.engine === undefined) return true
+    const nowMs = this.clock.monotonicMs()
+    if (nowMs - this.askedMs >= answerLastsMs) {
+      this.askedMs = nowMs
+      this.answer = this.ask(this.engine).catch(() => false)
+    }
+    return this.answer
+  }
+
+  private async ask(engine: Engine): Promise<boolean> {
+    const payload = await engine.query('nitro cluster', 'settings', emptyBytes, readOptions)
+    const settings = new Fields(decodeValue(payload), 'the settings')
+    if (!settings.has('renewsAtQuota')) return settings.count('quotaKeys') + settings.count('quotaBytes') === 0
+    this.engine = undefined
+    return true
+  }
+}
