@@ -63,9 +63,10 @@ export abstract class Request<V = Uint8Array> {
     this.args = args
   }
 
-  /** Whether it renews leases, and so must not wait behind other requests. */
+  /** Whether it renews leases or a worker's hold on its jobs, and so must not wait behind other requests. */
   get isRenewal(): boolean {
-    return this.method === 'keepAlive' && this.program === 'lease'
+    const { program, method } = this
+    return (method === 'keepAlive' && program === 'lease') || (method === 'exchange' && program === 'nitro queues')
   }
 
   /** The signal was aborted. */

@@ -85,12 +85,15 @@ describe('a burst', () => {
     expect(channel.submissions.map(({ command }) => command.seq)).toEqual([2, 3, 4, 5])
   })
 
-  test('is overtaken by the renewal of a lease, even when other commands are refused', async () => {
+  test.each([
+    ['lease', 'keepAlive'],
+    ['nitro queues', 'exchange'],
+  ])('is overtaken by the renewal %s.%s, even when other commands are refused', async (program, method) => {
     const { channel, session } = setUp()
     burst(session, 128)
     expect((await errorOf(session.command('p', 'm', Uint8Array.of(1)))).code).toBe('Overloaded')
-    void session.command('lease', 'keepAlive', Uint8Array.of(1))
-    expect(channel.submissions.map(({ command }) => command.method)).toEqual(['m', 'm', 'm', 'm', 'keepAlive'])
+    void session.command(program, method, Uint8Array.of(1))
+    expect(channel.submissions.map(({ command }) => command.method)).toEqual(['m', 'm', 'm', 'm', method])
   })
 
   test('that times out is not sent all at once, and later commands follow', async () => {
