@@ -7,6 +7,8 @@ const pauseMsMin = 2_000
 const pauseMsMax = 30_000
 /** After this long a handler runs even without room, since it may need none by now, or be the one that would make some. */
 const waitMsMax = 3_600_000
+/** A handler may need less once data is gone, so it also runs when the state has shrunk to this share. */
+const shrunkShare = 0.9
 const statusTimeoutMs = 2_000
 
 export interface RoomPorts {
@@ -51,10 +53,11 @@ export class RoomWait {
   }
 }
 
-function hasRoom(space: NodeStatus['space'], { resource, needed }: NitroError['details']): boolean {
+function hasRoom(space: NodeStatus['space'], { resource, needed, used: usedBefore }: NitroError['details']): boolean {
   if (space === undefined) return true
   if (space.shortages.some(({ blocksGrowth }) => blocksGrowth)) return false
   if (typeof needed !== 'number') return space.reachedQuotas.length === 0
   const [used, limit] = resource === 'quotaKeys' ? [space.keys, space.quotaKeys] : [space.bytes, space.quotaBytes]
-  return limit === 0 || used + needed <= limit
+  const hasShrunk = used < Math.min(limit, shrunkShare * Number(usedBefore))
+  return limit === 0 || used + needed <= limit || hasShrunk
 }

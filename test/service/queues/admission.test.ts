@@ -129,6 +129,18 @@ test('a job waits for as much room as it needs, but runs again after an hour', a
   expect(handle).toHaveBeenCalledTimes(2)
 })
 
+test('a job that needed more than the whole quota runs again when data is gone', async () => {
+  const { fixture, queue, answer, client } = await begin()
+  await answer(client.admin.configure({ quotaBytes: 10_000 }))
+  await answer(client.store.put('source', 'x'.repeat(6_000)))
+  await answer(queue.add(0))
+  queue.work(async () => client.store.put('export', (await client.store.get('source')).text().repeat(2)))
+  await fixture.world.run(3_000)
+  await answer(client.store.put('source', 'x'))
+  await fixture.world.run(5_000)
+  expect((await answer(client.store.get('export'))).text()).toBe('xx')
+})
+
 test('the pauses double if the room is lacking somewhere else', async () => {
   const { fixture, queue, answer } = await begin()
   await answer(queue.add(0))
