@@ -28,6 +28,9 @@ export function ledgerOf(document: Uint8Array): Ledger {
  */
 export const evictableBytes: number = 2 * 1024 * 1024
 
+/** The objects of one entry, beside the size that its ledger states. */
+const entryBytes = 500
+
 interface CachedLedger {
   readonly ledger: Ledger
   /** The size charged against `bytesMax`. */
@@ -45,6 +48,11 @@ export class LedgerCache {
 
   constructor(bytesMax = 8 * 1024 * 1024) {
     this.bytesMax = bytesMax
+  }
+
+  /** About how much of the heap the ledgers take. */
+  get heapBytes(): number {
+    return this.bytes + (this.cached.size + this.pinned.size) * entryBytes
   }
 
   /** The ledger of a document. Throws `StateDamaged`. */

@@ -1,6 +1,7 @@
 /** Says in words what takes the room of a state, for refusals and warnings. No key is named, since any user may read this. */
 import { prefixEnd } from '../../base/index.ts'
 import { queueTag } from '../format/reserved.ts'
+import type { State } from '../keys/state.ts'
 import type { MeasuredParts } from './footprint.ts'
 import { itemBytes } from './growth.ts'
 import type { Space } from './space.ts'
@@ -14,13 +15,15 @@ const nouns = {
   orphanedLeases: 'leases of deleted keys',
 } as const
 
+/** Each refusal is explained, so no more keys than this are measured for one. */
+const measuredKeysMax = 1000
+
 type Kind = keyof typeof nouns
 type Amounts = Readonly<Partial<Record<Kind, number>>>
 
 /** `resource` is that of a `NoSpace`. */
 export function describeConsumers(space: Space, { state, leases }: MeasuredParts, resource: unknown): string {
-  const ofQueues = state.index.count(queueTag, prefixEnd(queueTag))
-  const queues = ofQueues === 0 ? '' : ` (${ofQueues} of the ${state.index.size} keys belong to job queues)`
+  const queues = shareOfQueues(state, resource === 'disk' || resource === 'quotaBytes')
   if (resource === 'memory')
     return `Beside what the process and any application in it need, the state takes ${listed(space.footprint, sizeText)}${queues}`
   const measure = resource === 'quotaKeys' ? 'count' : 'bytes'
@@ -37,6 +40,19 @@ export function describeConsumers(space: Space, { state, leases }: MeasuredParts
     return `The quota counts ${listed(amounts, measure === 'count' ? String : sizeText)}${queues}`
   const onDisk = listed({ ...amounts, history: space.historyBytes }, sizeText)
   return `Beside the log and any other files on that disk, the state takes ${onDisk}${queues}`
+}
+
+function shareOfQueues({ index, keys, records }: State, inBytes: boolean): string {
+  const bounds = [queueTag, prefixEnd(queueTag)] as const
+  const count = index.count(...bounds)
+  if (count === 0) return ''
+  if (!inBytes || count > measuredKeysMax) return ` (${count} of the ${index.size} keys belong to job queues)`
+  let bytes = 0
+  index.ascend(...bounds, (key) => {
+    bytes += records.length(keys.record(key))
+    return true
+  })
+  return ` (${sizeText(bytes)} of the keys belong to job queues)`
 }
 
 /** The largest comes first. */

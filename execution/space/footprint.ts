@@ -33,7 +33,16 @@ export interface Footprint {
 }
 
 /** The bytes of one item of each kind, with its places in indexes. Scrubbing keeps a checksum of each record of the database. */
-const sizes = { key: 122, record: 96, lease: 96, leasedKey: 32, checksum: 80, block: 300, object: 500 } as const
+const sizes = {
+  key: 122,
+  record: 96,
+  lease: 96,
+  leasedKey: 32,
+  checksum: 80,
+  block: 300,
+  lock: 1000,
+  tail: 700,
+} as const
 
 export function footprintOf({ state, documents, streams, leases, sync }: MeasuredParts): Footprint {
   const { index, keys, history, leaseKeys } = state
@@ -43,10 +52,11 @@ export function footprintOf({ state, documents, streams, leases, sync }: Measure
   const ofDocuments = documents.state
   const documentBytes = ofDocuments?.indexBytes ?? 0
   const retiredShare = ofDocuments ? Math.min(1, ofDocuments.history.count / (ofDocuments.keys.count || 1)) : 0
+  const nameBytes = ofDocuments ? ofDocuments.index.keyBytes / (ofDocuments.index.size || 1) : 0
   const orphaned = leases.stored.orphaned.size
   const heap = {
-    keys: (state.blocks.next - state.blocks.oldest) * sizes.block + sync.count * sizes.object,
-    documents: documents.tails.size * sizes.object,
+    keys: (state.blocks.next - state.blocks.oldest) * sizes.block + sync.count * sizes.lock,
+    documents: documents.tails.size * (sizes.tail + nameBytes) + documents.ledgers.heapBytes,
     streams: streams.heapBytes + streams.blocks.count * sizes.checksum,
     leases: leaseKeys.sharedCount * sizes.leasedKey + (leases.count - orphaned) * sizes.checksum,
     orphanedLeases: orphaned * sizes.checksum,

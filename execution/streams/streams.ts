@@ -57,7 +57,7 @@ const defaultSizes: StreamSizes = {
 const clockStepMsMax = 60_000
 /** The longest head of a run of events: its time, count and length. */
 const runHeadBytesMax = 16
-const heapSizes = { block: 120, id: 100, streamOrGroup: 1000 } as const
+const heapSizes = { block: 120, id: 100, place: 48, streamOrGroup: 1000 } as const
 
 /** The times of an entry. Events carry the wall time. Retention uses log time, which a wrong clock does not affect. */
 export interface EntryTimes {
@@ -132,8 +132,10 @@ export class Streams {
     const { blocks, delayed, groups } = this
     let bytes =
       blocks.count * heapSizes.block + delayed.count * delayedEventBytes + groups.waitingKeys * waitingKeyBytes
-    for (const stream of this.byName.values())
-      bytes += (1 + stream.groups.size) * heapSizes.streamOrGroup + (stream.ids?.size ?? 0) * heapSizes.id
+    for (const stream of this.byName.values()) {
+      const groupBytes = heapSizes.streamOrGroup + stream.settings.partitions * heapSizes.place
+      bytes += heapSizes.streamOrGroup + stream.groups.size * groupBytes + (stream.ids?.size ?? 0) * heapSizes.id
+    }
     return bytes
   }
 
