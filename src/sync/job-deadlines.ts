@@ -4,13 +4,14 @@
  * A run that ignores its signal is never abandoned, since it could still be at work when the next run begins.
  */
 import { NitroError, systemWarn, timerMsMax } from '../../base/index.ts'
-import type { Scheduler, Timer } from '../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import { onAbort } from '../waiting/index.ts'
 
 /** How long a run may go on without a warning, after the next run is due or its own signal has aborted. */
 const graceMs = 10_000
 
 export interface DeadlineParams {
+  readonly clock: Clock
   readonly scheduler: Scheduler
   readonly name: string
   readonly runTimeoutMs: number | undefined
@@ -29,10 +30,11 @@ export class JobDeadlines {
 
   /** Makes one run, and settles when it has ended. `lost` is the signal of the job's lock. Throws `Timeout`, and what the run throws. */
   async run(lost: AbortSignal, nextInMs: number, body: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
-    const { scheduler, runTimeoutMs } = this.params
+    const { clock, scheduler, runTimeoutMs } = this.params
     if (runTimeoutMs === undefined) return this.watch(lost, lost, nextInMs, body)
     const limit = new AbortController()
     const message = `the run has exceeded its runTimeoutMs of ${runTimeoutMs} ms`
+    const endMs = clock.monotonicMs() + runTimeoutMs
     let isOver = false
     const timer = after(scheduler, runTimeoutMs, () => {
       isOver = true
@@ -51,6 +53,8 @@ export class JobDeadlines {
       detach()
     }
     if (isOver) throw limit.signal.reason
+    // A run that computes keeps the timer from firing.
+    if (!lost.aborted && clock.monotonicMs() > endMs) throw new NitroError('Timeout', message)
   }
 
   private async watch(

@@ -81,8 +81,8 @@ export class ScheduledJob implements OnceJob {
     this.cell = new Cell(acquirer.ports, facts.resource)
     this.scope = new Scope(acquirer.ports.context)
     this.createdMs = acquirer.ports.clock.monotonicMs()
-    const { scheduler } = acquirer.ports
-    this.deadlines = new JobDeadlines({ scheduler, name, runTimeoutMs, stopping: this.stopping.signal })
+    const { clock, scheduler } = acquirer.ports
+    this.deadlines = new JobDeadlines({ clock, scheduler, name, runTimeoutMs, stopping: this.stopping.signal })
     this.detach = onAbort(signal, () => void this.stop())
     if (signal?.aborted === true) this.stopping.abort(signal.reason)
     // An orderly close stops the job, and waits briefly until it is handed over.

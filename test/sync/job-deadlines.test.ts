@@ -49,6 +49,14 @@ test('a job whose runs are all long stops warning, until one of them hangs', asy
   expect(warnings()).toHaveLength(2)
 })
 
+test('a run that computes beyond its limit fails with Timeout, although no timer could fire', async () => {
+  let nowMs = 0
+  const { signal } = new AbortController()
+  const ports = { clock: { monotonicMs: () => nowMs }, scheduler: world.time }
+  const deadlines = new JobDeadlines({ ...ports, name: 'sums', runTimeoutMs: 20, stopping: signal })
+  await expect(deadlines.run(signal, 1000, async () => (nowMs += 21))).rejects.toMatchObject({ code: 'Timeout' })
+})
+
 test.for([
   ['throws the reason', (signal) => signal.throwIfAborted(), undefined],
   ['throws another error', () => Promise.reject(new Error('closed')), new Error('closed')],
@@ -121,7 +129,13 @@ test('the deadlines of a monthly job do not overflow a timer', async () => {
   const monthMs = 31 * 86_400_000
   const after = vi.fn(() => ({ cancel() {} }))
   const { signal } = new AbortController()
-  const deadlines = new JobDeadlines({ scheduler: { after }, name: 'bills', runTimeoutMs: monthMs, stopping: signal })
+  const deadlines = new JobDeadlines({
+    clock: world.time,
+    scheduler: { after },
+    name: 'bills',
+    runTimeoutMs: monthMs,
+    stopping: signal,
+  })
   await deadlines.run(signal, monthMs, async () => {
     for (const [, fire] of after.mock.calls.slice(0, 2)) fire()
   })
