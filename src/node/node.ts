@@ -126,7 +126,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly stopped: Promise<NitroError | undefined>
   /**
    * Leaves the queues of locks and elections, hands leadership over (unless `transfer` is false), flushes and stops. With `discover`, the
-   * handover includes the vote, and may take up to seven seconds, or up to 110 in a cluster that uses draws.
+   * handover includes the vote, and may take up to seven seconds, or up to 110 in a cluster that uses draws. Requests that are still
+   * pending then fail with `Closed`, so await your writes first.
    */
   close(options?: { readonly transfer?: boolean }): Promise<void>
 }
