@@ -1,4 +1,4 @@
-# What .ci/run and .ci/full share: installing tools, running steps, and the summary. They source this file.
+# Runs steps and prints their summary. Every command in this folder sources this file.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -6,9 +6,11 @@ cd "$root"
 export CI=true NO_COLOR=1 NPM_CONFIG_FUND=false NPM_CONFIG_AUDIT=false NPM_CONFIG_UPDATE_NOTIFIER=false
 exec </dev/null
 
-# Other projects' test data and the packed releases are used where the variables name them, or where they lie beside the clone.
+# Other projects' test data is used where the variable names it, or where it lies beside the clone.
 if [[ -z ${NITROSTATE_TEST_DATA:-} && -d ../shared/data ]]; then export NITROSTATE_TEST_DATA=${root%/*}/shared/data; fi
-if [[ -z ${NITROSTATE_RELEASES:-} && -d ../shared/releases ]]; then export NITROSTATE_RELEASES=${root%/*}/shared/releases; fi
+
+# What outlasts a run: the records of steps, and the releases that were built here. Git ignores it.
+state=$root/.ci/state
 
 scratch=$(mktemp -d)
 clean_up() {
@@ -22,50 +24,21 @@ touch "$scratch/summary" "$scratch/endings" "$scratch/counts"
 
 run='npm run --silent'
 
-# ---- Installing
+source .ci/tools.sh
+source .ci/releases.sh
 
-as_root() {
-  if [[ $(id -u) == 0 ]]; then "$@"; else sudo -n "$@"; fi
+# print_help: prints the comment at the top of the script.
+print_help() {
+  sed -n '2,/^[^#]/s/^# \{0,1\}//p' ".ci/${0##*/}"
 }
 
-# install_packages PACKAGE...: installs those of Debian's packages that are missing.
-install_packages() {
-  local missing=() package
-  for package in "$@"; do
-    [[ $(dpkg-query --show --showformat '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] || missing+=("$package")
-  done
-  if ((${#missing[@]} == 0)); then return; fi
-  if ! command -v apt-get >/dev/null; then
-    echo "There is no apt-get. Install the counterparts of these packages of Debian yourself: ${missing[*]}"
-    return
-  fi
-  as_root apt-get update -q
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
-}
-
-# install_nodes VERSION...: Node's binaries are npm packages, one for each platform. "24" means the newest 24.x.
-install_nodes() {
-  local platform version
-  platform="$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/)"
-  if [[ $platform == darwin-arm64 ]]; then platform=bin-$platform; fi
-  for version in "$@"; do
-    npm install --silent --prefix "$scratch/node-$version" "node-$platform@$version"
-    echo "Node $version: $(on_node "$version" node --version)"
-  done
-  echo "the other steps: $(node --version)"
+# refuse MESSAGE: ends the script because of a mistake in its arguments.
+refuse() {
+  echo "$1" >&2
+  exit 2
 }
 
 # ---- Commands for steps
-
-# on_node VERSION COMMAND...: runs a command with that Node in front of all others.
-on_node() {
-  local places=("$scratch/node-$1"/node_modules/node-*/bin)
-  if [[ ! -x ${places[0]}/node ]]; then
-    echo "Node $1 is not installed"
-    return 1
-  fi
-  PATH="${places[0]}:$PATH" "${@:2}"
-}
 
 # unit_tests COMMAND...: runs an npm script that starts vitest, counts its tests, and fails if one was skipped without a reason.
 unit_tests() {
@@ -76,12 +49,8 @@ unit_tests() {
     echo "The tests have ended without a report."
     return 1
   fi
-  npx --no-install tsx test/reports/main.ts "$report" "$scratch/counts" || code=1
+  npx --no-install tsx test/reports/main.ts "$report" "$output.counts" || code=1
   return "$code"
-}
-
-with_releases() {
-  if [[ -n ${NITROSTATE_RELEASES:-} ]]; then "$@"; else echo "left out: NITROSTATE_RELEASES names no folder of packed releases"; fi
 }
 
 with_test_data() {
@@ -90,14 +59,15 @@ with_test_data() {
 
 # ---- Steps
 
-# While this names a suite, it is put before the names of steps, so that the summary shows which suite to run again.
-suite=
+# record_step RESULT SECONDS NAME OUTPUT is called after each step. A script that resumes replaces it.
+record_step() { :; }
 
 # step NAME COMMAND: runs a line of bash and records how it ended. Its output is shown afterwards, since steps may run side by side.
 step() {
-  local name=${suite:+$suite: }$1 command=$2 output code line took user system TIMEFORMAT='%0R %0U %0S'
+  local name=$1 command=$2 output code line took user system TIMEFORMAT='%0R %0U %0S'
   output=$(mktemp "$scratch/output.XXXXXX")
   echo "$name" >"$output.running"
+  touch "$output.counts"
   echo "... $name"
   # Bash ignores -e in a command whose result is tested, so the result is taken from $? instead.
   set +e
@@ -120,6 +90,8 @@ step() {
     line="pass $line"
   fi
   echo "$line" >>"$scratch/summary"
+  cat "$output.counts" >>"$scratch/counts"
+  record_step "${line%% *}" "$took" "$name" "$output"
   rm -f "$output.running"
   printf '\n=== %s: %s\n%s\n--- %s\n' "$name" "$command" "$(tr -d '\0' <"$output")" "$line"
 }
@@ -155,7 +127,7 @@ queued_names=()
 queued_commands=()
 
 queue() {
-  queued_names+=("${suite:+$suite: }$1")
+  queued_names+=("$1")
   queued_commands+=("$2")
 }
 
@@ -199,7 +171,7 @@ finish() {
   exit $((tests_failed + failed > 0))
 }
 
-# Ends the script if a step has failed so far. Without the tools or the build, every later step would fail for the same reason.
+# Ends the script if a step has failed so far.
 finish_if_failed() {
   record_unfinished
   if grep -q '^FAIL ' "$scratch/summary"; then finish; fi

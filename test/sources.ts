@@ -9,7 +9,17 @@ import { fileURLToPath } from 'node:url'
 export const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 
 /** Directories that are built, fetched or recorded rather than written by hand. */
-const notWritten = new Set(['.git', 'node_modules', 'dist', 'build', 'coverage', 'tmp', 'data', 'test/golden'])
+const notWritten = new Set([
+  '.ci/state',
+  '.git',
+  'node_modules',
+  'dist',
+  'build',
+  'coverage',
+  'tmp',
+  'data',
+  'test/golden',
+])
 
 /** Files whose text is given by others. */
 const notOurWords = new Set(['LICENSE', 'package-lock.json'])

@@ -29,6 +29,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The gate builds the newest release from its commit.
+          fetch-depth: 0
       # The checkout belongs to the runner's user, and git refuses to work in another user's folder.
       - run: chown -R root:root .
       - run: .ci/run

@@ -42,6 +42,7 @@ export const slow = [
   'test/node/trust/{rotation-files,trust}.test.ts',
   'test/options/behaviour.test.ts',
   'test/proofs/{epochs,operators}.test.ts',
+  'test/reports/{changes,full,gate,releases,search}.test.ts',
   'test/replica/{lease-bound,snapshots,state-digest}.test.ts',
   'test/runner/plan/{planner,properties}.test.ts',
   'test/runner/sources/{folder,ignore}.test.ts',

@@ -8,6 +8,7 @@ import { replicaProperties } from '../replicas/checks.ts'
 import { mutants, testedMutants } from './all.ts'
 import { patched } from './mutant.ts'
 import type { Mutant } from './mutant.ts'
+import { partOf } from './pool.ts'
 import { verdictOf } from './test-judge.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -62,4 +63,10 @@ test('a patch that fits nowhere, or twice, is refused', () => {
   expect(patched('f', 'a b', mutant('b'))).toBe('a x')
   expect(() => patched('f', 'a b', mutant('c'))).toThrow(/0 times in f/)
   expect(() => patched('f', 'b b', mutant('b'))).toThrow(/2 times in f/)
+})
+
+test('the parts that the search runs hold every mutant once', () => {
+  const parts = Array.from({ length: 10 }, (_, at) => partOf(all, `${at + 1}/10`))
+  expect(parts.flat()).toEqual(all)
+  for (const wrong of ['0/10', '11/10', '3', '']) expect(() => partOf(all, wrong)).toThrow('such as 3/10')
 })

@@ -71,3 +71,10 @@ export async function inParallel<T>(jobs: number, items: readonly T[], run: (ite
   }
   await Promise.all(Array.from({ length: jobs }, work))
 }
+
+/** Cuts a list into parts of nearly equal length, and returns one: `3/10` is the third of ten. */
+export function partOf<T>(items: readonly T[], which: string): T[] {
+  const [part = 0, parts = 0] = /^(\d+)\/(\d+)$/.exec(which)?.slice(1).map(Number) ?? []
+  if (part < 1 || part > parts) throw new Error(`--part takes a number and a count, such as 3/10, not "${which}"`)
+  return items.slice(Math.floor(((part - 1) * items.length) / parts), Math.floor((part * items.length) / parts))
+}

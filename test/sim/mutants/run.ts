@@ -4,7 +4,7 @@
  * Each mutant runs in its climate with seeds 0, 1, ... until a checker reports one of the properties that it should
  * violate; a crash of the run or a node that ends by itself is not enough. The unpatched product has to pass all seeds
  * up to the last one needed. A mutant that names tests is caught when one of them fails, and all pass without it.
- * `--tested` runs only those. Ends with a table and `N passed, N failed`.
+ * `--tested` runs only those, and `--part 3/10` the third tenth of the mutants. Ends with a table and `N passed, N failed`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,13 +12,14 @@ import { mutants, testedMutants } from './all.ts'
 import { bundle } from './build.ts'
 import type { Climate } from './climates.ts'
 import type { Mutant, Variant } from './mutant.ts'
-import { inParallel, runSeeds } from './pool.ts'
+import { inParallel, partOf, runSeeds } from './pool.ts'
 import { TestJudge } from './test-judge.ts'
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 
 const { values } = scriptArgs('test/sim/mutants/run.ts', {
   options: {
     only: { type: 'string', default: '' },
+    part: { type: 'string', default: '1/1' },
     jobs: { type: 'string', default: '2' },
     seeds: { type: 'string', default: '200' },
     from: { type: 'string', default: '0' },
@@ -32,8 +33,8 @@ const jobs = Number(values.jobs)
 const names = values.only.split(',').filter((name) => name !== '')
 const isChosen = ({ name }: Variant): boolean => names.length === 0 || names.includes(name)
 const unknown = names.filter((name) => ![...mutants, ...testedMutants].some((one) => one.name === name))
-const simulated = values.tested ? [] : mutants.filter(isChosen)
-const tested = testedMutants.filter(isChosen)
+const simulated = values.tested ? [] : partOf(mutants.filter(isChosen), values.part)
+const tested = partOf(testedMutants.filter(isChosen), values.part)
 
 /** Seeds of the unpatched product that one process runs. */
 const shareSeeds = 10
