@@ -1,4 +1,4 @@
-/** The public exports of `nitrostate/consensus`: the Raft core, with its types, codecs and inspection functions. */
+/** The Raft core, as other folders import it. Users get only what `public.ts` lists. */
 export type { Peer } from './raft/bootstrap.ts'
 export { applyChange, changeSimple, enterJoint, leaveJoint, restoreConfiguration } from './raft/changer.ts'
 export type { ChangeBase, ChangeResult } from './raft/changer.ts'

@@ -1,10 +1,4 @@
-/**
- * The exports of `nitrostate/crdt`: conflict-free replicated data types, and documents made of them.
- *
- * Start with {@link Doc}. The lower-level exports identify an operation in two ways. A dot is its replica and its
- * sequence number there, and is the same everywhere. An LV (local version) is its position in the order in which one
- * copy of the document has received its operations.
- */
+/** The replicated data types and documents, as other folders import them. Users get only what `public.ts` lists. */
 export { Doc } from './doc/doc.ts'
 export type { DocOptions, Version } from './doc/doc.ts'
 export type { Change, Origin } from './doc/core.ts'

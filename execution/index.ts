@@ -1,7 +1,4 @@
-/**
- * The entry point of the deterministic state machine, which applies log entries and produces results, stored state and
- * a state hash. It also exports the codecs of commands and results.
- */
+/** The state machine and its codecs, as other folders import them. Users get only what `public.ts` lists. */
 export * from './codec.ts'
 export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'
 export type { EventKind, EventView, PreviousRecord } from './format/event.ts'

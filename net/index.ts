@@ -1,8 +1,5 @@
 /// <reference types="node" preserve="true" />
-/**
- * Entry point for the parts of the network layer that run on any platform: the transport interface, in-memory and
- * browser transports, the handshake, sessions and reconnection.
- */
+/** The portable parts of the network layer, for other folders. Users get only what `public-web.ts` lists. */
 export type {
   Credentials,
   Encryption,

@@ -1,8 +1,5 @@
 /// <reference types="node" preserve="true" />
-/**
- * The entry point of the network layer: transports over sockets and in memory, the handshake, sessions and
- * reconnection.
- */
+/** The network layer with the parts that need Node, for other folders. Users get only what `public.ts` lists. */
 export * from './index.ts'
 export { acceptOver, dialOver } from './sockets/over-socket.ts'
 export { socketTransport } from './sockets/sockets.ts'

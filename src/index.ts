@@ -6,11 +6,11 @@
  * keys and documents, {@link Sync} for locks and elections, {@link Leases}, {@link Programs} and {@link Admin}.
  * Functions such as {@link key} and {@link put} build the conditions and operations of transactions.
  */
-export * from './shared-exports.ts'
+export * from './web.ts'
+// This takes the place of the `connect` for browsers.
 export { connect } from './client/environment/index.ts'
 export type { EntryOptions } from './client/environment/index.ts'
-export type { Client, ClientIdentity, ConnectOptions, DeviceKey, DeviceKeys, Identity, Signer } from './client/index.ts'
-export type { ReceiptedRequest, VerifyOptions } from './client/index.ts'
+export type { ClientIdentity, Identity, ReceiptedRequest, VerifyOptions } from './client/index.ts'
 export { anonymous, openNode, ownerOf, recoverCluster, restoreSnapshot, saveSnapshot } from './node/index.ts'
 export type { RecoverOptions, RecoverResult, RestoreOptions, RestoreResult } from './node/index.ts'
 export type { SaveSnapshotOptions, SaveSnapshotResult } from './node/index.ts'

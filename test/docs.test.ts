@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { exportedSources } from '../scripts/entries.ts'
 import { markdown, root } from './sources.ts'
 import { tutorialPage, tutorialSteps } from './support/tutorial.ts'
 
@@ -57,6 +58,7 @@ test('each TypeScript program in README.md and the guides and each example compi
   }
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module' }))
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
+  const entries = Object.entries(exportedSources(root, 'node'))
   writeFileSync(
     join(directory, 'tsconfig.json'),
     JSON.stringify({
@@ -64,20 +66,7 @@ test('each TypeScript program in README.md and the guides and each example compi
       compilerOptions: {
         noEmit: true,
         noUnusedLocals: false,
-        paths: {
-          nitrostate: [join(root, 'src/index.ts')],
-          'nitrostate/execution': [join(root, 'execution/index.ts')],
-          'nitrostate/execution/wasm': [join(root, 'execution/wasm/index.ts')],
-          'nitrostate/service': [join(root, 'src/platform/service/index.ts')],
-          'nitrostate/service/conformance': [join(root, 'src/platform/service/conformance/index.ts')],
-          'nitrostate/testing': [join(root, 'src/testing/index.ts')],
-          'nitrostate/stores': [join(root, 'src/stores/index.ts')],
-          'nitrostate/monitoring': [join(root, 'src/monitoring/index.ts')],
-          'nitrostate/draws': [join(root, 'src/draws/index.ts')],
-          'nitrostate/receipts': [join(root, 'src/proofs/verify-receipt.ts')],
-          'nitrostate/mesh': [join(root, 'src/platform/mesh/index.ts')],
-          'nitrostate/crdt': [join(root, 'crdt/index.ts')],
-        },
+        paths: Object.fromEntries(entries.map(([specifier, source]) => [specifier, [join(root, source)]])),
       },
       files,
     }),

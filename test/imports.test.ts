@@ -93,7 +93,7 @@ const allowed: Readonly<Record<string, string>> = {
 /** Folders that see everything. */
 const seesAll = new Set(['test', 'bench', 'vitest.config.ts'])
 
-/** What other folders may name: the public list, and the entry that is safe in a client. */
+/** What other folders may name: the index, and the entry that is safe in a client. */
 const publicFiles = new Set(['index.ts', 'codec.ts'])
 
 /** Further files that other folders may import: entries for one platform, code that is loaded on demand, and lists that users do not get. */
@@ -139,7 +139,6 @@ const furtherEntries = new Set([
   'src/documents/observe.ts',
   'src/platform/gateway/etcd/copy/copy.ts',
   'src/platform/gateway/http/listening.ts',
-  'src/platform/mesh/web.ts',
   'src/platform/gateway/yjs/values.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',
@@ -305,18 +304,49 @@ describe('imports', () => {
   })
 })
 
+/** The imports of one source of the package by another. */
+function links(): (Import & { readonly to: string })[] {
+  return typescript()
+    .filter(({ path }) => /^(?:base|consensus|crdt|execution|net|src)\//.test(path))
+    .flatMap(importsOf)
+    .filter(({ target }) => target.startsWith('.'))
+    .map((one) => ({ ...one, to: join(dirname(one.from), one.target) }))
+}
+
+describe('the entry points of the package', () => {
+  const [inNode, inBrowsers] = (['node', 'browser'] as const).map((platform) => exportedSources(root, platform))
+  const entries = new Set([inNode, inBrowsers].flatMap(Object.values).map(normalize))
+
+  /** Whether `to` is the entry point for browsers that belongs to the entry point `from` for Node. */
+  const isBrowserEntryOf = (from: string, to: string): boolean =>
+    Object.keys(inBrowsers).some((name) => normalize(inNode[name]) === from && normalize(inBrowsers[name]) === to)
+
+  test('each lists its names, so that a new export of another file does not become public', () => {
+    const wrong = [...entries]
+      .map(readSource)
+      .flatMap((source) =>
+        [...source.text.matchAll(/^export (?:type )?\*.* from '(.+)'/gm)]
+          .filter(([, target]) => !isBrowserEntryOf(source.path, join(dirname(source.path), target)))
+          .map(
+            ({ index }) => `${at(source, lineAt(source.text, index))} list the names that users need instead of "*"`,
+          ),
+      )
+    expect(entries).toContain('execution/public.ts')
+    expect(wrong).toEqual([])
+  })
+
+  test('no source imports one, so that no name becomes public because another folder needs it', () => {
+    const wrong = links().filter(({ from, to }) => entries.has(to) && !isBrowserEntryOf(from, to))
+    const advice = "is for users: import the folder's index.ts, and if that is the entry point, give users a public.ts"
+    expect(wrong.map(({ place, to }) => `${place} ${to} ${advice}`)).toEqual([])
+  })
+})
+
 describe('the engine and the platform', () => {
   const platform = /^src\/platform\//
   /** The programs that use both. */
   const programs = /^src\/(?:server|cli|testing)\//
   const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
-
-  const links = (): (Import & { readonly to: string })[] =>
-    typescript()
-      .filter(({ path }) => /^(?:base|consensus|crdt|execution|net|src)\//.test(path))
-      .flatMap(importsOf)
-      .filter(({ target }) => target.startsWith('.'))
-      .map((one) => ({ ...one, to: join(dirname(one.from), one.target) }))
 
   test('the engine imports nothing of the platform, not even a type, and neither imports a program that uses both', () => {
     const below = links().filter(({ from }) => !programs.test(from))
@@ -369,7 +399,7 @@ async function loadedAtOnce(entry: string): Promise<string[]> {
 
 describe('the platform of services', () => {
   test('loads a node only when an app opens one, and an adapter only when it is chosen', async () => {
-    const loaded = await loadedAtOnce('src/platform/service/index.ts')
+    const loaded = await loadedAtOnce('src/platform/service/public.ts')
     expect(loaded).toContain('src/platform/service/state.ts')
     expect(loaded.filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
     const optional = /\/(?:consul|etcd|kubernetes|nats|conformance)\/|^(?:pg$|@nats-io\/)/
@@ -384,7 +414,7 @@ test('the command line loads a node only for the commands that need one', async 
 })
 
 describe('the client', () => {
-  const entry = 'src/client/index.ts'
+  const entry = 'src/client/public.ts'
   const keys = 'reserved|sync-key|document-key|read-list|principal|bounds|cut-reads|error-messages|permission'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
@@ -459,6 +489,6 @@ describe('the client', () => {
   test('its tests follow the same sources as users get', () => {
     expect(
       (['node', 'browser'] as const).map((platform) => exportedSources(root, platform)['nitrostate/client']),
-    ).toEqual([`./${entry}`, './src/client/web.ts'])
+    ).toEqual([`./${entry}`, './src/client/public-web.ts'])
   })
 })

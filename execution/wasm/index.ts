@@ -1,7 +1,4 @@
-/**
- * The entry point `nitrostate/execution/wasm`, which validates, instruments and runs deployed WebAssembly programs. A
- * node loads it when it meets its first module.
- */
+/** The runtime of WebAssembly programs, as other folders import it. Users get only what `public.ts` lists. */
 export { hostFailed } from './instance.ts'
 export { checked, moduleMaker, started } from './prepare.ts'
 export type { CheckedModule } from './prepare.ts'

@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** The entry point of the client library alone, without the code of a node. */
+/** The client in Node, as other folders import it. Users get only what `public.ts` lists. */
 export { connect } from './node-client.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'

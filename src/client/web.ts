@@ -1,4 +1,4 @@
-/** Entry point of the client library in web pages: the exports of `index.ts` that do not need Node. */
+/** The client in web pages, as other folders import it. Users get only what `public-web.ts` lists. */
 export { connect } from './web-client.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'

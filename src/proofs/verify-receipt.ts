@@ -1,4 +1,4 @@
-/** Entry point `nitrostate/receipts`: verifies a receipt of a BFT cluster offline, in Node and in browsers. */
+/** Verifies a receipt of a BFT cluster offline. */
 import {
   NitroError,
   OptionRules,

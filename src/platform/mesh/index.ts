@@ -1,7 +1,4 @@
 /// <reference types="node" preserve="true" />
-/**
- * Entry point of `nitrostate/mesh` in Node. A mesh is a group of processes that gossip and share documents without a
- * cluster.
- */
+/** The mesh in Node, as other folders import it. Users get only what `public.ts` lists. */
 export * from './common-exports.ts'
 export { openMesh } from './node-mesh.ts'

@@ -9,7 +9,11 @@ import type { Mesh } from './mesh.ts'
 import { checkMeshOptions, invalid } from './options.ts'
 import type { MeshOptions } from './options.ts'
 
-export * from './common-exports.ts'
+export { defineGossip } from './common-exports.ts'
+// oxfmt-ignore
+export type {
+  GossipContext, GossipProtocol, Mesh, MeshMember, MeshOptions, MeshPorts, Presence, PresenceChange,
+} from './common-exports.ts'
 
 /**
  * Connects a web page as a relay client of the members in `join`, which must list its origin in `allowOrigin`. Resolves

@@ -1,11 +1,5 @@
 /// <reference types="node" preserve="true" />
-/**
- * The public entry point of the service framework. A service is a set of functions that programs, browsers and `curl`
- * call by name.
- *
- * {@link createApp} returns an {@link App}, which serves and calls services, and has streams, records and
- * configuration. {@link service} defines a contract for typed calls.
- */
+/** The service framework, as other folders import it. Users get only what `public.ts` lists. */
 export { NitroError, isNitroError } from '../../../base/index.ts'
 export type * from './adapters/api.ts'
 export type * from './api.ts'
