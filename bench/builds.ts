@@ -12,9 +12,8 @@
  */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { meanOf } from './budgets/verdicts.ts'
 import { againstRelease, valuesAgainstRelease } from './budgets/limits.ts'
@@ -106,9 +105,7 @@ async function compareDocuments(scratch: string): Promise<void> {
 /** Copies this checkout's benchmarks to a folder in which they import the packaged `crdt` of the build in `root`. */
 function copyWorkloads(root: string, folder: string): void {
   for (const part of ['bench', 'base']) cpSync(join('build', part), join(folder, part), { recursive: true })
-  const entry = pathToFileURL(createRequire(join(root, 'package.json')).resolve('nitrostate/crdt'))
-  mkdirSync(join(folder, 'crdt'))
-  writeFileSync(join(folder, 'crdt/index.js'), `export * from ${JSON.stringify(entry.href)}`)
+  symlinkSync(join(root, 'dist/crdt'), join(folder, 'crdt'))
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 }

@@ -5,7 +5,7 @@
 import { dirname, relative } from 'node:path'
 import { build } from 'rolldown'
 import type { CodeSplittingGroup, OutputChunk, Plugin, PreRenderedChunk } from 'rolldown'
-import { exportedSources, programSources, usedAlone } from './entries.ts'
+import { exportedSources, keptTogether, programSources, usedAlone } from './entries.ts'
 import { withSlashes } from './files.ts'
 
 /** The chunks for Node that are not left to the bundler. Each takes the sources whose paths match, and what those import. */
@@ -20,7 +20,7 @@ const namedChunks = {
 
 /** Bundles the project at `root` into `folder`. Tests pass `plugins` that add faults. */
 export function bundleForNode(root: string, folder: string, plugins: Plugin[] = []): Promise<OutputChunk[]> {
-  const sources = [...Object.values(exportedSources(root, 'node')), ...programSources]
+  const sources = [...Object.values(exportedSources(root, 'node')), ...programSources, ...keptTogether.node]
   const groups = Object.entries(namedChunks).map(([name, paths]): CodeSplittingGroup => ({
     name,
     test: (path) => paths.test(withSlashes(relative(root, path))),
@@ -30,7 +30,8 @@ export function bundleForNode(root: string, folder: string, plugins: Plugin[] = 
 
 /** A page's own bundler leaves out whole files best, so here no layer is kept together. */
 export function bundleForBrowsers(root: string, folder: string): Promise<OutputChunk[]> {
-  return bundle(root, Object.values(exportedSources(root, 'browser')), folder, [], [])
+  const sources = [...Object.values(exportedSources(root, 'browser')), ...keptTogether.browser]
+  return bundle(root, sources, folder, [], [])
 }
 
 async function bundle(

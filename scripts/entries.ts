@@ -25,6 +25,17 @@ export const programSources: readonly string[] = [
 /** Sources that are often used without the rest of their folder. As further inputs of the bundler they get chunks of their own. */
 export const usedAlone: readonly string[] = ['./base/bytes.ts', './crdt/doc/ledger.ts', './crdt/rebase/writer-ids.ts']
 
+const portableIndexes = ['./consensus/index.ts', './crdt/index.ts', './execution/index.ts', './net/index.ts']
+
+/**
+ * Indexes that are further inputs of the bundler, which then keeps their folders in few chunks instead of splitting them
+ * by who uses what. `package.json` does not export them.
+ */
+export const keptTogether: Readonly<Record<'node' | 'browser', readonly string[]>> = {
+  node: [...portableIndexes, './net/node.ts', './src/monitoring/index.ts'],
+  browser: portableIndexes,
+}
+
 /** An entry point has the same path in `dist/` or `dist/browser/` as its source has in the project. */
 export function sourceOf(output: string): string {
   return output.replace(/^\.\/dist\/(?:browser\/)?(.*)\.js$/, './$1.ts')
