@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest'
 import { buildPage } from '../bench/budgets/web-page.ts'
 import { exportedSources } from '../scripts/entries.ts'
 import type { Source } from './sources.ts'
-import { at, lineAt, root, typescript } from './sources.ts'
+import { at, lineAt, readSource, root, typescript } from './sources.ts'
 
 /** Folder: what its files may import. `types:` marks folders of which only types, or the codec entry, may be taken. */
 const allowed: Readonly<Record<string, string>> = {
