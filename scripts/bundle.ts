@@ -20,7 +20,7 @@ const namedChunks = {
 
 /** Bundles the project at `root` into `folder`. Tests pass `plugins` that add faults. */
 export function bundleForNode(root: string, folder: string, plugins: Plugin[] = []): Promise<OutputChunk[]> {
-  const sources = [...Object.values(exportedSources(root, 'node')), ...programSources, ...keptTogether.node]
+  const sources = [...Object.values(exportedSources(root, 'node')), ...programSources, ...keptTogether]
   const groups = Object.entries(namedChunks).map(([name, paths]): CodeSplittingGroup => ({
     name,
     test: (path) => paths.test(withSlashes(relative(root, path))),
@@ -30,8 +30,7 @@ export function bundleForNode(root: string, folder: string, plugins: Plugin[] = 
 
 /** A page's own bundler leaves out whole files best, so here no layer is kept together. */
 export function bundleForBrowsers(root: string, folder: string): Promise<OutputChunk[]> {
-  const sources = [...Object.values(exportedSources(root, 'browser')), ...keptTogether.browser]
-  return bundle(root, sources, folder, [], [])
+  return bundle(root, Object.values(exportedSources(root, 'browser')), folder, [], [])
 }
 
 async function bundle(

@@ -25,16 +25,19 @@ export const programSources: readonly string[] = [
 /** Sources that are often used without the rest of their folder. As further inputs of the bundler they get chunks of their own. */
 export const usedAlone: readonly string[] = ['./base/bytes.ts', './crdt/doc/ledger.ts', './crdt/rebase/writer-ids.ts']
 
-const portableIndexes = ['./consensus/index.ts', './crdt/index.ts', './execution/index.ts', './net/index.ts']
-
 /**
- * Indexes that are further inputs of the bundler, which then keeps their folders in few chunks instead of splitting them
- * by who uses what. `package.json` does not export them.
+ * Indexes that are further inputs of the bundle for Node, and that `package.json` does not export. Otherwise the bundler would
+ * split their folders into many small chunks, or add exports to an entry point whose index is loaded by `import()`.
  */
-export const keptTogether: Readonly<Record<'node' | 'browser', readonly string[]>> = {
-  node: [...portableIndexes, './net/node.ts', './src/monitoring/index.ts'],
-  browser: portableIndexes,
-}
+export const keptTogether: readonly string[] = [
+  './consensus/index.ts',
+  './crdt/index.ts',
+  './execution/index.ts',
+  './net/index.ts',
+  './net/node.ts',
+  './src/monitoring/index.ts',
+  './src/platform/service/index.ts',
+]
 
 /** An entry point has the same path in `dist/` or `dist/browser/` as its source has in the project. */
 export function sourceOf(output: string): string {

@@ -18,7 +18,7 @@ export function emptyProject(): string {
   const exported = [exportedSources(root, 'node'), exportedSources(root, 'browser')].flatMap((one) =>
     Object.values(one),
   )
-  for (const path of [...exported, ...programSources, ...usedAlone, ...keptTogether.node, ...dashboard]) {
+  for (const path of [...exported, ...programSources, ...usedAlone, ...keptTogether, ...dashboard]) {
     mkdirSync(dirname(join(project, path)), { recursive: true })
     writeFileSync(join(project, path), '')
   }
