@@ -107,6 +107,12 @@ describe('code', () => {
     expect(needless, 'take these files off the list').toEqual([])
   })
 
+  test('the stores for other frameworks take their time from the store that they are given', () => {
+    const stores = product.filter(({ path }) => path.startsWith('src/stores/'))
+    const live = /\bsystem(?:Clock|Scheduler)\b|\bDate\.now\b|\bnew Date\(\)/
+    expect(findings(stores, live, 'use timeOf(store), which is virtual on a simulated cluster')).toEqual([])
+  })
+
   test('only the command line prints', () => {
     // In a browser, the console is the only place for the warnings of base/system.ts.
     const silent = product.filter(({ path }) => path !== 'base/system.ts' && !path.startsWith('src/cli/'))

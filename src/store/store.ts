@@ -132,6 +132,10 @@ export class EngineStore implements Store {
     return store.engine
   }
 
+  static portsOf(store: EngineStore): UpdatePorts {
+    return store.ports
+  }
+
   constructor(engine: StoreEngine, ports: UpdatePorts, documents: DocumentStore) {
     this.engine = engine
     this.ports = ports

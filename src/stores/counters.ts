@@ -1,5 +1,5 @@
 /** Counts hits in fixed windows. */
-import { NitroError, systemClock } from '../../base/index.ts'
+import { NitroError } from '../../base/index.ts'
 import { leaseMs, shortestLeaseMs } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
 
@@ -27,7 +27,7 @@ export class Counters {
   async add(name: string, by: number): Promise<Count> {
     const windowMs = this.#windowMs
     if (windowMs === 0) return { hits: by, remainingMs: 0 }
-    const nowMs = systemClock.wallMs()
+    const nowMs = this.space.time.clock.wallMs()
     const ttlMs = leaseMs(windowMs)
     const { value, remainingMs = ttlMs } = await this.space.store.add(this.#key(name, nowMs), by, { ttlMs })
     return { hits: value, remainingMs: this.isShort ? windowMs - (nowMs % windowMs) : remainingMs }
@@ -48,7 +48,7 @@ export class Counters {
     await this.space.store.delete(this.#key(name))
   }
 
-  #key(name: string, nowMs: number = systemClock.wallMs()): string {
+  #key(name: string, nowMs: number = this.space.time.clock.wallMs()): string {
     return this.space.key(name) + (this.isShort ? `/${Math.floor(nowMs / this.#windowMs)}` : '')
   }
 }

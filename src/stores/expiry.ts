@@ -2,7 +2,7 @@
  * Values with a deadline in wall time. A lease alone would keep them too long: it lasts at least a second, stands still while the
  * cluster is down, and comes back with a backup.
  */
-import { systemClock, systemScheduler, warnOnce } from '../../base/index.ts'
+import { type Clock, warnOnce } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { Entry } from '../api/index.ts'
 import { Pacer } from '../waiting/index.ts'
@@ -49,24 +49,24 @@ export function contentOf<T>(entry: Entry, type: ValueType): Expiring<T> | undef
 }
 
 /** As {@link contentOf}, unless the entry is missing or past its deadline. */
-export function unexpired<T>(entry: Entry | undefined, type: ValueType): Expiring<T> | undefined {
+export function unexpired<T>(entry: Entry | undefined, type: ValueType, clock: Clock): Expiring<T> | undefined {
   const stored = entry && contentOf<T>(entry, type)
-  return (stored?.expiresAtMs ?? Infinity) > systemClock.wallMs() ? stored : undefined
+  return (stored?.expiresAtMs ?? Infinity) > clock.wallMs() ? stored : undefined
 }
 
 /** Yields names and values. Each page is read at the newest revision, so that compaction cannot end a slow loop. */
 export async function* allUnexpired<T>(
-  { store, prefix }: KeySpace,
+  { store, prefix, time }: KeySpace,
   type: ValueType,
   isHidden?: (entry: Entry) => boolean,
 ): AsyncGenerator<[string, T], void> {
-  const pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
+  const pacer = new Pacer(time)
   const end = `${prefix.slice(0, -1)}>`
   for (let start = prefix, more = true; more;) {
     const page = await store.range({ start, end, limit: pageEntries })
     for (const entry of page.entries) {
       await pacer.turn()
-      const stored = unexpired<T>(entry, type)
+      const stored = unexpired<T>(entry, type, time.clock)
       if (stored !== undefined && isHidden?.(entry) !== true) yield [stored.name, stored.value]
       start = `${entry.keyText()}\0`
     }

@@ -2,7 +2,7 @@
  * Keeps a cache from serving a value that the application has tried to replace or delete. Such a value is deleted as soon as the
  * cluster allows, and counts as missing in this process until then. Values carry the time of their write, so later ones are spared.
  */
-import { isNitroError, messageOf, systemClock, warnOnce } from '../../base/index.ts'
+import { type Clock, isNitroError, messageOf, warnOnce } from '../../base/index.ts'
 import type { Entry, Store } from '../api/index.ts'
 import { del, key as keyTest } from '../store/index.ts'
 import { contentOf } from './expiry.ts'
@@ -12,19 +12,21 @@ const keysMax = 100_000
 
 export class FailedWrites {
   private readonly store: Store
+  private readonly clock: Clock
   /** For each key, when its last failed write began. */
   private readonly failedAtMs = new Map<string, number>()
   private lastMs = 0
   private isSweeping = false
 
-  constructor(store: Store) {
+  constructor(store: Store, clock: Clock) {
     this.store = store
+    this.clock = clock
   }
 
   /** Runs a write of a key. A value that it puts must be JSON with the field `writtenAtMs`. */
   async guard<T>(key: string, write: (writtenAtMs: number) => Promise<T>): Promise<T> {
     // Keeps the writes of one millisecond in order.
-    const atMs = (this.lastMs = Math.max(systemClock.wallMs(), this.lastMs + 0.001))
+    const atMs = (this.lastMs = Math.max(this.clock.wallMs(), this.lastMs + 0.001))
     try {
       const result = await write(atMs)
       void this.sweep()

@@ -1,6 +1,7 @@
 /** Maps names of any length and content to keys under a prefix. */
 import { NitroError, OptionRules, hex, portableSha256, utf8 } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
+import { type StoreTime, timeOf } from '../store/index.ts'
 
 /** Says where a store keeps its keys. */
 export interface PrefixOptions {
@@ -20,11 +21,13 @@ export function checkStore(store: Store | undefined, by: string): void {
 
 export class KeySpace {
   readonly store: Store
+  readonly time: StoreTime
   /** It ends with `/=`, so that the keys of `a/` do not include those of `a/b/`. */
   readonly prefix: string
 
-  constructor(store: Store, prefix: string) {
+  constructor(store: Store, prefix: string, time: StoreTime = timeOf(store)) {
     this.store = store
+    this.time = time
     this.prefix = prefix.endsWith('/') ? `${prefix}=` : `${prefix}/=`
   }
 
@@ -35,7 +38,7 @@ export class KeySpace {
   }
 
   within(name: string): KeySpace {
-    return new KeySpace(this.store, this.key(name))
+    return new KeySpace(this.store, this.key(name), this.time)
   }
 
   async clear(): Promise<void> {

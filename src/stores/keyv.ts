@@ -1,5 +1,5 @@
 /** The storage adapter for Keyv. It has the interface of Keyv 5, which Keyv 6 accepts too. */
-import { NitroError, systemClock, systemScheduler, warnOnce } from '../../base/index.ts'
+import { type Clock, NitroError, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
@@ -52,7 +52,8 @@ class NitroKeyvStore implements KeyvStore {
   readonly #failed: FailedWrites
   readonly #leases: SharedLeases
   readonly #order = new WriteOrder()
-  readonly #pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
+  readonly #clock: Clock
+  readonly #pacer: Pacer
   #space: KeySpace
   #namespace: string | undefined
   #instances = 0
@@ -61,7 +62,9 @@ class NitroKeyvStore implements KeyvStore {
 
   constructor(root: KeySpace) {
     this.#root = root
-    this.#failed = new FailedWrites(root.store)
+    this.#clock = root.time.clock
+    this.#pacer = new Pacer(root.time)
+    this.#failed = new FailedWrites(root.store, this.#clock)
     this.#leases = new SharedLeases(root.store)
     this.#space = root.within('')
   }
@@ -94,7 +97,7 @@ class NitroKeyvStore implements KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    return unexpired<Value>(await this.#failed.get(this.#key(key)), 'string')?.value
+    return unexpired<Value>(await this.#failed.get(this.#key(key)), 'string', this.#clock)?.value
   }
 
   async has(key: string): Promise<boolean> {
@@ -110,7 +113,7 @@ class NitroKeyvStore implements KeyvStore {
           'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
         )
       // A time to live from the environment is a text.
-      const expiresAtMs = ttl ? systemClock.wallMs() + Number(ttl) : undefined
+      const expiresAtMs = ttl ? this.#clock.wallMs() + Number(ttl) : undefined
       const send = (method: 'write' | 'writeAlone'): Promise<unknown> => {
         const encode = (): string => JSON.stringify({ name, writtenAtMs, expiresAtMs, value })
         if (!ttl) return this.#root.store.put(key, encode())
@@ -137,7 +140,7 @@ class NitroKeyvStore implements KeyvStore {
     const { previous } = await this.#failed.guard(key, () =>
       this.#order.after(key, () => this.#root.store.delete(key, { prev: true })),
     )
-    return unexpired(previous?.[0], 'string') !== undefined
+    return unexpired(previous?.[0], 'string', this.#clock) !== undefined
   }
 
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {

@@ -1,5 +1,5 @@
 /** The store for express-rate-limit. */
-import { NitroError, isNitroError, messageOf, systemClock, warnOnce } from '../../base/index.ts'
+import { NitroError, isNitroError, messageOf, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { Counters } from './counters.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
@@ -51,7 +51,7 @@ export function rateLimitStore(store: Store, options: PrefixOptions = {}): RateL
   }
   const add = async (key: string, by: number): Promise<RateLimitHits> => {
     // The limiter takes no hit back after `resetTime`, so that time must not lie in the next window.
-    const beforeMs = systemClock.wallMs()
+    const beforeMs = root.time.clock.wallMs() + root.time.dateAheadMs()
     const { hits, remainingMs } = await counters().add(key, by)
     return { totalHits: Math.max(hits, by), resetTime: new Date(beforeMs + remainingMs) }
   }

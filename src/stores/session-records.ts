@@ -1,7 +1,7 @@
 /** Reads and writes sessions so that a request which is still running cannot undo a logout. */
-import { NitroError, isNitroError, systemClock } from '../../base/index.ts'
+import { type Clock, NitroError, isNitroError } from '../../base/index.ts'
 import type { Condition } from '../api/index.ts'
-import { key } from '../store/index.ts'
+import { type StoreTime, key } from '../store/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
 import { type ExpiringWrite, SharedLeases } from './shared-leases.ts'
@@ -28,6 +28,7 @@ const longestSkippedTouchMs = 60_000
 
 export class SessionRecords {
   readonly #space: KeySpace
+  readonly #clock: Clock
   readonly #ttlMs: number
   readonly #leases: SharedLeases
   readonly #order = new WriteOrder()
@@ -35,13 +36,14 @@ export class SessionRecords {
 
   constructor(space: KeySpace, ttlMs: number) {
     this.#space = space
+    this.#clock = space.time.clock
     this.#ttlMs = ttlMs
     this.#leases = new SharedLeases(space.store)
   }
 
   async get(id: string): Promise<object | null> {
     const entry = await this.#space.store.get(this.#space.key(id))
-    const stored = unexpired<Session>(entry, 'object')
+    const stored = unexpired<Session>(entry, 'object', this.#clock)
     if (entry === undefined || stored === undefined) return null
     const { value, expiresAtMs = Infinity } = stored
     this.#seen.set(value, { id, revision: entry.modRevision, expiresAtMs, maxAgeMs: maxAgeOf(value) })
@@ -74,7 +76,7 @@ export class SessionRecords {
     const seen = this.#seenAs(id, session)
     if (seen === undefined) await this.#write(id, session, 'unless', value.eq(destroyed))
     // The key outlasts the session, so after the known deadline only a read tells whether another request has renewed it.
-    else if (seen.expiresAtMs > systemClock.wallMs() || (await this.get(id)) !== null)
+    else if (seen.expiresAtMs > this.#clock.wallMs() || (await this.get(id)) !== null)
       await this.#write(id, session, 'if', value.ne(destroyed))
   }
 
@@ -87,7 +89,7 @@ export class SessionRecords {
     const start = JSON.stringify({ generation }).slice(0, -1)
     const writeAbove = (text: string): Promise<boolean> =>
       this.#write(id, session, 'if', value.gt(text), value.lt(`${start}-`))
-    if (await writeAbove(JSON.stringify({ generation, name: id, expiresAtMs: systemClock.wallMs() }))) return
+    if (await writeAbove(JSON.stringify({ generation, name: id, expiresAtMs: this.#clock.wallMs() }))) return
     if ((await this.get(id)) !== null && (await writeAbove(`${start},`))) return
     throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' })
   }
@@ -97,9 +99,9 @@ export class SessionRecords {
     // A heartbeat passes on what `get` gave it, which is null once the session has ended.
     if (session === null) return
     const seen = this.#seenAs(id, session)
-    const renewal = renewalOf(session)
+    const renewal = renewalOf(session, this.#space.time)
     const expiresAtMs = this.#deadline(renewal)
-    const slackMs = Math.min((expiresAtMs - systemClock.wallMs()) / 10, longestSkippedTouchMs)
+    const slackMs = Math.min((expiresAtMs - this.#clock.wallMs()) / 10, longestSkippedTouchMs)
     // express-session computes the age anew from the clock, so it drifts by milliseconds.
     const hasSameAge = (other: Seen): boolean => Math.abs(maxAgeOf(session) - other.maxAgeMs) < 100
     const isRecent = (other: Seen): boolean => Math.abs(expiresAtMs - other.expiresAtMs) < slackMs
@@ -139,9 +141,9 @@ export class SessionRecords {
   }
 
   #deadline({ cookie }: Session): number {
-    if (!cookie?.expires) return systemClock.wallMs() + this.#ttlMs
+    if (!cookie?.expires) return this.#clock.wallMs() + this.#ttlMs
     const atMs = new Date(cookie.expires).getTime()
-    if (!Number.isNaN(atMs)) return atMs
+    if (!Number.isNaN(atMs)) return atMs - this.#space.time.dateAheadMs()
     // After a successful save, Fastify would throw an error that names no cause.
     throw new NitroError(
       'InvalidArgument',
@@ -155,7 +157,7 @@ export class SessionRecords {
     const maxAgeMs = maxAgeOf(session)
     const generation = session['__fastifySessionMetadata']?.generation ?? id
     const text = JSON.stringify({ generation, name: id, expiresAtMs, value: session })
-    const ttlMs = leaseMs(expiresAtMs - systemClock.wallMs())
+    const ttlMs = leaseMs(expiresAtMs - this.#clock.wallMs())
     const write: ExpiringWrite = { key: this.#space.key(id), text, ttlMs, when, conditions }
     const written = await this.#order.write(
       write.key,
@@ -169,10 +171,10 @@ export class SessionRecords {
 }
 
 /** The fields that a touch replaces. A framework passes a `Date` that it has renewed; a text comes straight from the store. */
-function renewalOf({ cookie }: Session): Session {
+function renewalOf({ cookie }: Session, { clock, dateAheadMs }: StoreTime): Session {
   if (!cookie) return {}
   if (typeof cookie.expires !== 'string' || !cookie.originalMaxAge) return { cookie }
-  return { cookie: { ...cookie, expires: new Date(systemClock.wallMs() + cookie.originalMaxAge) } }
+  return { cookie: { ...cookie, expires: new Date(clock.wallMs() + dateAheadMs() + cookie.originalMaxAge) } }
 }
 
 function maxAgeOf({ cookie }: Session): number {

@@ -5,9 +5,9 @@
  * its time to live, and the next ones attach their keys to its automatic lease. So a lease ends after each deadline of its bucket,
  * by at most two widths. An outage only makes it later.
  */
-import { isNitroError, systemClock, systemScheduler } from '../../base/index.ts'
+import { type Clock, isNitroError } from '../../base/index.ts'
 import type { Condition, Store, WriteOptions } from '../api/index.ts'
-import { LeaseSharing, key as keyTest, put, range } from '../store/index.ts'
+import { LeaseSharing, key as keyTest, put, range, timeOf } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { leaseMs } from './expiry.ts'
 import { isOutage } from './failed-writes.ts'
@@ -48,7 +48,8 @@ export class SharedLeases {
   readonly #sharing: LeaseSharing
   readonly #writesMax: number
   readonly #bucketsMax: number
-  readonly #pacer = new Pacer({ clock: systemClock, scheduler: systemScheduler })
+  readonly #clock: Clock
+  readonly #pacer: Pacer
   /** By the middle of the bucket, which differs between widths because they are powers of two. The oldest lease comes first. */
   readonly #leases = new Map<number, SharedLease>()
   #revision = 0
@@ -56,8 +57,11 @@ export class SharedLeases {
 
   /** The README gives the reasons for the number of writes that share a lease. */
   constructor(store: Store, writesMax: number = 1000, bucketsMax: number = 256) {
+    const time = timeOf(store)
     this.#store = store
-    this.#sharing = new LeaseSharing(store, systemClock)
+    this.#clock = time.clock
+    this.#pacer = new Pacer(time)
+    this.#sharing = new LeaseSharing(store, time.clock)
     this.#writesMax = writesMax
     this.#bucketsMax = bucketsMax
   }
@@ -69,7 +73,7 @@ export class SharedLeases {
     let denials = 0
     for (let attempt = 0; attempt < 2 && !this.#isWriteOnly; attempt++) {
       const widthMs = 2 ** Math.floor(Math.log2(write.ttlMs / 20))
-      const bucket = (Math.floor((systemClock.wallMs() + write.ttlMs) / widthMs) + 0.5) * widthMs
+      const bucket = (Math.floor((this.#clock.wallMs() + write.ttlMs) / widthMs) + 0.5) * widthMs
       const joined = this.#join(bucket, write.ttlMs)
       const lease = joined ?? this.#begin(bucket, write, leaseMs(write.ttlMs + widthMs))
       try {
@@ -96,7 +100,7 @@ export class SharedLeases {
   #join(bucket: number, ttlMs: number): SharedLease | undefined {
     const lease = this.#leases.get(bucket)
     if (lease === undefined || lease.writes >= this.#writesMax) return undefined
-    const ageMs = systemClock.monotonicMs() - lease.sentMs
+    const ageMs = this.#clock.monotonicMs() - lease.sentMs
     // The bucket alone would mislead after the wall clock was set back.
     if (ageMs + ttlMs > lease.ttlMs || (lease.id === undefined && ageMs > joinMsMax)) return undefined
     lease.writes++
@@ -104,7 +108,7 @@ export class SharedLeases {
   }
 
   #begin(bucket: number, write: ExpiringWrite, ttlMs: number): SharedLease {
-    const sentMs = systemClock.monotonicMs()
+    const sentMs = this.#clock.monotonicMs()
     const firstWrite = this.#transact(write, { ttlMs }, true)
     const lease: SharedLease = { firstWrite, sentMs, ttlMs, id: undefined, writes: 1 }
     const settle = (written?: Written): void => {

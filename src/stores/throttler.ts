@@ -1,5 +1,4 @@
 /** The storage for `@nestjs/throttler`. */
-import { systemClock } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { type Count, Counters } from './counters.ts'
 import { leaseMs, unexpired } from './expiry.ts'
@@ -45,12 +44,13 @@ export function throttlerStorage(store: Store, options: PrefixOptions = {}): Thr
  */
 async function hit(counters: Counters, name: string, limit: number, blockMs: number): Promise<Count> {
   const { space, isShort } = counters
-  const block = isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name)), 'number') : undefined
-  if (block) return { hits: block.value, remainingMs: (block.expiresAtMs ?? Infinity) - systemClock.wallMs() }
+  const { clock } = space.time
+  const block = isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name)), 'number', clock) : undefined
+  if (block) return { hits: block.value, remainingMs: (block.expiresAtMs ?? Infinity) - clock.wallMs() }
   const count = await counters.add(name, 1)
   const { hits } = count
   if (hits !== Math.floor(limit) + 1 || !(blockMs > 0)) return count
-  const value = isShort ? { name, expiresAtMs: systemClock.wallMs() + blockMs, value: hits } : hits
+  const value = isShort ? { name, expiresAtMs: clock.wallMs() + blockMs, value: hits } : hits
   await space.store.put(space.key(name), JSON.stringify(value), { ttlMs: leaseMs(blockMs) })
   return { hits, remainingMs: blockMs }
 }
