@@ -1,15 +1,11 @@
 /**
  * Estimates the cluster's wall time for scheduled jobs, as the local wall clock plus a measured offset.
- *
- * Every lock acquisition is stamped with the wall time of its log entry. So the time is read by taking a lock that
- * conflicts with nothing. That works with members of every release, and needs no permission beyond that for the job's
- * own name.
+ * Its lock needs no permission beyond that for the job's own name.
  */
-import { NitroError } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { AcquireOptions } from '../api/index.ts'
-import { pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
+import { type TimeSample, sampleClusterTime } from './time-sample.ts'
 
 /** The kind of these grants. It is not among `syncKinds`, so `sync.list` leaves them out. */
 const clockProbeKind = 10
@@ -19,15 +15,6 @@ const toleranceMs = 2_000
 const jumpMs = 1_000
 /** How long a measurement is used. If the clocks differ, one of them is likely to be corrected soon. */
 const validMs = { agreeing: 600_000, differing: 60_000 }
-/** Within this time every running clock advances. */
-const tickMs = 20
-
-/** A time of the cluster, and the monotonic times between which it was taken. */
-interface Sample {
-  readonly stampMs: number
-  readonly sentMs: number
-  readonly receivedMs: number
-}
 
 export class ClusterClock {
   private readonly acquirer: Acquirer
@@ -59,40 +46,26 @@ export class ClusterClock {
   }
 
   private async measure(): Promise<void> {
-    const { clock, scheduler } = this.acquirer.ports
-    const first = await this.sample()
-    let offsetMs = this.offsetOf(first)
-    if (offsetMs !== 0) {
-      // The wall time of BFT never goes back, so it stands still after most members' clocks were ahead. Following it would stop the job.
-      await pause(scheduler, tickMs)
-      const second = await this.sample()
-      offsetMs = second.stampMs === first.stampMs ? 0 : this.offsetOf(second)
-    }
-    this.offsetMs = offsetMs
+    const { acquirer, probe, options } = this
+    const sample = await sampleClusterTime(
+      acquirer.ports,
+      {
+        acquire: () => acquirer.acquire({ resource: probe, mode: 'shared', capacity: 0 }, options),
+        inspect: () => acquirer.inspect(probe, { signal: options.signal, timeoutMs: options.timeoutMs }),
+      },
+      (first) => this.offsetOf(first) === 0,
+    )
+    // Following a time that stands still would stop the job.
+    this.offsetMs = sample === undefined ? 0 : this.offsetOf(sample)
     this.measuredOriginMs = this.originMs
-    this.validUntilMs = clock.monotonicMs() + (offsetMs === 0 ? validMs.agreeing : validMs.differing)
+    this.validUntilMs =
+      acquirer.ports.clock.monotonicMs() + (this.offsetMs === 0 ? validMs.agreeing : validMs.differing)
   }
 
   /** Zero if the clocks agree. Otherwise the smallest offset that fits the sample, so that no job runs early. */
-  private offsetOf({ stampMs, sentMs, receivedMs }: Sample): number {
+  private offsetOf({ stampMs, sentMs, receivedMs }: TimeSample): number {
     const leastMs = stampMs - (this.originMs + receivedMs)
     const mostMs = stampMs - (this.originMs + sentMs)
     return leastMs <= toleranceMs && mostMs >= -toleranceMs ? 0 : leastMs
-  }
-
-  private async sample(): Promise<Sample> {
-    const { acquirer, probe, options } = this
-    const { clock } = acquirer.ports
-    const sentMs = clock.monotonicMs()
-    const grant = await acquirer.acquire({ resource: probe, mode: 'shared', capacity: 0 }, options)
-    const receivedMs = clock.monotonicMs()
-    try {
-      const { holders } = await acquirer.inspect(probe, { signal: options.signal, timeoutMs: options.timeoutMs })
-      const held = holders.find(({ token }) => token === grant?.token)
-      if (held === undefined) throw new NitroError('LockLost', "the session ended while the cluster's time was read")
-      return { stampMs: held.sinceMs, sentMs, receivedMs }
-    } finally {
-      await grant?.[Symbol.asyncDispose]()
-    }
   }
 }
