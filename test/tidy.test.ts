@@ -113,6 +113,16 @@ describe('code', () => {
     expect(findings(stores, live, 'use timeOf(store), which is virtual on a simulated cluster')).toEqual([])
   })
 
+  test('pauses are doubled in one place', () => {
+    // The simulated networks imitate the retransmissions of TCP.
+    const others = product.filter(({ path }) => path !== 'base/backoff.ts' && !path.startsWith('net/memory/'))
+    const delay = String.raw`[\w.]*(?:[pP]ause|[wW]ait|[rR]etry|[dD]elay)Ms\b`
+    const doubled = new RegExp(
+      String.raw`${delay} \*= 2\b|Math\.min\(.*(?:\b2 \* ${delay}|${delay} \* 2\b|Ms\S* \* 2 \*\*)`,
+    )
+    expect(findings(others, doubled, 'use Backoff or backoffMs of base/backoff.ts')).toEqual([])
+  })
+
   test('only the command line prints', () => {
     // In a browser, the console is the only place for the warnings of base/system.ts.
     const silent = product.filter(({ path }) => path !== 'base/system.ts' && !path.startsWith('src/cli/'))

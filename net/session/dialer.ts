@@ -2,6 +2,7 @@
 import {
   OptionRules,
   assert,
+  backoffMs,
   fraction,
   isError,
   isNitroError,
@@ -224,9 +225,7 @@ export class Dialer {
 
   private pause(): number {
     const { random, backoffMinMs = 50, backoffMaxMs = 2_000 } = this.options
-    const bound = Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(this.failures, 30))
-    this.failures++
-    return fraction(random) * bound
+    return fraction(random) * backoffMs(backoffMinMs, backoffMaxMs, this.failures++)
   }
 }
 

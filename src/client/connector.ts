@@ -104,7 +104,7 @@ export class Connector {
     this.clusterId = settings.verifiedClusterId ?? emptyBytes
     this.isWary = settings.verifiedClusterId !== undefined
     this.events = events
-    this.backoff = new Backoff(settings.ports.random, pauseMinMs, pauseMaxMs)
+    this.backoff = new Backoff(pauseMinMs, pauseMaxMs, settings.ports.random)
     this.stallTimeout = new StallTimeout(settings.ports.clock)
     this.startId = settings.ports.random.bytes(16)
   }

@@ -4,7 +4,7 @@
  *
  * A client believes the member that it is connected to. So on BFT, it never adds to endpoints that leave out some member.
  */
-import { capabilities } from '../../base/index.ts'
+import { Backoff, capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { MemberInfo } from '../api/index.ts'
@@ -60,18 +60,19 @@ export class DiscoveringClient<List extends readonly Program[]> extends RemoteCl
     const known = [...settings.endpoints]
     super({ ...settings, endpoints: known }, platform, programs)
     const isSelection = settings.identity?.content.endpoints.some((address) => !known.includes(address)) === true
-    const ask = async (pauseMs: number): Promise<void> => {
+    const backoff = new Backoff(pauseMinMs, pauseMaxMs)
+    const ask = async (): Promise<void> => {
       const members = await this.admin.members().catch(() => [])
       const hello = this.connector.current?.session.remote
       const mayBeBft = hello === undefined || hello.capabilities?.includes(capabilities.bft) === true
       if (!(isSelection && mayBeBft))
         known.splice(0, known.length, ...withMembers(settings.endpoints, known, members, this.endpoint))
-      if (this.pollTimer !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
+      if (this.pollTimer !== undefined) askLater()
     }
-    const askLater = (pauseMs: number): void => {
-      this.pollTimer = settings.ports.scheduler.after(pauseMs, () => void ask(pauseMs))
+    const askLater = (): void => {
+      this.pollTimer = settings.ports.scheduler.after(backoff.nextMs(), () => void ask())
     }
-    askLater(pauseMinMs)
+    askLater()
   }
 
   override close(): Promise<void> {

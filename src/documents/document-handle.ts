@@ -20,7 +20,7 @@ import type {
   Receipt,
   RequestOptions,
 } from '../api/index.ts'
-import { Pacer, pause } from '../waiting/index.ts'
+import { Pacer, Wakeup, pause } from '../waiting/index.ts'
 import { CommitPipeline } from './commit-pipeline.ts'
 import { checkCount } from './checks.ts'
 import { Events } from './events.ts'
@@ -36,7 +36,7 @@ import { openState } from './log.ts'
 import type { StartState, DocumentLog } from './log.ts'
 import { pendingBytesMax } from './pending-changes.ts'
 import { areOtherClusters, clusterOf, mayHaveLost } from './restore-gap.ts'
-import { RetryLoop, within } from './retry.ts'
+import { retryUnlessOver, within } from './retry.ts'
 import { DocumentPresence } from './presence.ts'
 import { CommittedView } from './committed-view.ts'
 import { ChangeReceipt } from './receipt.ts'
@@ -72,7 +72,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   private readonly watcher: DocumentWatcher
   /** The revision up to which the working copy has all committed changes. */
   private reached: number
-  private readonly readRetries: RetryLoop
+  private readonly readWakeup: Wakeup
   private catchingUp: Promise<void> | undefined
   private end: NitroError | undefined
   private closing: Promise<void> | undefined
@@ -92,7 +92,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.events = new Events(ports.logger)
     this.isBackground = parts.isBackground
     this.reached = revision
-    this.readRetries = new RetryLoop(ports, () => this.isOver)
+    this.readWakeup = new Wakeup(ports.scheduler)
     this.pipeline = new CommitPipeline(
       {
         name,
@@ -113,7 +113,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
             if (at < this.reached) this.watcher.follow(at)
             this.reached = at
             this.persistence?.rewritten()
-            this.readRetries.hurry()
+            this.readWakeup.notify()
           },
           change: (run) => this.change(run as (doc: DocumentChanges) => void),
         },
@@ -245,18 +245,21 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Reads the missing changes, then resumes the watch. */
   private catchUp(): void {
     this.watcher.close()
-    this.catchingUp ??= this.readRetries
-      .run(() => this.readOn({}))
-      .then(
-        () => {
-          this.catchingUp = undefined
-          if (!this.isOver && !this.pipeline.isOfOtherCluster) this.watcher.follow(this.reached)
-        },
-        (error: unknown) => {
-          if (isNitroError(error, 'UnsupportedFormat')) warn(this.parts, 'unsent', error)
-          this.pipeline.end(error as Error)
-        },
-      )
+    this.catchingUp ??= retryUnlessOver(
+      this.parts.ports,
+      () => this.readOn({}),
+      () => this.isOver,
+      this.readWakeup,
+    ).then(
+      () => {
+        this.catchingUp = undefined
+        if (!this.isOver && !this.pipeline.isOfOtherCluster) this.watcher.follow(this.reached)
+      },
+      (error: unknown) => {
+        if (isNitroError(error, 'UnsupportedFormat')) warn(this.parts, 'unsent', error)
+        this.pipeline.end(error as Error)
+      },
+    )
   }
 
   private get isOver(): boolean {
@@ -414,7 +417,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Retries at once, because the log is reachable again. */
   retryNow(): void {
     if (this.pipeline.isOfOtherCluster) this.catchUp()
-    this.readRetries.hurry()
+    this.readWakeup.notify()
     this.pipeline.sender.skipBackoff()
     this.pipeline.sender.wake()
     if (!this.parts.isBackground) this.pipeline.sender.reportRefusal()
@@ -455,7 +458,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
     this.stop()
     this.rooms = undefined
     this.ownPresence?.close()
-    this.readRetries.hurry()
+    this.readWakeup.notify()
     await this.persistence?.close()
     closed()
     if (!isUnsaved) return

@@ -1,47 +1,24 @@
 /** Retries with backoff, and timeouts, for document requests. Both use the injected scheduler. */
-import { NitroError } from '../../base/index.ts'
-import { inTime } from '../waiting/index.ts'
+import { NitroError, backoffMs } from '../../base/index.ts'
+import { type Wakeup, inTime, retry } from '../waiting/index.ts'
 import { isFinal } from './sender.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const pauseMinMs = 50
 const pauseMaxMs = 10_000
 
-/** Retries an operation with exponential backoff until it succeeds. */
-export class RetryLoop {
-  private readonly ports: DocumentPorts
-  private readonly isOver: () => boolean
-  private wake: () => void = () => undefined
-
-  /** Retrying stops once `isOver` returns true. */
-  constructor(ports: DocumentPorts, isOver: () => boolean) {
-    this.ports = ports
-    this.isOver = isOver
+/** Repeats `work` until it succeeds or `isOver` returns true. Rejects only with an error that {@link isFinal}. */
+export function retryUnlessOver(
+  { scheduler }: DocumentPorts,
+  work: () => Promise<void>,
+  isOver: () => boolean,
+  wakeup?: Wakeup,
+): Promise<void> {
+  const delayAfter = (error: unknown, retries: number): number => {
+    if (isFinal(error)) throw error
+    return backoffMs(pauseMinMs, pauseMaxMs, retries)
   }
-
-  /** Rejects only with an error that {@link isFinal}. */
-  async run(work: () => Promise<void>): Promise<void> {
-    for (let ms = pauseMinMs; !this.isOver(); ms = Math.min(2 * ms, pauseMaxMs)) {
-      try {
-        await work()
-        return
-      } catch (error) {
-        if (isFinal(error)) throw error
-      }
-      await new Promise<void>((resolve) => {
-        const timer = this.ports.scheduler.after(ms, resolve)
-        this.wake = () => {
-          timer.cancel()
-          resolve()
-        }
-      })
-    }
-  }
-
-  /** Skips the rest of the current delay. */
-  hurry(): void {
-    this.wake()
-  }
+  return retry(scheduler, () => (isOver() ? Promise.resolve() : work()), delayAfter, { wakeup })
 }
 
 /** Rejects with `Timeout` when `work` takes longer, and with the reason of the signal. The work itself goes on. */

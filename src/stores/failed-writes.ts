@@ -35,7 +35,7 @@ export class FailedWrites {
       warnOfFailedWrite(error)
       const before = this.failedAtMs.get(key)
       if (before !== undefined || this.failedAtMs.size < keysMax) this.failedAtMs.set(key, Math.max(atMs, before ?? 0))
-      if (!isOutage(error)) await this.remove(key, atMs)
+      if (!isUnreachable(error)) await this.remove(key, atMs)
       throw error
     }
   }
@@ -89,6 +89,7 @@ function isOlder(entry: Entry, atMs: number): boolean {
   return (contentOf(entry, 'string')?.writtenAtMs ?? 0) < atMs
 }
 
-export function isOutage(error: unknown): boolean {
+/** Other retryable errors, such as a lack of space, may still let a delete or another write through. */
+export function isUnreachable(error: unknown): boolean {
   return isNitroError(error, 'Timeout') || isNitroError(error, 'Unavailable')
 }

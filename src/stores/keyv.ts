@@ -3,7 +3,7 @@ import { type Clock, NitroError, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { allUnexpired, leaseMs, unexpired } from './expiry.ts'
-import { FailedWrites, isOutage, warnOfFailedWrite } from './failed-writes.ts'
+import { FailedWrites, isUnreachable, warnOfFailedWrite } from './failed-writes.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
 import { SharedLeases } from './shared-leases.ts'
 import { WriteOrder } from './write-order.ts'
@@ -192,7 +192,7 @@ class NitroKeyvStore implements KeyvStore {
           : this.#failed.guard<boolean>(this.#key(item.key), () => Promise.reject(outage)))
       } catch (error) {
         first ??= error
-        if (isOutage(error)) outage = error
+        if (isUnreachable(error)) outage = error
         return false
       }
     })

@@ -10,7 +10,7 @@ import type { Condition, Store, WriteOptions } from '../api/index.ts'
 import { LeaseSharing, key as keyTest, put, range, timeOf } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
 import { leaseMs } from './expiry.ts'
-import { isOutage } from './failed-writes.ts'
+import { isUnreachable } from './failed-writes.ts'
 
 export interface ExpiringWrite {
   readonly key: string
@@ -130,7 +130,7 @@ export class SharedLeases {
   async #awaitId(lease: SharedLease): Promise<number | undefined> {
     const failure = await lease.firstWrite.catch((error: unknown) => error)
     await this.#pacer.turn()
-    if (isOutage(failure)) throw failure
+    if (isUnreachable(failure)) throw failure
     return lease.id
   }
 

@@ -45,7 +45,8 @@ export function throttlerStorage(store: Store, options: PrefixOptions = {}): Thr
 async function hit(counters: Counters, name: string, limit: number, blockMs: number): Promise<Count> {
   const { space, isShort } = counters
   const { clock } = space.time
-  const block = isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name)), 'number', clock) : undefined
+  const block =
+    isShort && blockMs > 0 ? unexpired<number>(await space.store.get(space.key(name)), 'number', clock) : undefined
   if (block) return { hits: block.value, remainingMs: (block.expiresAtMs ?? Infinity) - clock.wallMs() }
   const count = await counters.add(name, 1)
   const { hits } = count

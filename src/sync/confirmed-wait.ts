@@ -7,7 +7,7 @@
  * read at the revision that the watch names. No read can show that such a moment was withheld, so the watch is repeated
  * from its beginning at other members, with growing pauses.
  */
-import { concatBytes, isNitroError, latin1 } from '../../base/index.ts'
+import { Backoff, concatBytes, isNitroError, latin1 } from '../../base/index.ts'
 import { decodeRangeResult, encodeRangeArgs } from '../../execution/codec.ts'
 import type { KeyRange, KvEntry } from '../../execution/codec.ts'
 import { atMost, pause } from '../waiting/index.ts'
@@ -46,8 +46,8 @@ export async function untilConfirmed(ports: SyncPorts, wait: ConfirmedWait): Pro
   let base = (await readAt(ports, wait, everSince ?? 0)) ?? (await readLatest(ports, wait))
   if (isOver(base.entries)) return base.entries
   let hint = new Hint(ports, wait, base)
-  let doubtMs = 2 * pollMs
-  let doubtAtMs = clock.monotonicMs() + doubtMs
+  const doubts = new Backoff(2 * pollMs, doubtMsMax)
+  let doubtAtMs = clock.monotonicMs() + doubts.nextMs()
   try {
     for (;;) {
       await atMost(scheduler, pollMs, hint.given, signal)
@@ -65,8 +65,7 @@ export async function untilConfirmed(ports: SyncPorts, wait: ConfirmedWait): Pro
       hint.close()
       if (isDoubted) {
         ports.doubtWatches?.()
-        doubtMs = Math.min(2 * doubtMs, doubtMsMax)
-        doubtAtMs = clock.monotonicMs() + doubtMs
+        doubtAtMs = clock.monotonicMs() + doubts.nextMs()
       }
       await pause(scheduler, retryMs, signal)
       // Only a verified read may say that the history is gone.

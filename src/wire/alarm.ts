@@ -44,4 +44,4 @@ export class Alarm {
 }
 
 /** The delays between attempts of requests and watches. */
-export const requestBackoff = (random: Random): Backoff => new Backoff(random, 10, 500)
+export const requestBackoff = (random: Random): Backoff => new Backoff(10, 500, random)

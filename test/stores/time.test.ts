@@ -48,11 +48,13 @@ describe('under virtual time', () => {
   test('a short window and its block end', async () => {
     const { store, answer, advance } = await simulatedStore()
     const throttler = throttlerStorage(store)
-    const hit = () => answer(throttler.increment('ada', 200, 0.5, 400, 'default'))
+    const hit = () => answer(throttler.increment('ada', 900, 1, 5_000, 'default'))
     await hit()
-    await advance(400)
-    expect(await hit()).toMatchObject({ totalHits: 1 })
-    expect((await answer(store.range({ prefix: 'throttler/', countOnly: true })))['count']).toBe(3)
+    expect(await hit()).toMatchObject({ totalHits: 2, isBlocked: true })
+    await advance(4_000)
+    expect(await hit()).toMatchObject({ isBlocked: true, timeToBlockExpire: 1 })
+    await advance(1_000)
+    expect(await hit()).toMatchObject({ totalHits: 1, isBlocked: false })
   })
 
   test('the end of a window is told by Date, with which the limiter compares it', async () => {

@@ -93,7 +93,7 @@ describe('waiting', () => {
   })
 
   test('the steps of a backoff double up to their bound, and a delay is at least half a step', () => {
-    const backoff = new Backoff({ u32: () => 0, bytes: (length) => new Uint8Array(length) }, 100, 500)
+    const backoff = new Backoff(100, 500, { u32: () => 0, bytes: (length) => new Uint8Array(length) })
     expect(Array.from({ length: 5 }, () => backoff.nextMs())).toEqual([50, 100, 200, 250, 250])
     backoff.reset()
     expect(backoff.nextMs()).toBe(50)

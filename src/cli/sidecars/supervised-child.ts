@@ -2,7 +2,8 @@
  * Supervises a sidecar process (runner or gateway): forwards its log, and restarts it whenever it exits, with a backoff
  * that doubles from 0.5 s to 30 s.
  */
-import { messageOf, type Clock, type Logger, type Scheduler } from '../../../base/index.ts'
+import { Backoff, messageOf, type Clock, type Logger, type Scheduler } from '../../../base/index.ts'
+import { Wakeup } from '../../waiting/index.ts'
 import { endText } from '../dev/cluster.ts'
 import type { SpawnSidecar, SidecarProcess } from './process.ts'
 
@@ -37,18 +38,19 @@ export class SupervisedChild {
   private child: SidecarProcess | undefined
   private isReady = false
   private isStopped = false
-  private wake = (): void => {}
+  private readonly wakeup: Wakeup
   private readonly waiters: (() => void)[] = []
 
   constructor(options: SupervisedChildOptions) {
     this.options = options
+    this.wakeup = new Wakeup(options.scheduler)
     this.running = this.run()
   }
 
   /** Resolves when the child is ready. Skips the rest of a current backoff. */
   ready(): Promise<void> {
     if (this.isReady) return Promise.resolve()
-    this.wake()
+    this.wakeup.notify()
     return new Promise((resolve) => this.waiters.push(resolve))
   }
 
@@ -61,7 +63,7 @@ export class SupervisedChild {
   stop(): Promise<void> {
     this.isStopped = true
     this.child?.stop()
-    this.wake()
+    this.wakeup.notify()
     // No further process will start, so there is no need to wait for a pending `args()` call.
     return this.child === undefined ? Promise.resolve() : this.running
   }
@@ -71,20 +73,17 @@ export class SupervisedChild {
   }
 
   private async run(): Promise<void> {
-    const { clock, scheduler, logger } = this.options
-    for (let pauseMs = pauseMsMin; !this.isStopped; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+    const { clock, logger } = this.options
+    const backoff = new Backoff(pauseMsMin, pauseMsMax)
+    while (!this.isStopped) {
       const beganMs = clock.monotonicMs()
       const reason = await this.runOnce().catch(messageOf)
       if (this.isStopped) return
-      if (clock.monotonicMs() - beganMs >= backoffResetMs) pauseMs = pauseMsMin
+      if (clock.monotonicMs() - beganMs >= backoffResetMs) backoff.reset()
+      const pauseMs = backoff.nextMs()
       logger.warn({ reason, pauseMs }, 'starts again')
-      await new Promise<void>((resolve) => {
-        const timer = scheduler.after(pauseMs, resolve)
-        this.wake = () => {
-          timer.cancel()
-          resolve()
-        }
-      })
+      this.wakeup.reset()
+      await this.wakeup.sleep(pauseMs)
     }
   }
 

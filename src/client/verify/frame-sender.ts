@@ -102,7 +102,7 @@ export class FrameSender {
     const { clock, random } = options.settings.ports
     this.options = options
     this.patience = new Patience(clock)
-    this.backoff = new Backoff(random, 10, 500)
+    this.backoff = new Backoff(10, 500, random)
   }
 
   submit(submission: Submission): void {

@@ -9,7 +9,7 @@ import { pause } from '../../waiting/index.ts'
 import type { BackgroundSync } from './background-sync.ts'
 import type { DocumentLog } from '../log.ts'
 import { areOtherClusters, clusterOf } from '../restore-gap.ts'
-import { RetryLoop } from '../retry.ts'
+import { retryUnlessOver } from '../retry.ts'
 import type { DocumentPorts } from '../sender.ts'
 import type { Device } from './stored-document.ts'
 
@@ -47,7 +47,11 @@ export class PrefixSync implements KeptDocuments {
   }
 
   private async begin(): Promise<void> {
-    await new RetryLoop(this.parts.ports, () => this.isClosed).run(() => this.syncAll())
+    await retryUnlessOver(
+      this.parts.ports,
+      () => this.syncAll(),
+      () => this.isClosed,
+    )
     if (!this.isClosed) this.follow()
   }
 

@@ -2,7 +2,7 @@
  * Fetches missing document events from the peers in a room that advertise them. It asks one peer at a time, and backs
  * off from peers whose responses bring nothing new.
  */
-import { below } from '../../../base/index.ts'
+import { backoffMs, below } from '../../../base/index.ts'
 import { decode } from '../../../net/gossip/codec.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { seatState } from './messages.ts'
@@ -20,7 +20,7 @@ export interface FetcherOwner {
 
 export class UpdateFetcher {
   /** By seat. */
-  private readonly offers = new Map<string, { readonly offer: Offer; dueMs: number; pauseMs: number }>()
+  private readonly offers = new Map<string, { readonly offer: Offer; dueMs: number; asked: number }>()
   private readonly ports: DocumentPorts
   private readonly owner: FetcherOwner
   private readonly rounds: Throttle
@@ -50,14 +50,14 @@ export class UpdateFetcher {
       this.offers.delete(seat)
       return
     }
-    this.offers.set(seat, { offer, dueMs: -Infinity, pauseMs: pauseMinMs })
+    this.offers.set(seat, { offer, dueMs: -Infinity, asked: 0 })
     if (this.owner.lacks(offer)) this.rounds.want()
   }
 
   /** Resets the backoff for a peer whose response brought new events, since it may have more. */
   helped(seat: string): void {
     const one = this.offers.get(seat)
-    if (one !== undefined) this.offers.set(seat, { ...one, dueMs: -Infinity, pauseMs: pauseMinMs })
+    if (one !== undefined) this.offers.set(seat, { ...one, dueMs: -Infinity, asked: 0 })
     this.rounds.cancel()
     this.rounds.want()
   }
@@ -77,8 +77,7 @@ export class UpdateFetcher {
     const chosen = due[below(random, due.length)]
     if (chosen === undefined) return
     const [seat, one] = chosen
-    one.dueMs = nowMs + one.pauseMs
-    one.pauseMs = Math.min(pauseMaxMs, 2 * one.pauseMs)
+    one.dueMs = nowMs + backoffMs(pauseMinMs, pauseMaxMs, one.asked++)
     this.owner.ask(seat)
   }
 

@@ -3,7 +3,7 @@
  * with exponential backoff, so that guessing costs the attacker time and the node no CPU. Other addresses are not
  * affected.
  */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, backoffMs } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { LoginOptions } from '../../api/index.ts'
 import { onAbort } from '../../waiting/index.ts'
@@ -101,7 +101,7 @@ export class LoginThrottle {
 }
 
 function delayOf({ wrong }: FailureRecord): number {
-  return Math.min(delayMsMax, firstDelayMs * 2 ** (wrong - freeCount))
+  return backoffMs(firstDelayMs, delayMsMax, wrong - freeCount)
 }
 
 const mapped = /^::ffff:(?=\d+\.)/

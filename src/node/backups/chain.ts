@@ -4,12 +4,12 @@
  * Files are shipped one at a time, in the order: file 0, the base, the other files. While shipping is slow, batches gather into
  * larger files. A flush never waits; a chain that passes a bound fails instead.
  */
-import { NitroError, present } from '../../../base/index.ts'
+import { NitroError, backoffMs, present } from '../../../base/index.ts'
 import type { KvChange, Scheduler } from '../../../base/index.ts'
 import { metadataKey, wallTimeIn } from '../../../execution/index.ts'
 import type { DurablePosition, FlushSubscriber } from '../../replica/index.ts'
 import { saveChunks } from '../../storage/index.ts'
-import { Wakeup, inTime, pause, unlessAborted, whenAborted } from '../../waiting/index.ts'
+import { Wakeup, inTime, retry, unlessAborted, whenAborted } from '../../waiting/index.ts'
 import { decodeChanges, encodeBatch, encodeChanges, endOf } from './changes-file.ts'
 import type { ChainInfo, ChangesHead, Point } from './changes-file.ts'
 import { checkRoom, ship } from './maker.ts'
@@ -183,16 +183,14 @@ export class Chain implements FlushSubscriber {
   }
 
   /** A new chain costs a full backup, so a brief outage must not end this one. */
-  private async shipRepeatedly(path: string): Promise<void> {
+  private shipRepeatedly(path: string): Promise<void> {
     const { signal } = this.stopping
-    for (let waitMs = retryMs; ; waitMs *= 2) {
-      try {
-        return await ship(this.parts.maker, path, signal)
-      } catch (error) {
-        if (signal.aborted || 2 * waitMs > fileMs) throw error
-      }
-      await pause(this.parts.scheduler, waitMs, signal)
+    const delayAfter = (error: unknown, retries: number): number => {
+      const waitMs = backoffMs(retryMs, fileMs, retries)
+      if (signal.aborted || 2 * waitMs > fileMs) throw error
+      return waitMs
     }
+    return retry(this.parts.scheduler, () => ship(this.parts.maker, path, signal), delayAfter, { signal })
   }
 
   private noteShipped(point: Point): void {

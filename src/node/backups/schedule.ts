@@ -6,7 +6,7 @@
  * write goes through the log, so the member's state is current. The claim only saves work: two backups at once do no harm.
  * While signatures are required, nothing can be claimed, and each member makes all its backups itself.
  */
-import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
+import { NitroError, backoffMs, isNitroError, messageOf } from '../../../base/index.ts'
 import type { OpenSession, Store } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { TaskLoop, atMost, pause, unlessAborted } from '../../waiting/index.ts'
@@ -162,7 +162,7 @@ export class BackupSchedule {
       ...before,
       failure: { timeMs, member: options.name, reason: publicReason(error) },
     }))
-    return Math.min(retryMs.max, retryMs.first * 2 ** this.failures++)
+    return backoffMs(retryMs.first, retryMs.max, this.failures++)
   }
 
   private async makeInTime(timeMs: number): Promise<string> {

@@ -1,8 +1,8 @@
 /** Repeats the requests to an adapter of broadcasts or streams while its system is out of reach. */
-import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
+import { NitroError, backoffMs, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
-import { onAbort, pause, whenAborted } from '../../waiting/index.ts'
+import { onAbort, retry, whenAborted } from '../../waiting/index.ts'
 
 const firstPauseMs = 20
 const pauseMsMax = 500
@@ -28,19 +28,21 @@ export async function repeated<T>(
 ): Promise<T> {
   signal.throwIfAborted()
   let mayHaveRun = false
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
-    try {
-      return await attempt()
-    } catch (thrown) {
-      const error = adapterError(thrown)
-      const { code, message, retryable, details } = error
-      mayHaveRun ||= error.executed !== 'no'
-      failed?.(error)
-      if (retryable && code !== 'NoSpace') await pause(scheduler, pauseMs, signal)
-      if (retryable && code !== 'NoSpace' && !signal.aborted) continue
-      if (!mayHaveRun || error.executed !== 'no') throw error
-      throw new NitroError(code, message, { retryable, details, executed: 'maybe', cause: error })
-    }
+  let last: NitroError | undefined
+  const delayAfter = (thrown: unknown, retries: number): number => {
+    last = adapterError(thrown)
+    mayHaveRun ||= last.executed !== 'no'
+    failed?.(last)
+    if (!last.retryable || last.code === 'NoSpace') throw last
+    return backoffMs(firstPauseMs, pauseMsMax, retries)
+  }
+  try {
+    return await retry(scheduler, attempt, delayAfter, { signal })
+  } catch (thrown) {
+    const error = last ?? adapterError(thrown)
+    if (!mayHaveRun || error.executed !== 'no') throw error
+    const { code, message, retryable, details } = error
+    throw new NitroError(code, message, { retryable, details, executed: 'maybe', cause: error })
   }
 }
 

@@ -1,5 +1,5 @@
 /** Makes an empty replica a member: it surveys the others until it can join their cluster, or found one with them. */
-import { hex, isNitroError, messageOf } from '../../../base/index.ts'
+import { Backoff, hex, isNitroError, messageOf } from '../../../base/index.ts'
 import type { MemberData } from '../data/member-data.ts'
 import { membersIn } from '../members/configuration.ts'
 import type { Founder } from '../members/configuration.ts'
@@ -37,15 +37,15 @@ export class Entry {
   }
 
   async run(): Promise<MemberData> {
-    let pauseMs = pauseMsMin
+    const backoff = new Backoff(pauseMsMin, pauseMsMax)
     let lastReason = ''
     for (;;) {
       const outcome = await this.attempt()
       if (typeof outcome !== 'string') return outcome
       this.context.waitsFor(outcome)
-      pauseMs = outcome === lastReason ? Math.min(2 * pauseMs, pauseMsMax) : pauseMsMin
+      if (outcome !== lastReason) backoff.reset()
       lastReason = outcome
-      await this.context.pause(pauseMs)
+      await this.context.pause(backoff.nextMs())
     }
   }
 

@@ -4,7 +4,7 @@
  * It announces a seed before it fetches, so the others wait for it as for a directory that was restored by hand. Surveys go on
  * meanwhile. A fetched seed can become outdated, so it is given up when other data appears, and does not outlast the process.
  */
-import { asNitroError, hex, messageOf, silentLogger, systemWarn } from '../../../base/index.ts'
+import { asNitroError, backoffMs, hex, messageOf, silentLogger, systemWarn } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { discardFetchedSeed, fetchedName } from '../data/seed.ts'
 import { membersIn, revisionEntry } from '../members/configuration.ts'
@@ -84,7 +84,8 @@ export class Restorer {
 
   private async restoreRepeatedly(signal: AbortSignal): Promise<void> {
     const { logger, scheduler } = this.context.ports
-    for (let waitMs = retryMs.first; !signal.aborted; waitMs = Math.min(2 * waitMs, retryMs.max)) {
+    for (let retries = 0; !signal.aborted; retries++) {
+      const waitMs = backoffMs(retryMs.first, retryMs.max, retries)
       try {
         this.stage = await this.restore(signal)
         return

@@ -2,7 +2,7 @@
  * Decides when a BFT member folds (compacts) a document that is due. The hash of the name picks the member that begins.
  * That one may be Byzantine, so the others step in one after the other while the document stays due.
  */
-import { checksum32, fromLatin1 } from '../../../base/index.ts'
+import { backoffMs, checksum32, fromLatin1 } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import type { UnfoldedDocument } from '../../../execution/index.ts'
 import { foldTimeMs } from './fold-schedule.ts'
@@ -56,7 +56,7 @@ export class FoldTurns {
     const turn = this.turns.get(created)
     if (turn === undefined) return 0
     const mostMs = turn.document.isHeld ? retryMs.held : retryMs.most
-    turn.atMs = this.clock.monotonicMs() + Math.min(mostMs, retryMs.first * 2 ** turn.failures)
+    turn.atMs = this.clock.monotonicMs() + backoffMs(retryMs.first, mostMs, turn.failures)
     return ++turn.failures
   }
 }

@@ -39,7 +39,7 @@ export class DkgParticipant {
     this.own = own
     this.isKeyNeeded = isKeyNeeded
     this.bell = new Wakeup(context.ports.scheduler)
-    this.pauses = new Backoff(context.ports.random, backoffMinMs, backoffMaxMs)
+    this.pauses = new Backoff(backoffMinMs, backoffMaxMs, context.ports.random)
     this.ended = this.run()
   }
 

@@ -8,6 +8,7 @@
  *   leaving   this member reports that it is unhealthy, so that its leadership and its clients move
  *   holding   applying waits, so that the state which is fetched now is new enough. The member still votes.
  */
+import { Backoff } from '../../../base/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { Health } from '../health/health.ts'
 import { slownessMax } from '../health/stalls.ts'
@@ -49,7 +50,7 @@ export class BackgroundRepair {
   private readonly options: BackgroundRepairOptions
   private stage: Stage = { name: 'idle' }
   private retryAtMs = 0
-  private retryMs = retryMsMin
+  private readonly backoff = new Backoff(retryMsMin, retryMsMax)
 
   constructor(options: BackgroundRepairOptions) {
     this.options = options
@@ -132,8 +133,7 @@ export class BackgroundRepair {
 
   private fail(why: string): void {
     this.end()
-    this.retryAtMs = this.nowMs + this.retryMs
-    this.retryMs = Math.min(2 * this.retryMs, retryMsMax)
+    this.retryAtMs = this.nowMs + this.backoff.nextMs()
     this.options.failed(why)
   }
 
@@ -141,7 +141,7 @@ export class BackgroundRepair {
   reset(): void {
     this.end()
     this.retryAtMs = 0
-    this.retryMs = retryMsMin
+    this.backoff.reset()
   }
 
   private end(): void {

@@ -7,7 +7,7 @@
  *
  * An instance has at most one process group: the next starts only after every process of the previous one has exited.
  */
-import { hex, isNitroError, messageOf } from '../../../../base/index.ts'
+import { backoffMs, hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import { Wakeup, pause } from '../../../waiting/index.ts'
 import { isCrash, stableMs } from '../state/crashes.ts'
 import { placedKey } from '../state/keys.ts'
@@ -107,7 +107,7 @@ export class Instance {
   /** The log lines of the last failure. They are reported until a process is ready. */
   private lines: readonly string[] | undefined
   private warning: string | undefined
-  private pauseMs = pauseMsMin
+  private doublings = 0
 
   /** With a record it adopts the process, if that still runs. */
   constructor(context: InstanceContext, place: InstanceId, placed: Placement, record?: InstanceRecord) {
@@ -251,7 +251,7 @@ export class Instance {
       if (!isNitroError(error, 'BuildFailed')) await this.failed(this.last === undefined ? 'installing' : 'crashing')
       else {
         // Keep retrying slowly: the cause may be a temporary outage of the package registry.
-        this.pauseMs = pauseMsMax
+        this.doublings = Infinity
         await this.failed('unbuilt')
       }
       return undefined
@@ -259,10 +259,9 @@ export class Instance {
   }
 
   private async failed(state: Report['state']): Promise<void> {
-    const { pauseMs } = this
+    const pauseMs = backoffMs(pauseMsMin, pauseMsMax, this.doublings++)
     this.lines = this.log.lastLines()
     this.reportState(state)
-    this.pauseMs = Math.min(2 * pauseMs, pauseMsMax)
     await pause(this.context.ports.scheduler, pauseMs, this.stop.signal)
   }
 
@@ -285,7 +284,7 @@ export class Instance {
     this.restarts++
     metrics.add('nitrostate_runner_crashes_total')
     const livedMs = clock.monotonicMs() - sinceMs
-    if (livedMs >= goodMs) this.pauseMs = pauseMsMin
+    if (livedMs >= goodMs) this.doublings = 0
     if (livedMs >= stableMs) this.crashes = 0
     void this.countRestart(hasCrashed)
     await this.failed('crashing')

@@ -4,6 +4,7 @@
  * `usable` caches the instances that may receive calls, so that a call only has to pick one. It is rebuilt when the
  * instance list changes, a connection opens or closes, an instance is ejected, or `reviewAtMs` has passed.
  */
+import { backoffMs } from '../../../../base/index.ts'
 import type { Instance } from '../discovery/discovery.ts'
 import type { Channel, ChannelOwner, ChannelPool } from './channel.ts'
 
@@ -148,7 +149,7 @@ export class Callees implements ChannelOwner {
     const ejected = this.all.filter(({ ejectedUntilMs }) => ejectedUntilMs > nowMs).length
     // Eject at most half. If more fail, the cause is probably elsewhere, and the rest could not carry the load.
     if ((ejected + 1) * 2 > this.all.length) return false
-    callee.ejectedUntilMs = nowMs + Math.min(ejectMsMin * 2 ** callee.ejections++, ejectMsMax)
+    callee.ejectedUntilMs = nowMs + backoffMs(ejectMsMin, ejectMsMax, callee.ejections++)
     this.reviewAtMs = 0
     return true
   }

@@ -2,7 +2,7 @@
  * An app's pool of outgoing connections. There is one channel per address and user. A channel connects on first use,
  * and reconnects with backoff after a failure.
  */
-import { NitroError, asNitroError } from '../../../../base/index.ts'
+import { Backoff, NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Instance } from '../discovery/discovery.ts'
 import type { RpcConnection } from '../wire/connection.ts'
@@ -61,7 +61,7 @@ export class Channel {
   private readonly ports: ChannelPorts
   private waiters: ConnectionWaiter[] = []
   private isDialling = false
-  private pauseMs = 0
+  private readonly backoff = new Backoff(pauseMsMin, pauseMsMax)
   private leftMs = 0
   private renewals = 0
 
@@ -105,7 +105,7 @@ export class Channel {
     this.isDialling = false
     this.isDown = false
     this.isDraining = false
-    this.pauseMs = 0
+    this.backoff.reset()
     this.connection = connection
     this.usedMs = this.ports.clock.monotonicMs()
     connection.whenLeaving(() => this.lost(connection))
@@ -132,8 +132,7 @@ export class Channel {
   private refused(error: NitroError): void {
     this.isDialling = false
     if (this.ports.clock.monotonicMs() - this.leftMs > replacementWaitMs) this.isDraining = false
-    this.pauseMs = Math.min(Math.max(pauseMsMin, this.pauseMs * 2), pauseMsMax)
-    this.markDown(this.pauseMs)
+    this.markDown(this.backoff.nextMs())
     for (const waiter of this.takeWaiters()) waiter.notConnected(error)
   }
 

@@ -2,7 +2,8 @@
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import { followMap } from '../../../store/index.ts'
-import { RetryDelay } from '../discovery/retry-delay.ts'
+import { pause } from '../../../waiting/index.ts'
+import { backgroundBackoff } from '../discovery/backoff.ts'
 import type { SourcePorts } from './source.ts'
 
 interface KeySubscription {
@@ -30,7 +31,7 @@ export function followKeys(subscription: KeySubscription, ports: KeyPorts): Prom
 
 async function run({ prefix, what, take }: KeySubscription, ports: KeyPorts, onLoaded: () => void): Promise<void> {
   const { signal, logger } = ports
-  const retryDelay = new RetryDelay(ports)
+  const backoff = backgroundBackoff(ports.random)
   const entries = new Map<string, Entry>()
   let isLoaded = false
   let loggedReason = ''
@@ -47,7 +48,7 @@ async function run({ prefix, what, take }: KeySubscription, ports: KeyPorts, onL
         isLoaded = true
         loggedReason = ''
         onLoaded()
-        retryDelay.reset()
+        backoff.reset()
       }
       // The node or client was closed. Keep using the last values.
       return
@@ -59,7 +60,7 @@ async function run({ prefix, what, take }: KeySubscription, ports: KeyPorts, onL
       if (reason !== loggedReason) logger.warn({ reason }, `watching ${what} failed`)
       loggedReason = reason
     }
-    await retryDelay.wait(signal)
+    await pause(ports.scheduler, backoff.nextMs(), signal)
   }
 }
 

@@ -5,7 +5,7 @@
  * Callers query periodically. Servers respond, and announce themselves when they start and stop. Packets are not
  * authenticated, so packet size, number of entries and response rate are all limited.
  */
-import { messageOf } from '../../../../base/index.ts'
+import { backoffMs, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import { announcementsIn, serviceType } from './announcement.ts'
 import type { Announcement } from './announcement.ts'
@@ -107,7 +107,8 @@ class MdnsSource implements Source {
   private async queryWhileFollowed(socket: MulticastSocket): Promise<void> {
     const { signal } = this.closing
     const query = encodeDns({ id: 0, isResponse: false, questions: [{ name: serviceType, type: 'PTR' }], records: [] })
-    for (let waitMs = queryIntervalMsMin; !signal.aborted; waitMs = Math.min(2 * waitMs, queryIntervalMsMax)) {
+    for (let sent = 0; !signal.aborted; sent++) {
+      const waitMs = backoffMs(queryIntervalMsMin, queryIntervalMsMax, sent)
       socket.send(query)
       await pause(this.ports.scheduler, waitMs, signal)
       this.expireEntries()

@@ -4,10 +4,10 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { OpenSession, Session, Store } from '../../../api/index.ts'
-import { atMost } from '../../../waiting/index.ts'
+import { atMost, pause } from '../../../waiting/index.ts'
 import type { Instance, Registration, SourcePorts } from './discovery.ts'
 import { encodeEntry, servicePrefix } from './entry.ts'
-import { RetryDelay } from './retry-delay.ts'
+import { backgroundBackoff } from './backoff.ts'
 import { explainRegistryError } from './errors.ts'
 
 /** How long entries outlive their process. */
@@ -53,7 +53,7 @@ export class ClusterRegistration implements Registration {
   /** Keeps the entries registered until `close`. Throws if the first registration fails with a non-retryable error. */
   private async keep(known: () => void): Promise<void> {
     const { signal } = this.stop
-    const retryDelay = new RetryDelay(this.ports)
+    const backoff = backgroundBackoff(this.ports.random)
     let isKnown = false
     while (!signal.aborted) {
       try {
@@ -61,7 +61,7 @@ export class ClusterRegistration implements Registration {
         known()
         isKnown = true
         this.isFailing = false
-        retryDelay.reset()
+        backoff.reset()
         await this.endLost()
         await ended(session, signal)
         if (!signal.aborted) {
@@ -74,7 +74,7 @@ export class ClusterRegistration implements Registration {
         if (!isTransient && !isKnown) throw error
         if (signal.aborted || isNitroError(error, 'Closed')) return
         this.warnOnce(messageOf(error))
-        await retryDelay.wait(signal)
+        await pause(this.ports.scheduler, backoff.nextMs(), signal)
       }
     }
   }

@@ -2,9 +2,10 @@
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { type MapUpdate, followMap } from '../../../store/index.ts'
+import { pause } from '../../../waiting/index.ts'
 import type { InstanceWatch, Instance, Instances, SourcePorts } from './discovery.ts'
 import { decodeEntry, parseEntryKey, servicePrefix, servicesPrefix } from './entry.ts'
-import { RetryDelay } from './retry-delay.ts'
+import { backgroundBackoff } from './backoff.ts'
 import { explainRegistryError, grantReadCommand } from './errors.ts'
 import type { ClusterProbe } from './cluster-probe.ts'
 
@@ -56,12 +57,12 @@ export class RegistryWatch implements InstanceWatch {
   private async run(): Promise<void> {
     const { store, service, namespace, clock, logger } = this.ports
     const { signal } = this.stop
-    const retryDelay = new RetryDelay(this.ports)
+    const backoff = backgroundBackoff(this.ports.random)
     while (!signal.aborted) {
       try {
         for await (const update of followMap(store, { prefix: this.prefix }, { signal })) {
           this.take(update)
-          retryDelay.reset()
+          backoff.reset()
         }
         // The node or client was closed. Keep using the last list.
         this.downMs ??= clock.monotonicMs()
@@ -75,7 +76,7 @@ export class RegistryWatch implements InstanceWatch {
         this.downMs ??= clock.monotonicMs()
         logger.warn({ service, reason: messageOf(reason) }, 'watching the instances of a service failed')
       }
-      await retryDelay.wait(signal)
+      await pause(this.ports.scheduler, backoff.nextMs(), signal)
     }
   }
 

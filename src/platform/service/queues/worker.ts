@@ -10,7 +10,7 @@ import type { Outcome, WholeJob } from '../../../../execution/format/queue-codec
 import { holderMs } from '../../../store/index.ts'
 import { ElapsedTime, Pacer, Wakeup, atMost, nextTurn, pause, unlessAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
-import { isOutage } from '../streams/backend.ts'
+import { isOutage, retryMsAfter } from '../streams/backend.ts'
 import { Admission } from './admission.ts'
 import type { QueueStatus, QueueWorker } from './api.ts'
 import { Attempt, jobLost } from './attempt.ts'
@@ -287,7 +287,7 @@ export class Worker implements QueueWorker {
     if (this.isFinished) return
     if (isNitroError(error, 'Closed')) throw error
     this.warn(error)
-    await pause(this.work.scheduler, isOutage(error) ? retryMs : 4 * retryMs, this.stopping.signal)
+    await pause(this.work.scheduler, retryMsAfter(error), this.stopping.signal)
   }
 
   private warn(error: unknown): void {

@@ -16,7 +16,7 @@ import { decodeRecord, matchesOf, storedOf } from './find.ts'
 import { indexesMax } from './layout.ts'
 import { cursorOf, idOf, queryOf } from './query.ts'
 import { emptyTable, removeIndexes } from './removal.ts'
-import { retry, withRetries } from './retries.ts'
+import { retryAborted, withRetries } from './retries.ts'
 import type { RetryPorts } from './retries.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
@@ -90,7 +90,7 @@ export class Tables {
     await table.settled()
     const { store, namespace } = await this.ports.backend()
     const remove = store.removeRecordTable?.bind(store, namespace, table.name)
-    return remove === undefined ? emptyTable(table) : retry(remove, this.ports)
+    return remove === undefined ? emptyTable(table) : retryAborted(remove, this.ports)
   }
 
   async removeIndex(typed: string, field: string): Promise<boolean> {

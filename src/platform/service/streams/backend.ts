@@ -17,7 +17,7 @@ import type {
   StreamStatus,
   StreamWaitingKeys,
 } from '../../../api/index.ts'
-import { pause } from '../../../waiting/index.ts'
+import { retry } from '../../../waiting/index.ts'
 
 /** The cluster of an app, or a stream adapter with the groups that are built on it. */
 export interface StreamBackend {
@@ -109,11 +109,13 @@ export function isOutage(error: unknown): boolean {
   return isNitroError(error) && (error.retryable || error.code === 'SessionEvicted' || error.code === 'UnknownProgram')
 }
 
-const retryMs = 250
+/** How long a consumer or a worker waits after a failed request. */
+export const retryMsAfter = (error: unknown): number => (isOutage(error) ? 250 : 1_000)
+
 const warnEveryMs = 60_000
 
 /** Logs and retries the failed requests of a consumer, which runs in the background and has no caller to throw to. */
-export class Retrier {
+export class ConsumerRetries {
   private readonly ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>
   private warnedMs = -Infinity
 
@@ -122,23 +124,15 @@ export class Retrier {
   }
 
   /** Repeats `request` until it succeeds. Throws when the signal aborts, the cluster was closed, or stream, group or grant are gone. */
-  async run<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
-    for (;;) {
+  run<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    if (signal.aborted) return Promise.reject(signal.reason)
+    const delayAfter = (error: unknown): number => {
       signal.throwIfAborted()
-      try {
-        return await request()
-      } catch (error) {
-        signal.throwIfAborted()
-        if (!isNitroError(error) || ['Closed', 'NotFound', 'NotHeld'].includes(error.code)) throw error
-        await this.failed(error, signal)
-      }
+      if (!isNitroError(error) || ['Closed', 'NotFound', 'NotHeld'].includes(error.code)) throw error
+      this.warn(error)
+      return retryMsAfter(error)
     }
-  }
-
-  /** Logs an error and waits until the next attempt is due. */
-  failed(error: unknown, signal: AbortSignal): Promise<void> {
-    this.warn(error)
-    return pause(this.ports.scheduler, isOutage(error) ? retryMs : 4 * retryMs, signal)
+    return retry(this.ports.scheduler, request, delayAfter, { signal })
   }
 
   /** Logs an error, at most once a minute. */

@@ -3,7 +3,7 @@ import type { Pacer } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
 import type { RoomPorts } from '../room.ts'
 import type { Event } from './api.ts'
-import type { Retrier, StreamPorts, StreamRequests } from './backend.ts'
+import type { ConsumerRetries, StreamPorts, StreamRequests } from './backend.ts'
 import type { ConsumerSettings } from './input.ts'
 import type { Isolation } from './isolation.ts'
 import type { OffsetCommitter } from './offsets.ts'
@@ -20,7 +20,7 @@ export interface ConsumerContext
   readonly leaving: AbortSignal
   readonly pacer: Pacer
   readonly isolation: Isolation
-  readonly retrier: Retrier
+  readonly retrier: ConsumerRetries
   readonly places: OffsetCommitter
   readonly streams: StreamRequests
   readonly stream: string

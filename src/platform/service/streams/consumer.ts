@@ -17,7 +17,7 @@ import type { ConsumerContext } from './consumer-context.ts'
 import { OffsetCommitter } from './offsets.ts'
 import { firstFrom, waitMs } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
-import { Retrier, checkPartitions, fullName, isOutage, setStream } from './backend.ts'
+import { ConsumerRetries, checkPartitions, fullName, isOutage, retryMsAfter, setStream } from './backend.ts'
 import type { BackendStatus, PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
 
 /** The read-ahead budget in bytes, divided among all partitions of the stream. */
@@ -43,7 +43,7 @@ export class GroupConsumer implements Consumer {
   /** Resolves when the consumer has stopped, or the time to wait for it has run out. */
   readonly ended: Promise<void>
   private readonly params: ConsumerParams
-  private readonly retrier: Retrier
+  private readonly retrier: ConsumerRetries
   private readonly closing = new AbortController()
   private readonly partitions = new Set<Partition>()
   private readonly begun: Promise<void>
@@ -60,7 +60,7 @@ export class GroupConsumer implements Consumer {
 
   constructor(params: ConsumerParams) {
     this.params = { ...params, logger: params.logger.child({ stream: params.name, group: params.group }) }
-    this.retrier = new Retrier(this.params)
+    this.retrier = new ConsumerRetries(this.params)
     this.tried = new Promise((resolve) => (this.resolveTried = resolve))
     this.begun = new Promise((resolve, reject) => (this.settleBegun = { resolve, reject }))
     this.begun.catch(() => undefined)
@@ -107,11 +107,12 @@ export class GroupConsumer implements Consumer {
         this.resolveTried()
         if (signal.aborted) return
         const mayPass = this.hasBegun || isOutage(error) || isNitroError(error, 'NotFound')
-        if (mayPass && !isNitroError(error, 'Closed')) await this.retrier.failed(error, signal)
-        else {
+        if (!mayPass || isNitroError(error, 'Closed')) {
           logger.error({ reason: messageOf(error) }, 'a consumer has ended')
           return this.settleBegun.reject(error)
         }
+        this.retrier.warn(error)
+        await pause(scheduler, retryMsAfter(error), signal)
       }
     }
   }

@@ -6,7 +6,7 @@
 import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 import { nextTurn } from '../../../waiting/index.ts'
-import type { PartitionGrant, Retrier } from './backend.ts'
+import type { ConsumerRetries, PartitionGrant } from './backend.ts'
 
 /** The maximum delay before a changed offset is sent. */
 const everyMs = 50
@@ -26,7 +26,7 @@ export interface Place {
 export interface OffsetCommitterPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly retrier: Retrier
+  readonly retrier: ConsumerRetries
   /** Aborts when nothing is to be written any more. */
   readonly signal: AbortSignal
   /**

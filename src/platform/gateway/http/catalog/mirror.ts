@@ -5,7 +5,8 @@
 import { messageOf } from '../../../../../base/index.ts'
 import type { Entry } from '../../../../api/index.ts'
 import { type MapUpdate, followMap } from '../../../../store/index.ts'
-import { RetryDelay } from '../../../service/gateway.ts'
+import { pause } from '../../../../waiting/index.ts'
+import { backgroundBackoff } from '../../../service/gateway.ts'
 import type { GatewayPorts } from './ports.ts'
 
 export interface MirrorOptions<T> {
@@ -38,13 +39,13 @@ export class Mirror<T> {
 
   private async follow(ports: GatewayPorts, known: () => void): Promise<void> {
     const { prefix, signal } = this.options
-    const pauses = new RetryDelay(ports)
+    const backoff = backgroundBackoff(ports.random)
     let hasWarned = false
     while (!signal.aborted) {
       try {
         for await (const update of followMap(ports.client.store, { prefix }, { signal, consistency: 'committed' })) {
           this.take(update)
-          pauses.reset()
+          backoff.reset()
           hasWarned = false
           known()
         }
@@ -55,7 +56,7 @@ export class Mirror<T> {
         if (!hasWarned) ports.logger.warn(facts, 'cannot follow the cluster; using cached data')
         hasWarned = true
       }
-      await pauses.wait(signal)
+      await pause(ports.scheduler, backoff.nextMs(), signal)
     }
   }
 

@@ -2,8 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { NitroError } from '../../../../../base/index.ts'
 import type { Timer } from '../../../../../base/index.ts'
+import { pause } from '../../../../waiting/index.ts'
 import type { Instance, InstanceWatch, Instances, SourcePorts } from '../discovery.ts'
-import { RetryDelay } from '../retry-delay.ts'
+import { backgroundBackoff } from '../backoff.ts'
 import { registryError } from './failures.ts'
 import { ttlMs } from './lease-keeper.ts'
 import type { Registry } from './registry.ts'
@@ -62,7 +63,7 @@ export class KnownInstances implements InstanceWatch {
   private async run(): Promise<void> {
     const { service, clock, logger } = this.ports
     const { signal } = this.stop
-    const retryDelay = new RetryDelay(this.ports)
+    const backoff = backgroundBackoff(this.ports.random)
     let loggedCode: string | undefined
     while (!signal.aborted) {
       const beganMs = clock.monotonicMs()
@@ -70,7 +71,7 @@ export class KnownInstances implements InstanceWatch {
       if (signal.aborted) return
       if (this.instances === undefined && !failure.retryable) throw failure
       if (this.failure === undefined && clock.monotonicMs() - beganMs >= steadyMs) {
-        retryDelay.reset()
+        backoff.reset()
         loggedCode = undefined
       }
       if (loggedCode !== failure.code) {
@@ -81,7 +82,7 @@ export class KnownInstances implements InstanceWatch {
       this.downMs ??= clock.monotonicMs()
       // An instance must not be dropped while the registry can't report that it is back.
       this.missingTimer?.cancel()
-      await retryDelay.wait(signal)
+      await pause(this.ports.scheduler, backoff.nextMs(), signal)
     }
   }
 

@@ -2,7 +2,7 @@
 import { NitroError } from '../../../../../base/index.ts'
 import { atMost, pause } from '../../../../waiting/index.ts'
 import type { Instance, Registration, SourcePorts } from '../discovery.ts'
-import { RetryDelay } from '../retry-delay.ts'
+import { backgroundBackoff } from '../backoff.ts'
 import { registryError } from './failures.ts'
 import type { Registry, RegistryLease } from './registry.ts'
 
@@ -44,7 +44,7 @@ export class LeaseKeeper implements Registration {
   private async keep(registered: () => void): Promise<void> {
     const { clock, scheduler, logger } = this.ports
     const { signal } = this.stop
-    const retryDelay = new RetryDelay(this.ports)
+    const backoff = backgroundBackoff(this.ports.random)
     const beganMs = clock.monotonicMs()
     let loggedCode: string | undefined
     for (let attempts = 1; !signal.aborted; attempts++) {
@@ -55,7 +55,7 @@ export class LeaseKeeper implements Registration {
           await pause(scheduler, renewMs, signal)
           if (signal.aborted) return
           await this.lease.renew(signal)
-          retryDelay.reset()
+          backoff.reset()
           loggedCode = undefined
         }
       } catch (thrown) {
@@ -67,7 +67,7 @@ export class LeaseKeeper implements Registration {
           logger.warn({ reason: error.message }, 'this app may be missing from the registry, and tries to register')
         }
         loggedCode = error.code
-        await retryDelay.wait(signal)
+        await pause(this.ports.scheduler, backoff.nextMs(), signal)
       }
     }
   }

@@ -7,7 +7,7 @@ import type { StreamSettings } from '../../../../api/index.ts'
 import { Wakeup, atMost, whenAborted } from '../../../../waiting/index.ts'
 import { adapterError } from '../../adapter-requests.ts'
 import type { StoredStream } from '../adapter.ts'
-import { Retrier } from '../backend.ts'
+import { ConsumerRetries } from '../backend.ts'
 import type { StreamPorts } from '../backend.ts'
 import { DueQueue } from './due-queue.ts'
 import type { Due } from './due-queue.ts'
@@ -52,7 +52,7 @@ export class Delays {
   /** The stream of the delayed events. */
   private readonly name: string
   private readonly ports: DelayPorts
-  private readonly retrier: Retrier
+  private readonly retrier: ConsumerRetries
   private readonly closing = new AbortController()
   private member: Member | undefined
   /** Whether the adapter has been away since the index was checked, and so may have lost events. */
@@ -62,7 +62,7 @@ export class Delays {
     this.name = delayedName(name)
     this.ports = ports
     this.wakeup = new Wakeup(ports.scheduler)
-    this.retrier = new Retrier({ ...ports, logger: ports.logger.child({ stream: this.name }) })
+    this.retrier = new ConsumerRetries({ ...ports, logger: ports.logger.child({ stream: this.name }) })
     void untraced(() => this.live())
   }
 
