@@ -245,12 +245,8 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   /** Reads the missing changes, then resumes the watch. */
   private catchUp(): void {
     this.watcher.close()
-    this.catchingUp ??= retryUnlessOver(
-      this.parts.ports,
-      () => this.readOn({}),
-      () => this.isOver,
-      this.readWakeup,
-    ).then(
+    const read = (): Promise<void> => this.readOn({})
+    this.catchingUp ??= retryUnlessOver(this.parts.ports, read, () => this.isOver, this.readWakeup).then(
       () => {
         this.catchingUp = undefined
         if (!this.isOver && !this.pipeline.isOfOtherCluster) this.watcher.follow(this.reached)

@@ -21,7 +21,7 @@ import {
   signChoice,
 } from '../../replica/index.ts'
 import type { FlushSubscriber, Group, Replica } from '../../replica/index.ts'
-import { nextTurn, pause } from '../../waiting/index.ts'
+import { nextTurn, pause, retry } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { withSecret } from '../backups/with-secret.ts'
 import { noMovesYet } from '../bft-refusals.ts'
@@ -110,15 +110,12 @@ export class AdminService {
     const { clock, scheduler } = this.replica.ports
     const patienceMs = Math.min(count(params, 'timeoutMs') ?? changeTimeoutMs, changeTimeoutMs)
     const untilMs = clock.monotonicMs() + patienceMs
-    for (;;) {
-      try {
-        return await this.onLeaderOnce(method, params, call)
-      } catch (error) {
-        const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
-        if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
-      }
-      await pause(scheduler, changePauseMs)
-    }
+    const attempt = (): Promise<CallValue> => this.onLeaderOnce(method, params, call)
+    return retry(scheduler, attempt, (error) => {
+      const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
+      if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
+      return changePauseMs
+    })
   }
 
   /** Adds the id of the member to remove: if the call arrives late, the name may already belong to the member's successor. */

@@ -5,7 +5,7 @@ import { connect } from '../../client/index.ts'
 import type { Client } from '../../client/index.ts'
 import { connect as connectWithIdentity } from '../../client/environment/index.ts'
 import type { Node } from '../../node/index.ts'
-import { pause } from '../../waiting/index.ts'
+import { retry } from '../../waiting/index.ts'
 import type { Environment } from './host.ts'
 import type { AppSettings } from './options.ts'
 
@@ -59,20 +59,13 @@ interface ReachPorts {
  * Retries while the cluster is unreachable, until the app closes, so that app and cluster can start in any order.
  * Rejects on other errors.
  */
-export async function untilReached<T>(
-  reach: () => Promise<T>,
-  { scheduler, logger, isClosing }: ReachPorts,
-): Promise<T> {
-  for (let hasWarned = false; ; hasWarned = true) {
-    try {
-      return await reach()
-    } catch (error) {
-      const isUnreachable = isNitroError(error, 'Unavailable') && error.retryable
-      if (!isUnreachable || isClosing()) throw error
-      if (!hasWarned) logger.warn({ reason: error.message }, 'this app waits for its cluster')
-      await pause(scheduler, pauseMs)
-    }
-  }
+export function untilReached<T>(reach: () => Promise<T>, { scheduler, logger, isClosing }: ReachPorts): Promise<T> {
+  return retry(scheduler, reach, (error, retries) => {
+    const isUnreachable = isNitroError(error, 'Unavailable') && error.retryable
+    if (!isUnreachable || isClosing()) throw error
+    if (retries === 0) logger.warn({ reason: error.message }, 'this app waits for its cluster')
+    return pauseMs
+  })
 }
 
 function owned(value: Node | Client): State {

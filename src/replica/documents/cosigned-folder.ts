@@ -5,7 +5,7 @@
 import { emptyBytes, fromLatin1, isNitroError, messageOf, text } from '../../../base/index.ts'
 import { encodeDocumentKey, encodeFoldArgs } from '../../../execution/index.ts'
 import type { UnfoldedDocument } from '../../../execution/index.ts'
-import { pause } from '../../waiting/index.ts'
+import { retry } from '../../waiting/index.ts'
 import type { Cosigning } from '../cosigning/cosigning.ts'
 import type { Peers } from '../members/peers.ts'
 import { FoldJudge, needsHold } from './fold-judge.ts'
@@ -119,17 +119,14 @@ export class CosignedFolder {
     if (held?.isHeld === true) await this.visit(held)
   }
 
-  private async sendPart(args: Uint8Array): Promise<void> {
+  private sendPart(args: Uint8Array): Promise<void> {
     const { cosigning, ports } = this.options
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await cosigning.runAlone({ program: 'nitro documents', method: 'foldPart', args })
-      } catch (error) {
-        const mayPass = isNitroError(error, 'Overloaded') && error.details['reason'] === undefined
-        if (!mayPass || attempt === partRetry.times) throw error
-        await pause(ports.scheduler, partRetry.pauseMs)
-      }
-    }
+    const send = (): Promise<void> => cosigning.runAlone({ program: 'nitro documents', method: 'foldPart', args })
+    return retry(ports.scheduler, send, (error, retries) => {
+      const mayPass = isNitroError(error, 'Overloaded') && error.details['reason'] === undefined
+      if (!mayPass || retries + 1 === partRetry.times) throw error
+      return partRetry.pauseMs
+    })
   }
 
   private report(name: string, { outcome, reason }: Extract<FoldAttempt, { reason: string }>): void {
