@@ -107,6 +107,22 @@ describe('code', () => {
     expect(needless, 'take these files off the list').toEqual([])
   })
 
+  test('the stores for other frameworks take their time from the store that they are given', () => {
+    const stores = product.filter(({ path }) => path.startsWith('src/stores/'))
+    const live = /\bsystem(?:Clock|Scheduler)\b|\bDate\.now\b|\bnew Date\(\)/
+    expect(findings(stores, live, 'use timeOf(store), which is virtual on a simulated cluster')).toEqual([])
+  })
+
+  test('pauses are doubled in one place', () => {
+    // The simulated networks imitate the retransmissions of TCP.
+    const others = product.filter(({ path }) => path !== 'base/backoff.ts' && !path.startsWith('net/memory/'))
+    const delay = String.raw`[\w.]*(?:[pP]ause|[wW]ait|[rR]etry|[dD]elay)Ms\b`
+    const doubled = new RegExp(
+      String.raw`${delay} \*= 2\b|Math\.min\(.*(?:\b2 \* ${delay}|${delay} \* 2\b|Ms\S* \* 2 \*\*)`,
+    )
+    expect(findings(others, doubled, 'use Backoff or backoffMs of base/backoff.ts')).toEqual([])
+  })
+
   test('only the command line prints', () => {
     // In a browser, the console is the only place for the warnings of base/system.ts.
     const silent = product.filter(({ path }) => path !== 'base/system.ts' && !path.startsWith('src/cli/'))
