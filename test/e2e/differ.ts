@@ -11,6 +11,7 @@
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { testSeed } from '../support/seed.ts'
 import { flags } from './differ/flags.ts'
 import { http } from './differ/http.ts'
 import { majority } from './differ/majority.ts'
@@ -30,7 +31,7 @@ await main('differ', async ({ report, directory, only }) => {
     allowPositionals: true,
     options: { runs: { type: 'string', default: '300' }, seed: { type: 'string' } },
   })
-  const [numRuns, seed] = [Number(values.runs), Number(values.seed ?? Math.floor(Math.random() * 2 ** 31))]
+  const [numRuns, seed] = [Number(values.runs), Number(values.seed ?? testSeed)]
   expect(numRuns >= 1 && Number.isInteger(seed), `--runs ${values.runs} --seed ${values.seed}`)
   const parts: Record<string, (folder: string) => Promise<void>> = {
     keys: (folder) => compareRandom(report, folder, { numRuns, seed, hasUsers: false }),

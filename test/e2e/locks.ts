@@ -11,8 +11,8 @@
  * `--short` is the quick run for every change: 8 s and half as many contenders. `--commands` runs only the checks of
  * the CLI, which come first.
  */
-import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { testSeed } from '../support/seed.ts'
 import { Cluster, expect, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { commands } from './locks/commands.ts'
@@ -30,7 +30,7 @@ await main('locks', async ({ report, directory, only }) => {
       seconds: { type: 'string' },
       stops: { type: 'string', default: '10' },
       contenders: { type: 'string' },
-      seed: { type: 'string', default: String(randomInt(2 ** 32)) },
+      seed: { type: 'string', default: String(testSeed) },
       commands: { type: 'boolean', default: false },
       short: { type: 'boolean', default: false },
     },

@@ -215,9 +215,10 @@ describe('sessions over restarts', () => {
   })
 
   it('execute no number twice, whatever the order, repetition and acknowledgement', () => {
+    const anyCommands = fc.array(fc.tuple(seq, fc.nat(20), fc.boolean()), { maxLength: 80, size: 'max' })
     fc.assert(
-      fc.property(fc.array(fc.tuple(seq, fc.nat(20), fc.boolean()), { maxLength: 80, size: 'max' }), (commands) => {
-        const harness = new MachineHarness()
+      fc.property(anyCapacity, anyCommands, (capacity, commands) => {
+        const harness = new MachineHarness({ capacity })
         harness.run(open(1))
         const revisions = new Map<number, number>()
         for (const [number, lag, restart] of commands) {

@@ -1,6 +1,6 @@
-import { randomInt } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { testSeed } from '../support/seed.ts'
 import { play } from './play.ts'
 import { sequence } from './steps.ts'
 import { describeTarget, openTarget } from './targets.ts'
@@ -8,11 +8,10 @@ import { describeTarget, openTarget } from './targets.ts'
 test.each(['embedded', 'remote'] as const)(
   'any sequence of requests is answered as the model says: %s',
   async (kind) => {
-    const seed = randomInt(2 ** 31)
-    const target = await openTarget(kind, seed)
+    const target = await openTarget(kind, testSeed)
     await fc.assert(
       fc.asyncProperty(sequence, async (steps) => {
-        expect(await play(target, steps), describeTarget(kind, seed)).toBeUndefined()
+        expect(await play(target, steps), describeTarget(kind, testSeed)).toBeUndefined()
       }),
       { numRuns: 60 },
     )

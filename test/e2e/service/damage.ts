@@ -2,6 +2,7 @@
 import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { memory } from '../../../bench/budgets/limits.ts'
+import { testSeed } from '../../support/seed.ts'
 import { atExit, expect, recordFigure } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
@@ -10,9 +11,8 @@ const frames = 1_000_000
 
 export async function damage(report: Report): Promise<void> {
   report.section('damaged frames')
-  const seed = Math.floor(Math.random() * 2 ** 31)
-  await report.check(`${frames} of them crash nothing (seed ${seed})`, async () => {
-    const child = fork(program, [String(frames), String(seed)], { silent: true })
+  await report.check(`${frames} of them crash nothing (seed ${testSeed})`, async () => {
+    const child = fork(program, [String(frames), String(testSeed)], { silent: true })
     const forget = atExit(() => void child.kill('SIGKILL'))
     let out = ''
     child.stdout?.setEncoding('utf8').on('data', (text: string) => (out += text))

@@ -4,6 +4,7 @@ import type { Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { below } from '../../../base/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
+import { testSeed } from '../../support/seed.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
@@ -49,9 +50,8 @@ async function neighbours(report: Report, fixture: AppFixture, socket: Socket): 
     await waitForDiscovery([first, second], goodbyeMs)
   })
 
-  const seed = Math.floor(Math.random() * 2 ** 31)
-  await report.check(`strange packets end nobody, and a new one is found after them (seed ${seed})`, async () => {
-    const packets = [...malformedPackets(await announced, seed)]
+  await report.check(`strange packets end nobody, and a new one is found after them (seed ${testSeed})`, async () => {
+    const packets = [...malformedPackets(await announced, testSeed)]
     for (const packet of packets) await new Promise((resolve) => socket.send(packet, port, broadcast, resolve))
     for (const app of [first, second]) await until('it has read them', () => app.err.includes('packet of the subnet'))
     await waitForDiscovery([first, second, await start()])
