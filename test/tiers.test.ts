@@ -1,5 +1,5 @@
-/** The lists of slow and long test files stay current, and leave tests of every part to `npm test`. */
-import { matchesGlob } from 'node:path'
+/** The lists of slow and long test files stay current, and leave tests of every part and feature to `npm test`. */
+import { matchesGlob, posix } from 'node:path'
 import { expect, test } from 'vitest'
 import { listFiles, readSource } from './sources.ts'
 import { long, patternsOf, slow } from './support/tiers.ts'
@@ -46,10 +46,28 @@ test('an unknown tier is refused', () => {
 })
 
 test('every part has tests in npm test', () => {
-  const partOf = (path: string) => /^test\/(?:(?:consensus|gateway|runner|service)\/)?[^/]+\//.exec(path)?.[0]
-  // These folders are no parts of the product: they compare it with its releases and with a model.
-  const covered = new Set([...quick.map(partOf), 'test/compat/', 'test/model/'])
+  const partOf = (path: string) => /^test\/(?:(?:client|consensus|gateway|node|runner|service|storage|store)\/)?[^/]+\//.exec(path)?.[0]
+  // These folders are no parts of the product: they compare it with its releases and with a model, and put it under load.
+  const covered = new Set([...quick.map(partOf), 'test/compat/', 'test/model/', 'test/node/load/'])
   expect(files.filter((path) => !covered.has(partOf(path)))).toEqual([])
+})
+
+test('npm test uses every function that a guide imports', () => {
+  const texts = new Map(quick.map((path) => [path, readSource(path).text]))
+  // The loop also visits the fixtures that it adds.
+  for (const [path, text] of texts) {
+    for (const [, specifier] of text.matchAll(/^(?:import|\}) .*from '(\..*\.ts)'$/gm)) {
+      const fixture = posix.join(posix.dirname(path), specifier)
+      if (fixture.startsWith('test/') && !texts.has(fixture)) texts.set(fixture, readSource(fixture).text)
+    }
+  }
+  const used = new Set([...texts.values()].flatMap((text) => text.match(/\w+/g) ?? []))
+  const imported = ['docs/coding', 'docs/operating']
+    .flatMap((folder) => listFiles(folder))
+    .flatMap((path) => [...readSource(path).text.matchAll(/import \{([^}]*)\} from 'nitrostate\b/g)])
+    .flatMap(([, names]) => names.split(',').map((name) => name.trim().split(' ')[0]))
+  expect(imported).toContain('openNode')
+  expect(imported.filter((name) => name !== '' && !used.has(name))).toEqual([])
 })
 
 test.each([

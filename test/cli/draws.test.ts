@@ -8,7 +8,6 @@ import type { DrawsStatus, NodeStatus } from '../../src/api/index.ts'
 import { errorText, runCli } from '../../src/cli/index.ts'
 import { shareNotes } from '../../src/cli/draw-status.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
-import { verifyDraw } from '../../src/draws/index.ts'
 import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
 import { DrawingCluster, missing } from '../node/draws/cluster.ts'
 import { cliHarness, nodeStatus, runInHarness, type Outcome } from './harness.ts'
@@ -26,26 +25,6 @@ async function run(line: string): Promise<Outcome> {
 const install = /^hint: .*"npm install (@noble\/curves@2)".* npx.*"npm install -g \1".*no restart/m
 
 describe('draw', () => {
-  test('prints a value, and in JSON what verifyDraw takes, also after a new key', async () => {
-    await cluster.start('a', { listen: 'a:1' })
-    expect(await run('status')).toMatchObject({ code: 0, err: '' })
-    expect(JSON.parse((await run('status -o json')).out)[0]).not.toHaveProperty('draws')
-    const key = await run('draw --key')
-    expect(key).toMatchObject({ code: 0, out: expect.stringMatching(/^[0-9a-f]{192}\n$/), err: '' })
-    const plain = await run('draw größe/7')
-    const drawn = JSON.parse((await run('draw größe/7 -o json')).out)
-    expect(drawn).toEqual({ name: 'größe/7', value: plain.out.trim(), proof: expect.any(String), key: key.out.trim() })
-    expect(verifyDraw(drawn.key, drawn.name, drawn)).toBe(true)
-    expect(await run('export')).toMatchObject({ code: 0, out: '' })
-
-    const renewed = await run('draw --new-key')
-    expect(renewed.err).toMatch(/Publish it before the next draw[^]*keeps its value/)
-    expect(renewed.out).not.toBe(key.out)
-    expect(JSON.parse((await run('draw --key -o json')).out)).toEqual({ key: renewed.out.trim() })
-    expect(JSON.parse((await run('draw größe/7 -o json')).out)).toEqual(drawn)
-    expect(verifyDraw(renewed.out.trim(), 'next', JSON.parse((await run('draw next -o json')).out))).toBe(true)
-  })
-
   test.each(['draw', 'draw a --key', 'draw a --new-key', 'draw --key --new-key'])('"%s" asks nobody', async (line) => {
     const err = expect.stringContaining('hint: see "nitrostate draw --help"')
     expect(await runInHarness(line.split(' '))).toMatchObject({ code: 2, err, connections: [] })

@@ -3,37 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { World } from '../node/world.ts'
-import { Fixture } from './fixture.ts'
-
-const eventsOf = (note) => note.pipeline.copy.doc.events
-const forgetAll = (doc) => doc.settle(doc.version())
-const image = new Uint8Array(70_000)
-
-function setUp(seed) {
-  const fixture = new Fixture(seed)
-  const { time } = fixture
-  const open = (history) => time.until(fixture.process(null).documents.doc('n', { history }))
-  const wait = (ms = 50) => time.until(new Promise((resolve) => time.after(ms, resolve)))
-  const commit = async (note, run) => {
-    await time.until(note.change(run).anchored())
-    await wait()
-  }
-  return { fixture, log: fixture.log, open, wait, commit }
-}
-
-test('only a document that asks for it drops what the cluster has discarded, and no listener notices', async () => {
-  const { log, open, commit } = setUp()
-  const [recent, usual] = [await open('recent'), await open()]
-  const body = recent.text('body')
-  await commit(recent, (doc) => doc.text('body').insert(0, 'x'.repeat(1000)))
-  log.fold('n', forgetAll)
-  const origins = []
-  recent.on('change', ({ origin }) => origins.push(origin))
-  await commit(usual, (doc) => doc.map('m').set('image', image))
-  expect([eventsOf(recent), eventsOf(usual), origins]).toEqual([1, 1001, ['remote']])
-  await commit(recent, (doc) => doc.text('body').delete(2, 998))
-  expect([body.toString(), usual.text('body').toString()]).toEqual(['xx', 'xx'])
-})
+import { eventsOf, forgetAll, image, setUp } from './recent-fixture.ts'
 
 test('the history of a client levels off while a real node folds its document', async () => {
   const world = new World()

@@ -2,38 +2,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { silentMetrics } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
-import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { line, noteProgram, watchSuite } from '../compliance/watch.ts'
-import { consensus, followerOf, members, without } from '../support/protocol.ts'
+import { followerOf, members, without } from '../support/protocol.ts'
 import { World } from './world.ts'
 
 const programs = [noteProgram]
-
-describe('watches of a node in memory', () => {
-  const world = new World()
-  let node: Node
-  beforeAll(async () => {
-    const { time } = world
-    node = await openNode({
-      consensus,
-      programs,
-      sizes: { logSegmentBytes: 1 << 20 },
-      ports: { clock: time, scheduler: time },
-    })
-    await node.ready()
-  })
-  afterAll(async () => {
-    await node.close()
-    world.stop()
-  })
-
-  watchSuite(async () => {
-    await node.store.deleteRange({})
-    const { store, engine, programs } = node
-    return { store, engine, programs, close: () => Promise.resolve() }
-  })
-})
 
 describe('in a cluster', () => {
   const world = new World()

@@ -1,15 +1,9 @@
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { compileFunction } from 'node:vm'
 import { Controller, Get } from '@nestjs/common'
 import { APP_GUARD, NestFactory } from '@nestjs/core'
 import { ExpressAdapter } from '@nestjs/platform-express'
-import { ScheduleModule } from '@nestjs/schedule'
 import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
-import { transform } from 'esbuild'
 import { expect, test } from 'vitest'
 import { throttlerStorage } from '../../src/stores/index.ts'
-import { root } from '../sources.ts'
 import { begin, serve } from './world.ts'
 
 const quiet = { logger: false, abortOnError: false }
@@ -79,28 +73,21 @@ test('a window or limit of zero is no error', async () => {
   await expectStatuses(await throttled(store, { ttl: 0, limit: 0 }), 429)
 })
 
-test('the scheduled job of the guide runs once a minute, while one replica after another stops', async () => {
-  const page = readFileSync(`${root}/docs/coding/jobs.md`, 'utf8')
-  const [recipe] = /\/\/ reports\.ts.*?(?=```)/s.exec(page)
-  const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } }
-  const { code } = await transform(recipe, { loader: 'ts', format: 'cjs', tsconfigRaw })
-  const compiled = { exports: {} }
-  compileFunction(code, ['module', 'require'])(compiled, createRequire(import.meta.url))
-  const { world, store, pass, answer } = await begin(3)
-  await pass(5_000)
-  const apps = []
-  for (const name of world.names) {
-    const providers = [compiled.exports.Reports, { provide: 'NODE', useValue: world.node(name) }]
-    apps.push(
-      await NestFactory.createApplicationContext(
-        { module: AppModule, imports: [ScheduleModule.forRoot()], providers },
-        quiet,
-      ),
-    )
-  }
-  for (const [at, app] of apps.entries()) {
-    await pass(60_000)
-    expect((await store.get('reports')).json()).toBe(at + 1)
-    await answer(app.close())
-  }
+test('callers, throttlers and prefixes count apart', async () => {
+  const { store } = await begin()
+  const [usual, other] = [throttlerStorage(store), throttlerStorage(store, { prefix: 'other' })]
+  const hit = (storage, caller, throttler) => storage.increment(caller, 60_000, 1, 0, throttler)
+  const first = { totalHits: 1, timeToExpire: 60, isBlocked: false, timeToBlockExpire: 0 }
+  expect(await hit(usual, 'ann', 'a')).toEqual(first)
+  expect(await hit(usual, 'ann', 'a')).toEqual({
+    totalHits: 2,
+    timeToExpire: 60,
+    isBlocked: true,
+    timeToBlockExpire: 60,
+  })
+  expect([await hit(usual, 'bob', 'a'), await hit(usual, 'ann', 'b'), await hit(other, 'ann', 'a')]).toEqual([
+    first,
+    first,
+    first,
+  ])
 })

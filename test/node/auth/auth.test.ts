@@ -33,6 +33,7 @@ describe('a token', () => {
   })
 
   test('is void when it was changed, when its time is up, and when its user or password is gone', async () => {
+    users.world.usual = { ...users.world.usual, authTokenTtlMs: 10_000 }
     const [a] = (await cluster('a')) as [Node]
     const { token } = await a.auth.authenticate('ada', 'lovelace')
     for (const wrong of [`${token}x`, `x${token}`, token.slice(0, -1), 'x', '.', `${token}.x`, 'x'.repeat(5_000)]) {
@@ -43,7 +44,7 @@ describe('a token', () => {
     await a.auth.userChangePassword('ada', 'king')
     expect(await codeOf(a.auth.principalOf(token))).toBe('InvalidAuthToken')
     const next = await a.auth.authenticate('ada', 'king')
-    await users.world.pass(3_600_000)
+    await users.world.pass(10_000)
     expect(await codeOf(a.auth.principalOf(next.token))).toBe('InvalidAuthToken')
     const last = await a.auth.authenticate('ada', 'king')
     await a.auth.userDelete('ada')

@@ -1,88 +1,12 @@
 /** Calls that never end, or that are slow on some members, in virtual clusters. */
 import { describe, expect, test } from 'vitest'
-import type { Program } from '../../../execution/index.ts'
-import { cluster } from '../../../src/testing/index.ts'
-
-/** `durationMs` says how long `pages.count` takes on each member; it is endless where nothing is said. */
-async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: number) {
-  const lines: string[] = []
-  const sizes = { logRetainEntries: 8, logSegmentBytes: 4096 }
-  const all = cluster(size, { seed: 1, consensus, sizes, log: (line) => lines.push(line) })
-  const durationMs: Record<string, number> = {}
-  const runs: string[] = []
-  for (const name of all.names) {
-    const member = all.member(name)
-    const pages: Program = {
-      name: 'pages',
-      version: 1,
-      methods: {
-        count(tx) {
-          runs.push(name)
-          tx.put('counted', 'yes')
-          member.interrupter.spend(durationMs[name] ?? Infinity)
-          return 'counted'
-        },
-        quick: () => 'done',
-      },
-      queries: {
-        endless() {
-          member.interrupter.spend(Infinity)
-          return null
-        },
-      },
-    }
-    member.flagsUpTo = flagsUpTo
-    member.callTimeoutMs = 5_000
-    all.install(name, [pages])
-  }
-  all.startAll()
-  const node = (name = 'n1') => all.node(name)!
-  const call = (method = 'count') =>
-    node()
-      .programs.call('pages', method, null, { timeoutMs: 50_000 })
-      .catch((error) => error)
-  const expectConverged = async () => expect(await all.until(() => all.converged(), 60_000)).toBe(true)
-  const commandOf = (name: string) => /program skip (\d+) (\d+)/.exec(all.node(name)?.status().waiting ?? '')
-  const blockedAt = async (name = 'n1') => {
-    await all.until(() => commandOf(name) !== null, 20_000)
-    await all.run(2_000)
-    return commandOf(name)!.slice(1).map(Number) as [number, number]
-  }
-  const skip = async () => {
-    const place = await blockedAt()
-    if (await all.answer(node().admin.skipCall(...place))) return 1
-    await all.run(500)
-    expect(await all.answer(node('n2').admin.skipCall(...place))).toBe(true)
-    return 2
-  }
-  const choose = async (chosen: string) => {
-    for (const name of consensus === 'bft' ? all.names.toReversed() : [chosen])
-      await all.answer(node(name).admin.chooseState(chosen))
-  }
-  const isCounted = async () => (await all.answer(node().store.get('counted'))) !== undefined
-  await expectConverged()
-  expect(await all.answer(call('quick'))).toBe('done')
-  await all.run(1_000)
-  return { all, blockedAt, call, choose, durationMs, expectConverged, isCounted, lines, node, runs, skip }
-}
-
-const interrupted = { code: 'CallInterrupted', retryable: false, executed: 'no', details: { method: 'count' } }
+import { interrupted, started } from './world.ts'
 
 describe.each([
   ['raft', 3],
   ['bft', 4],
 ] as const)('on %s', (consensus, size) => {
   const last = `n${size}`
-
-  test('endless calls are skipped on all members, and the commands between them apply', async () => {
-    const { all, call, expectConverged, isCounted, lines, runs } = await started(consensus, size)
-    const answers = await all.answer(Promise.all([call('quick'), call(), call(), call('quick'), call()]))
-    expect(answers).toMatchObject(['done', interrupted, interrupted, 'done', interrupted])
-    expect(lines.find((line) => line.includes('a call was interrupted'))).toMatch(/pages.*count.*index/)
-    for (const name of all.names) all.restart(name)
-    await expectConverged()
-    expect([await isCounted(), runs.length]).toEqual([false, 3 * size])
-  })
 
   test.each([1, size - 1])('slow members run a call again that %i of the members completed', async (fast) => {
     const { all, call, durationMs, expectConverged, isCounted } = await started(consensus, size)
@@ -171,14 +95,6 @@ describe.each([
     await all.run(2_000)
     expect(await isCounted()).toBe(true)
     await expect(choose(last)).rejects.toMatchObject({ code: 'InvalidArgument' })
-  })
-
-  test('an endless query fails, and changes nothing', async () => {
-    const { all, call, node } = await started(consensus, size)
-    const query = node().programs.query('pages', 'endless', null)
-    await expect(all.answer(query)).rejects.toMatchObject({ code: 'CallInterrupted' })
-    expect(node().status().methods).toContainEqual(expect.objectContaining({ method: 'endless', failures: 1 }))
-    expect(await all.answer(call('quick'))).toBe('done')
   })
 })
 

@@ -1,4 +1,4 @@
-/** The tour of `quick.test.ts` by the other ways to reach a cluster. */
+/** The tour of `node-and-client.test.ts` by the other ways to reach a cluster. */
 import { expect, test } from 'vitest'
 import { anonymous } from '../../../execution/index.ts'
 import { connect } from '../../../src/client/index.ts'

@@ -1,104 +1,16 @@
 /** The gradual rotation of the authority, on whole nodes under virtual time. */
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, isMemberOf, successorName } from '../../../base/index.ts'
-import { Identity, enter } from '../../../src/client/index.ts'
-import type { IdentityContent } from '../../../src/client/index.ts'
-import { RotationCalls, rotationPollMs } from '../../../src/client/rotation.ts'
+import { enter } from '../../../src/client/index.ts'
+import { rotationPollMs } from '../../../src/client/rotation.ts'
 import { decodeInvite } from '../../../src/identity/index.ts'
-import type { NodeOptions } from '../../../src/node/index.ts'
 import { ClusterSecret } from '../../../src/node/trust/secret.ts'
-import { sealSecretsAnew } from '../../../src/platform/service/settings/seal-anew.ts'
-import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
 import { nodeKeys } from '../../../src/storage/index.ts'
-import { seededRandom } from '../../net/schedulers.ts'
 import { codeOf } from '../auth/users.ts'
-import { BftWorld, certificates, encrypted, lie } from './bft-world.ts'
-import type { Member } from './bft-world.ts'
-
-class RotationWorld extends BftWorld {
-  nodes: Member[] = []
-  calls!: RotationCalls
-  admin!: Identity
-
-  /** Forms an encrypted cluster with a connected administrator. */
-  async start(names: string[], options: NodeOptions = {}): Promise<Member[]> {
-    this.usual = { consensus: 'raft', ...encrypted, ...options }
-    this.nodes =
-      names.length === 4 ? await this.found({ ...encrypted, ...options }) : ((await this.form(...names)) as Member[])
-    this.admin = await this.person('admin')
-    this.calls = new RotationCalls(await this.client(names, { identity: this.admin }))
-    return this.nodes
-  }
-
-  person(user: string): Promise<Identity> {
-    return this.identity(this.nodes[0], { user, role: 'root' })
-  }
-
-  copy(content: IdentityContent, ports: object = {}): Identity {
-    return new Identity(content, { certificates, wallMs: () => this.time.wallMs(), ...ports })
-  }
-
-  /** Connects, writes and closes. Returns `ok`, or the code of the error. */
-  visit(identity: Identity, at = 'a'): Promise<string> {
-    return codeOf(
-      this.client([at], { identity }).then(async (client) => {
-        await client.store.put('k', 'v')
-        await client.close()
-      }),
-    )
-  }
-
-  async outstanding(): Promise<string[]> {
-    await this.calls.follow(this.admin)
-    return (await this.calls.status()).outstanding.map(({ user }) => user)
-  }
-
-  async finish(force = false): Promise<void> {
-    await this.calls.follow(this.admin)
-    const { epoch } = await this.calls.status()
-    await this.calls.switch(epoch, force)
-    await this.calls.retire(epoch)
-    await this.pass(100)
-  }
-
-  async rotate(force = false): Promise<void> {
-    await this.calls.begin()
-    await this.finish(force)
-  }
-}
+import { certificates, lie } from './bft-world.ts'
+import { RotationWorld } from './rotation-world.ts'
 
 describe('identities', () => {
-  test('renew while connected, keep their connection, and accept each other at every step', async () => {
-    await using world = new RotationWorld()
-    await world.start(['a'])
-    const [ada, bob] = [await world.person('ada'), await world.person('bob')]
-    const old = world.copy(ada.content)
-    const client = await world.client(['a'], { identity: ada })
-    const connection = client.connector.current
-    const mutual = (one: Identity, other: Identity) => [
-      one.judge(other.user, other.content.certificate)?.code,
-      other.judge(one.user, one.content.certificate)?.code,
-    ]
-    const { epoch, previous } = await world.calls.begin()
-    await world.pass(rotationPollMs + 100)
-    expect([await world.outstanding(), mutual(ada, bob)]).toEqual([['bob'], [undefined, undefined]])
-    expect(await codeOf(world.calls.switch(epoch, false))).toBe('Conflict')
-    expect(await codeOf(world.calls.retire(epoch))).toBe('Conflict')
-
-    expect(await world.visit(bob)).toBe('ok')
-    await world.calls.switch(epoch, false)
-    await world.pass(rotationPollMs + 100)
-    expect(certificates.trustOf(ada.content.authority)).not.toBe(previous)
-    expect(mutual(ada, bob)).toEqual([undefined, undefined])
-
-    await world.calls.retire(epoch)
-    await world.pass(rotationPollMs + 100)
-    expect(client.connector.current).toBe(connection)
-    expect([await world.visit(bob), await world.visit(old)]).toEqual(['ok', 'CertificateInvalid'])
-    expect([mutual(ada, bob), mutual(ada, old)[0]]).toEqual([[undefined, undefined], 'CertificateInvalid'])
-    expect(certificates.read(ada.content.certificate).trust).toBe(previous)
-  })
-
   test('stay outstanding while they cannot save the new certificate, and lose their connection when the end is forced', async () => {
     await using world = new RotationWorld()
     await world.start(['a'])
@@ -196,14 +108,6 @@ describe('members', () => {
     expect(codes.sort()).toEqual(['Conflict', 'ok'])
   })
 
-  test('let only root rotate', async () => {
-    await using world = new RotationWorld()
-    const [a] = await world.start(['a'])
-    const calls = new RotationCalls(await world.client(['a'], { identity: await world.identity(a, { user: 'eve' }) }))
-    const steps = [calls.begin(), calls.status(), calls.switch(1, true), calls.retire(1)]
-    expect(new Set(await Promise.all(steps.map(codeOf)))).toEqual(new Set(['PermissionDenied']))
-  })
-
   test('drop both authorities when the authority is replaced in the middle', async () => {
     await using world = new RotationWorld()
     const [a] = await world.start(['a'])
@@ -235,36 +139,6 @@ describe('members', () => {
 })
 
 describe('secrets of settings', () => {
-  const random = seededRandom(3)
-  const settingsOf = (node: Member, namespace: string, auth: object = node.auth) => {
-    const state = async () => ({ store: node.store, auth })
-    return new StoredSettings(
-      { clock: { wallMs: () => 0 }, random, state, names: async () => ({ namespace, name: 'app' }) },
-      undefined,
-    )
-  }
-
-  test('stay readable, and are sealed anew with their history in every namespace', async () => {
-    await using world = new RotationWorld()
-    const [a] = await world.start(['a'])
-    const namespaces = ['shop', 'shop-b', 'shop0']
-    for (const namespace of namespaces)
-      for (const value of ['one', 'two']) await settingsOf(a, namespace).set('code', value, { secret: true })
-    const lost = settingsOf(a, 'shop', { namespaceKey: async () => new Uint8Array(32) })
-    await lost.set('lost', 'x', { secret: true })
-    await world.rotate()
-    await world.rotate()
-    expect(await settingsOf(a, 'shop').get('code')).toBe('two')
-
-    expect(await sealSecretsAnew({ store: a.store, auth: a.auth, random })).toEqual(['shop/app lost'])
-    for (const namespace of namespaces) {
-      const settings = settingsOf(a, namespace, { namespaceKey: () => a.auth.namespaceKey(namespace) })
-      expect(await settings.get('code')).toBe('two')
-      await settings.rollback(1)
-      expect(await settings.get('code')).toBe('one')
-    }
-  })
-
   test('and both authorities are opened by the one secret that is sealed for a member', async () => {
     await using world = new RotationWorld()
     const [a] = await world.start(['a'])

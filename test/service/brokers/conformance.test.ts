@@ -1,37 +1,18 @@
-/** The conformance suites for broadcasts and streams: sound adapters pass them, and each broken one fails. */
+/** The cluster passes the conformance suites for broadcasts and streams, and each broken adapter fails them. */
 import { describe, expect, test } from 'vitest'
 import { text, utf8 } from '../../../base/index.ts'
 import { openNode } from '../../../src/index.ts'
-import { testBroadcasts, testStreams } from '../../../src/platform/service/conformance/index.ts'
+import { testBroadcasts } from '../../../src/platform/service/conformance/index.ts'
 import { declareCases } from '../../../src/platform/service/conformance/messaging-trial.ts'
 import { streamAppCases } from '../../../src/platform/service/conformance/stream-apps.ts'
 import type { BroadcastAdapter, StreamAdapter } from '../../../src/platform/service/index.ts'
 import { StreamFixture } from '../streams/fixture.ts'
-import { MemoryBroker } from './memory-broker.ts'
-
-type Breaking<Adapter> = (sound: Adapter, broker: MemoryBroker) => Partial<Adapter>
-
-/** The tests of a suite by name, each with a broker of its own. */
-function suiteOf(kind: 'streams' | 'broadcasts', breaking: Breaking<never> = () => ({}) as never) {
-  const tests = new Map<string, () => Promise<void>>()
-  let broker: MemoryBroker
-  const adapter = () => {
-    const sound = broker[kind]()
-    return { ...sound, ...(breaking(sound as never, broker) as object) }
-  }
-  const declare = (name, run) => tests.set(name, () => (broker = new MemoryBroker()).time.until(run()))
-  ;(kind === 'streams' ? testStreams : testBroadcasts)(declare, () => ({ adapter, time: broker.time }) as never)
-  return tests
-}
+import { type Breaking, suiteOf } from './suites.ts'
 
 async function expectFailure(tests: Map<string, () => Promise<void>>, beginning: string) {
   const [, run] = [...tests].find(([name]) => name.startsWith(beginning))
   await expect(run()).rejects.toThrow(/./)
 }
-
-describe.each(['streams', 'broadcasts'] as const)('%s in memory', (kind) => {
-  for (const [name, run] of suiteOf(kind)) test(name, () => expect(run()).resolves.toBeUndefined())
-})
 
 describe('the streams of the cluster', () => {
   let fixture: StreamFixture

@@ -2,29 +2,13 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { NitroError, latin1, replaceFile } from '../../../base/index.ts'
-import { Machine, decodeRangeResult, encodeRangeArgs, maxValueBytes } from '../../../execution/index.ts'
-import { blockIdOf } from '../../../execution/keys/flush.ts'
+import { NitroError, replaceFile } from '../../../base/index.ts'
+import { maxValueBytes } from '../../../execution/index.ts'
 import { openNode } from '../../../src/node/index.ts'
-import { MemoryFiles, MemoryKvFactory, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
 import { World } from '../../node/world.ts'
 import { database, deletion, lease, message, pageBytes, put, restore, revision, snapshot } from './snapshot-file.ts'
-
-async function load(bytes, options = {}) {
-  const files = new MemoryFiles()
-  const { etcd } = await restore(files, bytes, options)
-  const blocks = new Map()
-  const machine = new Machine({
-    readBlock: (id, at = 0, length = Infinity) => blocks.get(id).subarray(at, at + length),
-  })
-  await verifySnapshotFile(files, 'data/seed', nodeCrypto, (key, value) => {
-    blocks.set(blockIdOf(key), Uint8Array.from(value))
-    machine.load(key, value)
-  })
-  machine.finishLoad([])
-  const answer = machine.query('kv', 'range', encodeRangeArgs({ start: Uint8Array.of(1), fromKey: true }))
-  return { etcd, machine, records: decodeRangeResult(answer.subarray(1)).records }
-}
+import { load } from './load.ts'
 
 const usual = {
   key: Array.from({ length: 12 }, (_, at) => put(at + 2, `k${at}`, 'v', { lease: BigInt(at % 2) << 60n })),
@@ -34,34 +18,6 @@ const usual = {
 }
 
 describe('the state', () => {
-  test('has the last value of each key that is not deleted, with its revisions and version', async () => {
-    const changes = fc.array(fc.tuple(fc.constantFrom(...'abcdefgh'.split('')), fc.option(fc.nat(2000))), {
-      maxLength: 60,
-      size: 'max',
-    })
-    await fc.assert(
-      fc.asyncProperty(changes, async (all) => {
-        const model = new Map()
-        const records = all.map(([key, length], at) => {
-          const mod = at + 2
-          const { create = mod, version = 0 } = model.get(key) ?? {}
-          model.delete(key)
-          if (length === null) return deletion(mod, key)
-          model.set(key, { value: key.repeat(length), create, mod, version: version + 1 })
-          return put(mod, key, key.repeat(length), model.get(key))
-        })
-        const found = await load(snapshot({ key: records }))
-        const seen = found.records.map(({ key, value, createRevision, modRevision, version }) => [
-          latin1(key),
-          { value: latin1(value), create: createRevision + 1, mod: modRevision + 1, version },
-        ])
-        expect(new Map(seen)).toEqual(model)
-        expect(found.etcd).toMatchObject({ keys: model.size, revision: all.length + 1 })
-      }),
-      { numRuns: 40 },
-    )
-  })
-
   test('has values that take several flushes, and progress is reported on the way', async () => {
     const values = Array.from({ length: 70 }, (_, at) => Buffer.alloc(50_000, at))
     const shares = []
@@ -79,25 +35,6 @@ describe('the state', () => {
   ])('is at the revision that only %s has left', async (_, buckets) => {
     const { machine, records } = await load(snapshot({ key: [put(2, 'a', '')], ...buckets }))
     expect([machine.revision, records.length]).toEqual([5e9, 1])
-  })
-
-  test('keeps a key whose lease is missing, and the remaining time that etcd has recorded', async () => {
-    const { machine, records } = await load(
-      snapshot({ key: [put(2, 'a', '', { lease: 9n })], lease: [lease(8n, 60, 7)] }),
-    )
-    expect([records[0].lease, machine.nextDeadline]).toEqual([0, 7000])
-  })
-
-  test('adds up the permissions for one range, and leaves out those without keys', async () => {
-    const permissions = [message(0, 'a', 'b'), message(1, 'a', 'b'), message(2, 'z', 'c'), message(0, '', '\0')]
-    const { machine } = await load(
-      snapshot({ authRoles: [['r', message('r', permissions)]], authUsers: [['u', message('u', '', ['gone', 'r'])]] }),
-    )
-    expect(machine.auth.user('u').roles).toEqual(['r'])
-    expect(machine.auth.role('r').permissions).toEqual([
-      { access: 'read', key: '\0', rangeEnd: '\0' },
-      { access: 'readwrite', key: 'a', rangeEnd: 'b' },
-    ])
   })
 
   test.for(['raft', 'bft'])(

@@ -1,0 +1,40 @@
+/** The scheduled job of the guide for NestJS, on three replicas. */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { compileFunction } from 'node:vm'
+import { NestFactory } from '@nestjs/core'
+import { ScheduleModule } from '@nestjs/schedule'
+import { transform } from 'esbuild'
+import { expect, test } from 'vitest'
+import { root } from '../sources.ts'
+import { begin } from './world.ts'
+
+const quiet = { logger: false, abortOnError: false }
+
+function AppModule() {}
+
+test('the scheduled job of the guide runs once a minute, while one replica after another stops', async () => {
+  const page = readFileSync(`${root}/docs/coding/jobs.md`, 'utf8')
+  const [recipe] = /\/\/ reports\.ts.*?(?=```)/s.exec(page)
+  const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } }
+  const { code } = await transform(recipe, { loader: 'ts', format: 'cjs', tsconfigRaw })
+  const compiled = { exports: {} }
+  compileFunction(code, ['module', 'require'])(compiled, createRequire(import.meta.url))
+  const { world, store, pass, answer } = await begin(3)
+  await pass(5_000)
+  const apps = []
+  for (const name of world.names) {
+    const providers = [compiled.exports.Reports, { provide: 'NODE', useValue: world.node(name) }]
+    apps.push(
+      await NestFactory.createApplicationContext(
+        { module: AppModule, imports: [ScheduleModule.forRoot()], providers },
+        quiet,
+      ),
+    )
+  }
+  for (const [at, app] of apps.entries()) {
+    await pass(60_000)
+    expect((await store.get('reports')).json()).toBe(at + 1)
+    await answer(app.close())
+  }
+})
