@@ -46,7 +46,8 @@ test('an unknown tier is refused', () => {
 })
 
 test('every part has tests in npm test', () => {
-  const partOf = (path: string) => /^test\/(?:(?:client|consensus|gateway|node|runner|service|storage|store)\/)?[^/]+\//.exec(path)?.[0]
+  const partOf = (path: string) =>
+    /^test\/(?:(?:client|consensus|gateway|node|runner|service|storage|store)\/)?[^/]+\//.exec(path)?.[0]
   // These folders are no parts of the product: they compare it with its releases and with a model, and put it under load.
   const covered = new Set([...quick.map(partOf), 'test/compat/', 'test/model/', 'test/node/load/'])
   expect(files.filter((path) => !covered.has(partOf(path)))).toEqual([])

@@ -165,6 +165,3 @@ describe('sessions', () => {
     expect(harness.machine.sessionCount).toBe(0)
   })
 })
-
-const session = fc.integer({ min: 1, max: 5 })
-const seq = fc.integer({ min: 1, max: 40 })

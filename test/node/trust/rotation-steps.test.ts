@@ -1,6 +1,6 @@
 /** A rotation of the authority without faults: identities renew, and secrets stay readable. */
 import { describe, expect, test } from 'vitest'
-import { Identity } from '../../../src/client/index.ts'
+import type { Identity } from '../../../src/client/index.ts'
 import { RotationCalls, rotationPollMs } from '../../../src/client/rotation.ts'
 import { sealSecretsAnew } from '../../../src/platform/service/settings/seal-anew.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'

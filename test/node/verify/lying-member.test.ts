@@ -42,7 +42,7 @@ test('a receipt proves a write offline, but not with another value, signature or
     args: { key: utf8('order'), value: utf8('truth') },
     result: { revision },
   })
-  expect(() => verifyReceipt(falsified(receipt), { clusterId })).toThrow()
-  expect(() => verifyReceipt(receipt.with(-1, receipt.at(-1) ^ 1), { clusterId })).toThrow()
-  expect(() => verifyReceipt(receipt, { clusterId: '00'.repeat(clusterId.length / 2) })).toThrow()
+  expect(() => verifyReceipt(falsified(receipt), { clusterId })).toThrow('receipt')
+  expect(() => verifyReceipt(receipt.with(receipt.length - 1, receipt.at(-1) ^ 1), { clusterId })).toThrow('receipt')
+  expect(() => verifyReceipt(receipt, { clusterId: '00'.repeat(clusterId.length / 2) })).toThrow('receipt')
 })

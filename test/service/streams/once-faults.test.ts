@@ -1,7 +1,6 @@
 /** The writes of a stream consumer commit exactly once under random crashes and partitions. */
 import { expect, test } from 'vitest'
 import type { Context, Event } from '../../../src/platform/service/index.ts'
-import { key } from '../../../src/store/index.ts'
 import { SeededRandom } from '../../../src/testing/index.ts'
 import { StreamFixture, upTo } from './fixture.ts'
 

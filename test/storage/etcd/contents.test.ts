@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { latin1 } from '../../../base/index.ts'
-import { deletion, lease, message, put, revision, snapshot } from './snapshot-file.ts'
+import { deletion, lease, message, put, snapshot } from './snapshot-file.ts'
 import { load } from './load.ts'
 
 describe('the state', () => {
