@@ -1,6 +1,6 @@
 /** Divides the test files by how long they take. `npm test` runs every file that is in neither `slow` nor `long`. */
 
-/** `npm run test:slow`, a step of the gate: files that take more than a second or two. */
+/** `npm run test:slow`, a step of the gate: files that take more than a second or two, and that no feature needs as its quick test. */
 export const slow = [
   'test/{api-reference,build,docs,imports,type-assertions}.test.ts',
   'test/access/matrix.test.ts',
