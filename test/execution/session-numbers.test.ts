@@ -1,5 +1,4 @@
 /** Sessions execute each numbered command once. */
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { hex } from '../../base/index.ts'
 import { encodeSessionArgs } from '../../execution/index.ts'
