@@ -254,8 +254,8 @@ suite_etcd() {
   beside "the same requests and failures on etcd 3.5" "PATH='$scratch/etcd/usr/bin:$PATH' on_node 24 $e2e differ --runs 30"
 }
 search_etcd() {
-  repeat 2 "fresh requests to etcd 3.4" "$e2e differ keys flags --runs 100"
-  repeat 4 "fresh requests to etcd 3.5" "PATH='$scratch/etcd/usr/bin:$PATH' on_node 24 $e2e differ keys users"
+  repeat 2 "fresh requests to etcd 3.4" "NITROSTATE_TEST_SEED=fresh $e2e differ keys flags --runs 100"
+  repeat 4 "fresh requests to etcd 3.5" "NITROSTATE_TEST_SEED=fresh PATH='$scratch/etcd/usr/bin:$PATH' on_node 24 $e2e differ keys users"
 }
 
 needs_kubernetes() { echo etcd-server debian-archive-keyring; }
