@@ -1,5 +1,6 @@
 /** Registers the standard checkers, which watch every virtual cluster. */
 import { leaseGraceMs } from '../../replica/index.ts'
+import type { Exempt } from '../coverage-table/exemptions.ts'
 import { AcknowledgedKept } from './store/acknowledged-kept.ts'
 import { BatchesOnce } from './bft/batches-once.ts'
 import { CertificateValidity } from './trust/certificate-validity.ts'
@@ -77,6 +78,11 @@ export interface CheckedRun {
 
 /** Adds the shared models and all standard checkers to a run. */
 export function addStandardCheckers(checkers: Checkers, run: CheckedRun): StandardCheckers {
+  return addCountingCheckers(checkers, run, () => true)
+}
+
+/** Like {@link addStandardCheckers}, and calls `exempt` for each exemption that a checker uses. */
+export function addCountingCheckers(checkers: Checkers, run: CheckedRun, _exempt: Exempt): StandardCheckers {
   const report = checkers.reportOf.bind(checkers)
   const logs = checkers.add(new MemberLogs())
   const committed = checkers.add(new CommittedEntries(logs))

@@ -23,7 +23,7 @@ import { addBftDocumentCheckers } from '../checkers/documents/standard.ts'
 import { usualBytes } from '../ports/folding.ts'
 import { addBftCheckers } from '../checkers/bft/standard.ts'
 import { Checkers } from '../checkers/checker.ts'
-import { addStandardCheckers } from '../checkers/standard.ts'
+import { addCountingCheckers } from '../checkers/standard.ts'
 import { History } from '../history/history.ts'
 import type { AppProcess, SimulatedAppOptions } from './app-process.ts'
 import type { ClientProcess, ClientTraits } from './client-process.ts'
@@ -42,7 +42,7 @@ import { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
 import { SeededRandom } from '../runtime/random.ts'
-import { Coverage } from '../coverage-table/coverage.ts'
+import { Coverage, exemptIn } from '../coverage-table/coverage.ts'
 import { NodeCoverage } from '../coverage-table/node-coverage.ts'
 import type { DurabilityPoint } from '../coverage-table/rows.ts'
 import { ServiceCoverage } from '../coverage-table/service-coverage.ts'
@@ -136,7 +136,8 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
     this.delayMs = delayMs
     this.time = new VirtualTime(this.random.split('order'), this.trace)
     const run = { consensus: this.consensus, skew, recentMs: recentMsOf(options), nowMs: () => this.time.nowMs }
-    this.watched = addStandardCheckers(this.checkers, { ...run, violations: this.violations })
+    const exempt = exemptIn(this.coverage)
+    this.watched = addCountingCheckers(this.checkers, { ...run, violations: this.violations }, exempt)
     // Members of release 0.2.0 violate these properties.
     if (this.consensus === 'bft' && options.older === undefined)
       addBftCheckers(this.checkers, {

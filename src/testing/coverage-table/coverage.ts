@@ -1,4 +1,5 @@
 /** The simulator's coverage table: counts how often runs have reached each of a list of situations (rows). */
+import type { Exempt, Exemption } from './exemptions.ts'
 import { coverageRows } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -60,3 +61,16 @@ export class Coverage {
 
 /** Counts by row; zeros are left out. */
 export type CoverageList = Readonly<Record<string, number>>
+
+/** Returns the function with which checkers count their exemptions in this coverage. */
+export function exemptIn(coverage: Coverage): Exempt {
+  return (exemption) => {
+    coverage.hit(`exempt: ${exemption}`)
+    return true
+  }
+}
+
+/** How often each of these exemptions was used, as lines of text. */
+export function exemptionTable(coverage: Coverage, exemptions: readonly Exemption[]): string[] {
+  return coverage.table(exemptions.map((name) => `exempt: ${name}` as const))
+}

@@ -6,6 +6,7 @@
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
 import { decodeJobRecord } from '../../../sync/index.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 import type { Coverage } from '../../coverage-table/coverage.ts'
 import type { Picture } from '../checker.ts'
 import type { Violations } from '../violations.ts'
@@ -150,24 +151,29 @@ export class DueTimes implements Picture, SyncListener {
     const write = this.writes.find(({ passedMs }) => passedMs >= dueMs)
     if (write === undefined) return false
     const { by } = write.place
+    const exempt = exemptIn(coverage)
     if (by.everyMs !== everyMs) {
       coverage.hit('job: runner had another schedule')
-      return true
+      return exempt('due times run once: the runner had another schedule')
     }
     const isLong = ({ fromMs, toMs }: Run): boolean => toMs !== Infinity && toMs - fromMs > everyMs - roundingMs
     if (
       this.runs.some((run) => run.by === by && isLong(run) && run.scheduledMs < dueMs && dueMs < run.toMs + roundingMs)
     ) {
       coverage.hit('job: due during a long run')
-      return true
+      return exempt('due times run once: due during a long run')
     }
     // A run that lost its runner counts as having lasted until shortly before that runner's lease began to run out.
     const before = this.writes[this.writes.indexOf(write) - 1]
     const wasInterrupted = before?.beginsMs !== undefined && before.place !== write.place
-    if (wasInterrupted && dueMs < write.atMs - this.ttlMs - takeoverSlackMs + roundingMs) return true
+    if (wasInterrupted && dueMs < write.atMs - this.ttlMs - takeoverSlackMs + roundingMs)
+      return exempt('due times run once: due during a run that lost its runner')
     // Its runner died or lost the job between recording the run and beginning it.
-    if (write.beginsMs === dueMs) return this.hadFault(write.atMs)
-    return !this.couldKnow(write, dueMs)
+    if (write.beginsMs === dueMs)
+      return this.hadFault(write.atMs) && exempt('due times run once: a fault came between the record and the run')
+    return (
+      !this.couldKnow(write, dueMs) && exempt('due times run once: the runner could not know that an instance was up')
+    )
   }
 
   /** Whether the writer was up at the due time, or met a waiter that was, at its arrival or at its takeover. */
