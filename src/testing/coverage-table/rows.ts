@@ -340,6 +340,8 @@ export const coverageRows = [
   ...byzantineDrawRows,
   ...moduleRows,
   ...jobRows,
+  'queue: worker cut off during a long job',
+  'queue: drained and checked',
   ...accessRows,
   ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),

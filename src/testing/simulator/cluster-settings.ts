@@ -45,6 +45,7 @@ export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<Repl
  * invalid at once. And apps can be cut off from the cluster until their certificates expire, after which other apps
  * rightly refuse them.
  */
-export function certificateTtlMs({ skew, instances, streamApps, runners, certificateTtlMs: drawnMs }: Knobs): number {
-  return skew > apartSkew || instances + streamApps + runners > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
+export function certificateTtlMs(knobs: Knobs): number {
+  const { skew, instances, streamApps, queueApps = 0, runners, certificateTtlMs: drawnMs } = knobs
+  return skew > apartSkew || instances + streamApps + queueApps + runners > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
 }

@@ -107,7 +107,7 @@ export interface Knobs extends AccessKnobs, DrawKnobs, ModuleKnobs {
   readonly consumerTtlMs: number
   /** The sizes of a stream's blocks and unsealed tail, and how many ids it remembers for deduplication. */
   readonly streamSizes: Partial<StreamSizes>
-  /** How many apps use a queue, for `callMs`. No seed has any by itself. They need a `skew` of at most 0.01. */
+  /** How many apps use a queue, for `callMs`. They need a `skew` of at most 0.01. */
   readonly queueApps?: number
   /** How many devices change documents, beside one client without a disk; 0 for runs without documents. */
   readonly devices: number

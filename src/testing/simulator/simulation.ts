@@ -52,6 +52,7 @@ import type { Trace } from '../runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
+import { queueAppsOf, suitsQueue } from './workloads/queues/knobs.ts'
 import { QueueWorkload } from './workloads/queues/workload.ts'
 import { RunnerWorkload } from './workloads/runners/workload.ts'
 import { ServiceWorkload } from './workloads/services/workload.ts'
@@ -124,9 +125,13 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // Knobs that simplify a run must not give it passwords.
   knobs.access = given.access ?? (hasAccess(knobs) && (knobs.tls === 'on' || hasAccess(drawn)))
+  // They must not give it a queue either, and neither does a run that was shortened get one.
+  if (given.faultsMs === undefined && suitsQueue(knobs) && suitsQueue({ ...knobs, skew: drawn.skew }))
+    knobs.queueApps ??= queueAppsOf(seed)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, devices: 0 } : knobs
+  if (!hasActivator(knobs)) return knobs
+  return { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, queueApps: 0, devices: 0 }
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
@@ -148,7 +153,11 @@ function withMilderBehaviours(knobs: Knobs): Knobs {
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
-  const drawn = knobsOf(seed, { ...options.knobs, ...(lacks(options.older, flagNumbers.access) && { access: false }) })
+  const drawn = knobsOf(seed, {
+    ...options.knobs,
+    ...(lacks(options.older, flagNumbers.access) && { access: false }),
+    ...(lacks(options.older, flagNumbers.queues) && { queueApps: 0 }),
+  })
   const mild = lacks(options.older, flagNumbers.signedBatches) ? withMilderBehaviours(drawn) : drawn
   const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.

@@ -51,6 +51,19 @@ export const queues: readonly Mutant[] = [
     breaks: ['jobs of a key run alone'],
   },
   {
+    name: 'cut-off-worker-goes-on',
+    why: 'a worker that has lost the cluster does not abort its handlers',
+    climate: 'queues',
+    patches: [
+      {
+        file: 'src/platform/service/queues/worker.ts',
+        find: 'if (leftMs <= 0) this.loseAll()',
+        replace: 'if (leftMs <= 0) return',
+      },
+    ],
+    breaks: ['jobs of a key run alone'],
+  },
+  {
     name: 'delayed-jobs-count-as-failed',
     why: 'the count of failed jobs covers other states too',
     climate: 'queues',

@@ -19,12 +19,16 @@ export interface QueueWorld {
   readonly note: (who: string, what: string) => void
   /** Kills a process, and starts it again. */
   readonly crash: (process: AppProcess) => void
+  /** Cuts a process off from all nodes for a time. */
+  readonly cutOff: (process: AppProcess, durationMs: number) => void
 }
 
 const everyMs = 250
 const handlerTimeoutMs = 400
 /** Longer than the timeout, and than a closing worker waits. */
 const overrunMs = 1_500
+/** Longer than the `ttlMs` of a worker during the faults. */
+const outlastMs = 4_500
 /** Only a fault makes a worker with this `ttlMs` lose a job. */
 const safeTtlMs = 6_000
 const sharedIds = ['x', 'y', 'z']
@@ -199,11 +203,14 @@ export class QueueApp {
 
   /** Takes time whatever the signal says, and may then fail. A few jobs kill their process whenever they run. */
   private async misbehave({ label }: TrackedJob): Promise<void> {
-    const { random, hasFaults, crash } = this.world
+    const { random, hasFaults, crash, cutOff } = this.world
     if (hasFaults() && (label % 60 === 20 || random.chance(0.005)))
       this.life.enter('death', 0, () => crash(this.process))
-    const longMs = hasFaults() ? random.pick([overrunMs, 3 * overrunMs]) : overrunMs
-    await this.sleep(random.chance(0.07) ? longMs : random.between(0, 30))
+    const longMs = hasFaults() ? random.pick([overrunMs, outlastMs]) : overrunMs
+    const durationMs = random.chance(0.07) ? longMs : random.between(0, 30)
+    // The planned faults seldom cut a worker off just while one of its handlers outlasts the claim of its job.
+    if (durationMs === outlastMs && label % 2 === 0) cutOff(this.process, durationMs)
+    await this.sleep(durationMs)
     if (random.chance(0.15)) throw random.chance(0.25) ? new FinalError('for good') : new Error('for now')
   }
 

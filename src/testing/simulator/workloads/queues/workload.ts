@@ -41,6 +41,12 @@ export class QueueWorkload {
         process.kill()
         this.supervisor.outside(startAgainMs, () => void process.start())
       },
+      cutOff: ({ name }, durationMs) => {
+        cluster.note(name, 'is cut off during a long job')
+        cluster.coverage.hit('queue: worker cut off during a long job')
+        cluster.partition(name, cluster.names, this.world.random.pick(['cut', 'blackhole']))
+        this.supervisor.outside(durationMs, () => cluster.rejoin(name))
+      },
     }
   }
 
@@ -83,7 +89,9 @@ export class QueueWorkload {
     if (!(await this.drains(reader))) return
     const untilMs = time.nowMs + calmMs
     await Promise.all(lives.map(({ app }) => app.produce(() => time.nowMs < untilMs, true)))
-    if (await this.drains(reader)) this.world.checker.finished(await reader.read())
+    if (!(await this.drains(reader))) return
+    this.world.checker.finished(await reader.read())
+    this.cluster.coverage.hit('queue: drained and checked')
   }
 
   /** Only reads, because any command could wake a worker that has missed a job. */
