@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import type { App, Context } from '../../src/platform/service/index.ts'
-import { cluster, firstDifference } from '../../src/testing/index.ts'
+import { cluster, firstDifference, simulate } from '../../src/testing/index.ts'
 import type { AppProcess, Cluster } from '../../src/testing/index.ts'
+import { climates } from './mutants/climates.ts'
 
 async function formed(seed: number): Promise<Cluster> {
   const three = cluster(3, { seed, keepEvents: 10_000 })
@@ -147,4 +148,14 @@ test('one seed gives one run of apps, too', async () => {
   }
   const [first, second] = [await run(), await run()]
   expect(firstDifference(first.trace, second.trace)).toBeUndefined()
+})
+
+test('a queue keeps its jobs while a worker is cut off during a long job', { timeout: 120_000 }, async () => {
+  let cutOffs = 0
+  for (let seed = 0; seed < 8 && cutOffs === 0; seed++) {
+    const { coverage, violations } = await simulate(seed, { knobs: climates.queues })
+    expect([violations, coverage['queue: drained and checked']]).toEqual([[], 1])
+    cutOffs = coverage['queue: worker cut off during a long job'] ?? 0
+  }
+  expect(cutOffs).toBeGreaterThan(0)
 })

@@ -82,40 +82,48 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
 }
 
 /** Like {@link addStandardCheckers}, and calls `exempt` for each exemption that a checker uses. */
-export function addCountingCheckers(checkers: Checkers, run: CheckedRun, _exempt: Exempt): StandardCheckers {
+export function addCountingCheckers(checkers: Checkers, run: CheckedRun, exempt: Exempt): StandardCheckers {
   const report = checkers.reportOf.bind(checkers)
   const logs = checkers.add(new MemberLogs())
   const committed = checkers.add(new CommittedEntries(logs))
   const inForce = checkers.add(new ActivationStatus())
-  const elections = new ElectionSafety(logs, report('election safety'))
+  const elections = new ElectionSafety(logs, report('election safety'), exempt)
   const machines = checkers.add(new StateMachineSafety(report('state machine safety')))
   if (run.consensus === 'bft') {
     checkers.add(new BatchesOnce(report('batches come once')))
     checkers.add(new SignedOnce(report('members sign once')))
-  } else addRaftCheckers(checkers, run, { logs, committed, elections })
+  } else addRaftCheckers(checkers, run, { logs, committed, elections }, exempt)
   checkers.add(new FlagActivation(report('flags wait for all')))
-  checkers.add(new StableMemberKeys(report('first keys count')))
-  checkers.add(new MemberAuthentication(report('members prove themselves'), run.consensus === 'bft'))
-  checkers.add(new EncryptionIsRequired(() => run.nowMs(), report('no plain text once encryption is required')))
-  checkers.add(new CertificateValidity(report('void certificates open nothing')))
+  checkers.add(new StableMemberKeys(report('first keys count'), exempt))
+  checkers.add(new MemberAuthentication(report('members prove themselves'), exempt, run.consensus === 'bft'))
+  checkers.add(new EncryptionIsRequired(() => run.nowMs(), report('no plain text once encryption is required'), exempt))
+  checkers.add(new CertificateValidity(report('void certificates open nothing'), exempt))
   checkers.add(new EqualState(report('equal state')))
-  checkers.add(new StateSurvivesCrashes(report('state survives crashes')))
+  checkers.add(new StateSurvivesCrashes(report('state survives crashes'), exempt))
   checkers.add(new Linearizable(report('linearizable'), report('run')))
   checkers.add(new RevisionsRise(report('revisions rise')))
-  checkers.add(new AcknowledgedKept(report('acknowledged is kept')))
+  checkers.add(new AcknowledgedKept(report('acknowledged is kept'), exempt))
   checkers.add(new ExactlyOnce(report('exactly once')))
   const history = checkers.add(new OneHistory(() => run.nowMs(), report('one history')))
-  const leases = checkers.add(new LeaseBound(history, run.skew, report('lease bound')))
-  checkers.add(new EndedLeases(report('ended leases stay ended'), run.consensus === 'bft' ? leaseGraceMs : 0))
+  const leases = checkers.add(new LeaseBound(history, run.skew, report('lease bound'), exempt))
+  checkers.add(new EndedLeases(report('ended leases stay ended'), exempt, run.consensus === 'bft' ? leaseGraceMs : 0))
   checkers.add(new ReadsAgree(history, report('reads agree')))
   checkers.add(new TransactionsAtomic(history, report('transactions are atomic')))
-  checkers.add(new WatchGuarantees(history, run.violations))
-  const sync = addSyncCheckers(checkers, () => run.nowMs())
-  const services = addServiceCheckers(checkers, history)
-  const streams = addStreamCheckers(checkers, history)
-  const documents = addDocumentCheckers(checkers)
-  addRunnerCheckers(checkers, history, sync.log)
-  const draws = addDrawCheckers(checkers, run.consensus === 'bft')
+  checkers.add(new WatchGuarantees(history, run.violations, exempt))
+  const sync = addSyncCheckers(checkers, () => run.nowMs(), exempt)
+  const services = addServiceCheckers(checkers, history, exempt)
+  const streams = addStreamCheckers(checkers, history, exempt)
+  const documents = addDocumentCheckers(checkers, exempt)
+  addRunnerCheckers(checkers, history, sync.log, exempt)
+  const draws = addDrawCheckers(checkers, run.consensus === 'bft', exempt)
+  checkers.add({
+    finished() {
+      if (!history.whole) exempt('run: checks are left out, since the model of the store has a gap')
+      if (!sync.log.whole) exempt('run: checks are left out, since the model of locks has a gap')
+      if (!streams.log.whole) exempt('run: checks are left out, since the model of streams has a gap')
+      if (!documents.log.whole) exempt('run: checks are left out, since the model of documents has a gap')
+    },
+  })
   return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents, draws }
 }
 
@@ -123,16 +131,17 @@ function addRaftCheckers(
   checkers: Checkers,
   run: CheckedRun,
   { logs, committed, elections }: Pick<StandardCheckers, 'logs' | 'committed' | 'elections'>,
+  exempt: Exempt,
 ): void {
   const report = checkers.reportOf.bind(checkers)
   checkers.add(elections)
   checkers.add(new LeaderAppendOnly(report('leader append-only')))
   checkers.add(new LogMatching(logs, report('log matching')))
-  checkers.add(new LeaderCompleteness(logs, committed, report('leader completeness')))
+  checkers.add(new LeaderCompleteness(logs, committed, report('leader completeness'), exempt))
   const durable = checkers.add(new CommittedIsDurable(logs, report('committed is durable')))
-  checkers.add(new CountedCopiesExist(logs, report('counted copies exist')))
-  checkers.add(new LogDurability(logs, committed, report('what is written stays')))
-  checkers.add(new PersistBeforeSend(logs, report('promises before answers')))
-  checkers.add(new StableLeader(() => run.nowMs(), run.recentMs, report('stable leader')))
+  checkers.add(new CountedCopiesExist(logs, report('counted copies exist'), exempt))
+  checkers.add(new LogDurability(logs, committed, report('what is written stays'), exempt))
+  checkers.add(new PersistBeforeSend(logs, report('promises before answers'), exempt))
+  checkers.add(new StableLeader(() => run.nowMs(), run.recentMs, report('stable leader'), exempt))
   checkers.add(new RepliesAfterDurability(committed, durable, report('replies after durability')))
 }

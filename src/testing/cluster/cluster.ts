@@ -145,8 +145,9 @@ export class Cluster<List extends readonly Program[] = readonly Program[]> {
         isHonest: (name) => this.names.includes(name),
         answerBytesPerSecond: options.sizes?.answerBytesPerSecond,
       })
+    else if (this.consensus === 'bft') exempt('run: the checkers of BFT are left out beside an older release')
     if (this.consensus === 'bft')
-      addBftDocumentCheckers(this.checkers, this.watched.documents.log, options.folds?.keepBytes ?? usualBytes)
+      addBftDocumentCheckers(this.checkers, this.watched.documents.log, options.folds?.keepBytes ?? usualBytes, exempt)
     this.checkers.add(new NodeCoverage(this.coverage))
     this.checkers.add(new ServiceCoverage(this.coverage))
     const { log } = this.watched.sync

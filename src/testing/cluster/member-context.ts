@@ -15,6 +15,7 @@ import { byzantineBehaviours } from '../byzantine/behaviours.ts'
 import { nodeLogger } from '../ports/node-logger.ts'
 import { durabilityPoints } from '../coverage-table/rows.ts'
 import type { CoverageRow, DurabilityPoint, BehaviourName } from '../coverage-table/rows.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
 
 /** The heartbeat interval, as in production. */
 export const defaultTickMs: number = defaultTiming.tickMs
@@ -47,6 +48,7 @@ const endings = {
 
 export function memberContext(cluster: Cluster, options: ClusterOptions): MemberContext {
   const { adversary, time, network, checkers, coverage, violations } = cluster
+  const exempt = exemptIn(coverage)
   return {
     time,
     network,
@@ -90,10 +92,12 @@ export function memberContext(cluster: Cluster, options: ClusterOptions): Member
       else if (powerLost) coverage.hit(`power lost at ${known}`)
     },
     ended(name, reason) {
-      if (!cluster.names.includes(name)) return
+      if (!cluster.names.includes(name)) return void exempt('nodes stay up: the node is Byzantine or was taken out')
       violations.add('nodes stay up', `at ${time.nowMs.toFixed(0)} ms ${name} ended: ${reason}`)
     },
+    exempt,
     gaveUp(name, why) {
+      exempt('nodes stay up: its disk or its engine has failed')
       coverage.hit(endings[why])
       if (why === 'log' || why === 'identity') cluster.ruined.add(name)
     },

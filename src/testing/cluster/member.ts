@@ -35,6 +35,7 @@ import { socketTransport } from '../runtime/socket.ts'
 import type { MessageFaults, SentFrameListener, FrameInterceptor } from '../runtime/socket.ts'
 import { simulatedCertificates } from '../ports/certificates.ts'
 import type { VirtualTime } from '../runtime/virtual-time.ts'
+import type { Exempt } from '../coverage-table/exemptions.ts'
 
 /** The context that all members share, and the callbacks through which they report. */
 export interface MemberContext {
@@ -76,6 +77,7 @@ export interface MemberContext {
   failed(name: string, code: string): void
   /** A node could not be opened, or ended by itself, without a good reason. */
   ended(name: string, reason: string): void
+  readonly exempt: Exempt
   /** A node ended for a good reason: its disk failed, was full, or was damaged beyond repair; or its engine of WebAssembly failed. */
   gaveUp(name: string, why: 'sync' | 'full' | 'log' | 'identity' | 'engine'): void
 }
@@ -327,7 +329,8 @@ export class Member {
     this.process.outside(patienceMs, () => {
       if (number !== this.lives || !this.running) return
       const wasHeldUp = this.process.paused || this.disk.hungUntilMs > askedMs
-      if (!wasHeldUp) this.world.ended(this.name, `did not stop within ${patienceMs} ms`)
+      if (wasHeldUp) this.world.exempt('nodes stay up: a pause or a hanging disk has held up a stop')
+      else this.world.ended(this.name, `did not stop within ${patienceMs} ms`)
       this.kill()
       if (this.startAfterStop) this.start()
     })
@@ -424,11 +427,13 @@ export class Member {
       this.world.gaveUp(this.name, 'identity')
     } else if (this.ruin !== 'no' && /\bRemoved\b/.test(reason)) {
       // The process claimed the place of the replacement, and then an operator who had got no answer replaced the member again.
+      this.world.exempt('nodes stay up: the member was replaced again')
       this.ruin = 'sure'
       this.kill()
     } else if (this.isHeldBack && /\blacks what is in force\b/.test(reason)) {
       // A flag was activated before this node had claimed its place in the member table. The operator starts the newer
       // release.
+      this.world.exempt('nodes stay up: the release lacks an active flag')
       this.kill()
       this.process.outside(afterRefusalMs, () => this.start())
     } else {

@@ -74,3 +74,8 @@ export function exemptIn(coverage: Coverage): Exempt {
 export function exemptionTable(coverage: Coverage, exemptions: readonly Exemption[]): string[] {
   return coverage.table(exemptions.map((name) => `exempt: ${name}` as const))
 }
+
+/** Adds the exemptions that were used in one coverage to another, and leaves the other rows out. */
+export function addExemptions(to: Coverage, from: Coverage): void {
+  to.add(Object.fromEntries(Object.entries(from.list()).filter(([row]) => row.startsWith('exempt: '))))
+}

@@ -15,6 +15,7 @@ import { reserveMs } from './faults/space.ts'
 import type { Knobs } from './knobs.ts'
 import { keyOperations } from './workloads/store/standard.ts'
 import { StoreWorkload } from './workloads/store/workload.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
 
 /** How long clients work before the fault, and how long they begin requests that must end while it lasts. */
 const warmUpMs = 500
@@ -53,7 +54,8 @@ export class GrayPhase {
   async run(spare: number): Promise<void> {
     const { world, knobs, random } = this
     const kinds = knobs.lastingFaults.filter((kind) => spare > 0 || !lastingFaults[kind].costsMember)
-    if (kinds.length === 0) return
+    if (kinds.length === 0)
+      return void exemptIn(world.coverage)('run: the gray phase is left out, since no member can be spared')
     world.network.keepaliveMs = keepaliveMs
     for (const name of [...world.names, ...world.liars]) world.member(name).disk.stalls = false
     const name = (random.chance(0.7) ? world.leader() : undefined) ?? random.pick(world.names)
@@ -67,7 +69,9 @@ export class GrayPhase {
     const late = (what: string): void =>
       violations.add('requests end in time', `${kind} at ${name}: ${what}; ${describeNodes(world)}`)
     const requests = checkers.add(new BoundedRequests(late, () => time.nowMs, boundMs))
-    const refusals = checkers.add(new RefusalsMatchShortages(checkers.reportOf('refusals match shortages')))
+    const refusals = checkers.add(
+      new RefusalsMatchShortages(checkers.reportOf('refusals match shortages'), exemptIn(world.coverage)),
+    )
     await this.startClients(name)
     faults.beginLasting(kind, name)
     this.workload.start(world.client('g4'), 1, () => this.isOver)

@@ -8,6 +8,7 @@ import type { Admin } from '../../api/index.ts'
 import type { ClusterClient } from '../cluster/cluster-options.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { DamageBudget } from './faults/damage-budget.ts'
+import { describeNodes } from './describe-nodes.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf } from '../cluster/member.ts'
 import type { SeededRandom } from '../runtime/random.ts'
@@ -19,6 +20,9 @@ const raftSizes = [3, 4] as const
 
 const restStepMs = 500
 const callMs = 2_000
+const startMs = 10_000
+/** Time limit for the replacement of a lost member, which needs a snapshot and a promotion. */
+const replacementMs = 30_000
 
 export interface SavedSnapshot {
   readonly chunks: readonly Uint8Array[]
@@ -94,6 +98,22 @@ export class Operator {
   /** Whether no task is in progress and no lost member is left. */
   get idle(): boolean {
     return !this.busy && this.cluster.ruined.size === 0
+  }
+
+  /** Lets time pass until the task is done and every lost member is replaced, even if a loss shows only when the member starts. */
+  async settle(): Promise<void> {
+    const { cluster } = this
+    const { ruined } = cluster
+    await cluster.until(
+      () => cluster.names.every((name) => cluster.node(name) !== undefined || ruined.has(name)),
+      startMs,
+    )
+    void this.replaceLostMembers()
+    if (await cluster.until(() => this.idle, replacementMs)) return
+    cluster.violations.add(
+      'progress',
+      `the operator gets stuck, ${this.doing}: ${this.lastError}; ${describeNodes(cluster)}`,
+    )
   }
 
   private async anyTask(): Promise<void> {

@@ -20,6 +20,8 @@ import type { ModuleWorkload } from './workloads/modules/workload.ts'
 import type { SavedSnapshot } from './operator.ts'
 import { limitsOf, sizesOf } from './cluster-settings.ts'
 import { standardPrograms } from './workloads/store/standard.ts'
+import { addExemptions, exemptIn } from '../coverage-table/coverage.ts'
+import type { Exempt } from '../coverage-table/exemptions.ts'
 
 const formMs = 10_000
 /**
@@ -68,6 +70,7 @@ export async function checkRestored(
       revision = restored.revision
     })
   }
+  const exempt = exemptIn(run.coverage)
   const report = (what: string): void => run.violations.add('acknowledged is kept', `restored: ${what}`)
   if (revision < saved.revisionMin || revision > saved.revisionMax) {
     report(`the snapshot is of revision ${revision}, not of ${saved.revisionMin} to ${saved.revisionMax}`)
@@ -82,10 +85,10 @@ export async function checkRestored(
   const client = await world.answer(connected(world))
   for (const key of history.keys()) {
     const entry = await world.answer(client.store.get(key))
-    const wrong = keyError(key, history.on(key), revision, entry?.text(), entry?.modRevision)
+    const wrong = keyError(key, history.on(key), revision, entry?.text(), entry?.modRevision, exempt)
     if (wrong !== undefined) report(wrong)
   }
-  for (const what of await world.answer(wrongEvents(client, run.watched.streams.log, revision)))
+  for (const what of await world.answer(wrongEvents(client, run.watched.streams.log, revision, exempt)))
     run.violations.add('no event is lost', `restored: ${what}`)
   // Settings are part of a backup.
   if (run.coverage.count('fault: quota') > 0)
@@ -101,6 +104,7 @@ export async function checkRestored(
   await access?.check(revision)
   await world.until(() => world.converged(), formMs)
   for (const { property, what } of world.violations.all) run.violations.add(property, `restored: ${what}`)
+  addExemptions(run.coverage, world.coverage)
   run.coverage.hit('operator: restored into a new cluster')
   run.trace.add(run.time.nowMs, 'operator', 'restored', undefined, world.trace.hash)
 }
@@ -122,7 +126,7 @@ async function connected(world: Cluster): Promise<Client> {
  * The sequences at which the restored streams lack the event that the run had there. One answer holds all events of a run.
  * Events that were still delayed at the snapshot's revision get their sequences anew, and may get other ones than in the run.
  */
-async function wrongEvents({ streams }: Client, log: StreamLog, revision: number): Promise<string[]> {
+async function wrongEvents({ streams }: Client, log: StreamLog, revision: number, exempt: Exempt): Promise<string[]> {
   const wrong: string[] = []
   for (const { name, events: logged } of log.whole ? log.streams.values() : []) {
     const { first, next, events } = await streams.read(`default/${name}`, { from: 1 })
@@ -131,7 +135,9 @@ async function wrongEvents({ streams }: Client, log: StreamLog, revision: number
       const event = events[sequence - first]
       const label = event && labelOf(latin1(event.value))
       const isReleased = sequence >= (later[0]?.sequence ?? Infinity) && later.some((one) => one.label === label)
-      if (event !== undefined && (label === logged.get(sequence)?.label || isReleased)) continue
+      if (event !== undefined && label === logged.get(sequence)?.label) continue
+      if (event !== undefined && isReleased && exempt('no event is lost: a restored cluster has released it anew'))
+        continue
       wrong.push(`event ${sequence} of ${name} is ${event === undefined ? 'missing' : 'another one'}`)
     }
   }
@@ -145,6 +151,7 @@ function keyError(
   revision: number,
   value: string | undefined,
   modRevision: number | undefined,
+  exempt: Exempt,
 ): string | undefined {
   if (operations.some((one) => one.kind === 'increment')) return undefined
   const newest = operations
@@ -154,8 +161,10 @@ function keyError(
   if (value !== undefined && (modRevision ?? Infinity) > revision) return `${key} has revision ${modRevision}`
   if (newest?.revision === undefined) return undefined
   if (value === undefined) {
-    const gone = newest.kind === 'delete' || operations.some((one) => one.kind === 'delete' && one.outcome !== 'ok')
-    return gone ? undefined : `${key} is missing; ${newest.value} was acknowledged at ${newest.revision}`
+    if (newest.kind === 'delete') return undefined
+    if (operations.some((one) => one.kind === 'delete' && one.outcome !== 'ok'))
+      return void exempt('acknowledged is kept: a delete was not acknowledged')
+    return `${key} is missing; ${newest.value} was acknowledged at ${newest.revision}`
   }
   if ((modRevision ?? 0) < newest.revision) return `${key} is ${value} @${modRevision}, older than @${newest.revision}`
   if (modRevision === newest.revision && value !== newest.value) return `${key} is ${value}, not ${newest.value}`

@@ -35,6 +35,7 @@ import { moduleCallersOf } from './workloads/modules/knobs.ts'
 import { ModuleWorkload } from './workloads/modules/workload.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from '../runtime/random.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
 import type { CoverageList } from '../coverage-table/coverage.ts'
 import { spaceFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
@@ -104,8 +105,6 @@ export interface Simulation {
 const progressMs = 10_000
 /** How often within that time a watch is asked for its progress. */
 const progressRequests = 10
-/** Time limit for the replacement of a lost member, which needs a snapshot and a promotion. */
-const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
 /** The fraction of the fault phase during which members can start with an older release. */
@@ -268,12 +267,15 @@ class Run {
     const unwatch = watchRejections((reason) =>
       world.violations.add('run', `nobody handled the rejection ${textOf(reason)}`),
     )
+    const exempt = exemptIn(world.coverage)
     let finals: Finals | undefined
     try {
       await this.safetyPhase()
-      if (!this.safetyOnly) finals = await this.livenessPhase()
+      if (this.safetyOnly) exempt('run: only safety is checked, since damage may be anywhere')
+      else finals = await this.livenessPhase()
       world.checkers.finished({ history, finals })
       if (this.endsWithRepair) await checkScrubbing(world)
+      else if (this.knobs.scrubIntervalMs > 0) exempt('run: the last repair is left out')
       if (!this.safetyOnly && this.operator.saved !== undefined) await this.restore()
       if (this.knobs.jobDeploys > 0) await checkJobs(`${this.seed}/jobs`, this.knobs.jobDeploys, world)
     } catch (error) {
@@ -380,7 +382,7 @@ class Run {
     world.note('all', 'healed')
     this.faults.end()
     const healedMs = world.time.nowMs
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.awaitRoom()
     await this.progress()
     await this.syncWork.settle()
@@ -414,21 +416,8 @@ class Run {
     if (knobs.lastingFaults.length === 0 || world.violations.all.length > 0) return
     // Damage that a member has not noticed yet could become a second fault.
     await new GrayPhase(world, knobs, faults).run(damageBudget.spare - damageBudget.broken().length)
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.convergence(' after the gray phase')
-  }
-
-  /** Waits until the operator's task is done and every lost member is replaced, even if a loss shows only when the member starts. */
-  private async awaitOperator(): Promise<void> {
-    const { world, operator } = this
-    await world.until(
-      () => world.names.every((name) => world.node(name) !== undefined || world.ruined.has(name)),
-      progressMs,
-    )
-    void operator.replaceLostMembers()
-    if (await world.until(() => operator.idle, replacementMs)) return
-    const { doing, lastError } = operator
-    world.violations.add('progress', `the operator gets stuck, ${doing}: ${lastError}; ${describeNodes(world)}`)
   }
 
   /** A bare majority of nodes that can go on alone; undefined while members are being changed or a node is lost. */
@@ -515,7 +504,7 @@ class Run {
       )
     }
     // Damage to a file that is read only at a start shows now.
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.convergence(' after a loss of power')
   }
 

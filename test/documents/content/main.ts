@@ -15,7 +15,17 @@ const { values } = scriptArgs('test/documents/content/main.ts', {
   },
 })
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
-const total = { passed: 0, failed: 0, changes: 0, leftOut: 0, rebases: 0, swapped: 0, moved: 0, exempt: 0 }
+const total = {
+  passed: 0,
+  failed: 0,
+  changes: 0,
+  leftOut: 0,
+  lostWithDevice: 0,
+  rebases: 0,
+  swapped: 0,
+  moved: 0,
+  exempt: 0,
+}
 const seeds = Array.from({ length: Number(values.runs) }, (_none, at) => Number(values.from) + at)
 const runs = seeds.flatMap((seed) =>
   (seed % 10 === 6 ? [false, true] : [false]).map((hasOldDevice) => ({ seed, hasOldDevice })),
@@ -34,7 +44,10 @@ for (const { seed, hasOldDevice } of runs) {
   print(`FAIL  seed ${seed}: ${failure}${beside}`)
   if (values.bail) break
 }
-print(`${total.changes} changes, ${total.leftOut} left out, ${total.rebases} requests with rebased changes`)
+print(`${total.changes} changes, ${total.rebases} requests with rebased changes`)
+print(
+  `${total.lostWithDevice} changes were lost with their device, and ${total.leftOut - total.lostWithDevice} were left out and reported`,
+)
 print(`${total.swapped} texts and ${total.moved} movable lists are in another order than the reference`)
 print(
   `${total.passed - total.exempt} runs equal the reference, and ${total.exempt} pass only by the exemption for changes that crossed a rebase`,

@@ -25,6 +25,8 @@ export interface Verdict {
   readonly failure: string | undefined
   readonly changes: number
   readonly leftOut: number
+  /** How many of them were only on a device that was lost. The others were reported to their authors. */
+  readonly lostWithDevice: number
   /** The requests with rebased changes. */
   readonly rebases: number
   /** 1 if insertions that have crossed are in another order than the reference has. */
@@ -208,17 +210,26 @@ export class ContentRun {
     const missing = [...this.receipts.keys()].filter((change) => !counts.has(change))
     const { mayLeaveOut } = this
     if (!this.isSettled()) this.failure ??= 'the devices and the log do not come to agree'
+    let lostWithDevice = 0
     for (const change of missing) {
       const { state } = this.receipts[change]
-      const wentWithDevice = losesDevice && !this.passedOn.has(change) && state === 'local'
-      if (!wentWithDevice && !(mayLeaveOut && reported.has(change)))
+      if (losesDevice && !this.passedOn.has(change) && state === 'local') lostWithDevice++
+      else if (!(mayLeaveOut && reported.has(change)))
         this.failure ??= `change ${change} is missing; it is ${state}, and ${reported.has(change) ? '' : 'not '}reported`
     }
     if (!mayLeaveOut && copies.length > 0) this.failure ??= 'changes were reported as not placed without a restore'
     this.crossings.look(doc)
     const [swapped, moved] = [Number(this.compare(doc)), Number(this.compareCards(doc))]
     const rebases = this.shed.log.merges.filter(({ lease }) => lease !== 0).length
-    return { failure: this.failure, changes: this.receipts.length, leftOut: missing.length, rebases, swapped, moved }
+    return {
+      failure: this.failure,
+      changes: this.receipts.length,
+      leftOut: missing.length,
+      lostWithDevice,
+      rebases,
+      swapped,
+      moved,
+    }
   }
 
   /** Compares the content with the reference. Returns whether insertions that have crossed are in another order. */

@@ -4,13 +4,14 @@ import { EndedAccess } from '../../../src/testing/checkers/access/ended-access.t
 import { decidedByMember, forbiddenBy } from '../../../src/testing/checkers/access/model.ts'
 import { callRequests } from '../../../src/testing/simulator/workloads/access/requests.ts'
 import { controlCalls } from '../../../src/wire/index.ts'
+import { uncounted } from './fixtures.ts'
 
 const stateAt = (revision) => ({ revision, appliedIndex: revision })
 
 /** A member at `revision`, and a holder of a token whose user has had these endings by revision 5. */
 function world(revision, ...kinds) {
   const found = []
-  const checker = new EndedAccess((what) => found.push(what))
+  const checker = new EndedAccess((what) => found.push(what), uncounted)
   checker.loaded('n1', stateAt(revision))
   const ada = { user: 'ada', credential: 'token', member: 'n1', endings: kinds.map((kind) => ({ kind, revision: 5 })) }
   return { ada, checker, found }

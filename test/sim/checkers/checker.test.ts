@@ -7,7 +7,7 @@ import { addBftDocumentCheckers } from '../../../src/testing/checkers/documents/
 import { addDrawCheckers } from '../../../src/testing/checkers/draws/standard.ts'
 import { SyncLog } from '../../../src/testing/checkers/sync/log.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
-import { entry, machine, message } from './fixtures.ts'
+import { entry, machine, message, uncounted } from './fixtures.ts'
 
 test('every report reaches those who listen to it, pictures first, with the name of the node', () => {
   const checkers = new Checkers(new Violations())
@@ -48,10 +48,10 @@ test('each promise about nodes and clients has a checker', () => {
   const run = { nowMs: () => 0, recentMs: 400, skew: 0, violations: new Violations() }
   for (const consensus of ['raft', 'bft'] as const) addStandardCheckers(checkers, { consensus, ...run })
   addBftCheckers(checkers, { nowMs: run.nowMs, isHonest: () => true, answerBytesPerSecond: undefined })
-  addBftDocumentCheckers(checkers, new DocumentLog(), 0)
+  addBftDocumentCheckers(checkers, new DocumentLog(), 0, uncounted)
   // The checkers of draws have no `property` field, so they are identified by the reporters that they request.
   const reports = vi.spyOn(checkers, 'reportOf')
-  addDrawCheckers(checkers, true)
+  addDrawCheckers(checkers, true, uncounted)
   names.push(...reports.mock.calls.map(([property]) => property))
   // Some checkers listen only to the log of locks or documents, and are not added to `checkers`.
   for (const log of hears) {

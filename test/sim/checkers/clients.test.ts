@@ -8,7 +8,7 @@ import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
 import { RepliesAfterDurability } from '../../../src/testing/checkers/raft/replies-after-durability.ts'
 import { RevisionsRise } from '../../../src/testing/checkers/store/revisions-rise.ts'
 import { History } from '../../../src/testing/history/history.ts'
-import { entries, entry, machine, member, ready } from './fixtures.ts'
+import { entries, entry, machine, member, ready, uncounted } from './fixtures.ts'
 
 function put(history: History, key: string, value: string, revision: number): void {
   history.answered(history.begin('a', 'put', key, value), undefined, revision)
@@ -70,7 +70,7 @@ test('an acknowledged write that is not there at the end is found', () => {
   put(history, 'k', 'one', 1)
   put(history, 'k', 'two', 2)
   const check = (final: Final | undefined): string =>
-    finish((report) => new AcknowledgedKept(report), history, { k: final }).join()
+    finish((report) => new AcknowledgedKept(report, uncounted), history, { k: final }).join()
   expect(check({ value: 'two', revision: 2 })).toBe('')
   expect(check({ value: 'one', revision: 1 })).toMatch(/lost/)
   expect(check({ value: 'one', revision: 2 })).toMatch(/where this was acknowledged/)

@@ -15,7 +15,7 @@ import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
 import { markChange } from '../../../src/testing/checkers/documents/change-markers.ts'
 import { RefusalsReported } from '../../../src/testing/checkers/documents/refusals-reported.ts'
 import { must } from '../../crdt/support.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const [start] = documentBounds('note')
 const updateKey = `${start.slice(0, -1)}\x01${'\0'.repeat(8)}`
@@ -43,9 +43,9 @@ class World {
   readonly converge = this.log.add(new DocumentsConverge(this.log, this.report))
   readonly once = this.log.add(new ChangesCountOnce(this.report))
   readonly anchored = new AnchoredChangesStay(this.log, this.report)
-  readonly refused = new RefusalsReported(this.log, this.report)
+  readonly refused = new RefusalsReported(this.log, this.report, uncounted)
   readonly deleted = this.log.add(new DeletedDocumentsStay(this.report))
-  readonly folds = this.log.add(new FoldsKeepValues(this.report))
+  readonly folds = this.log.add(new FoldsKeepValues(this.report, uncounted))
   private revision = 0
   private created = 0
   private base = { value: encodeDocumentBase({ kind: 1, upTo: 0, document: new Uint8Array() }), upTo: 0, mod: 0 }

@@ -11,7 +11,7 @@ import { ShareInspector } from '../../../src/testing/simulator/workloads/draws/s
 import { signatureOf, simulatedSharing } from '../../../src/testing/ports/secret-sharing.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import { seedOf } from '../../compliance/sharing.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 let found: string[] = []
 const report = (what: string): void => void found.push(what)
@@ -110,7 +110,7 @@ test('old secrets are erased: any file with a secret other than the present shar
 })
 
 describe('honest dealers stay, where member 3 cheats', () => {
-  const check = honestDealersStay({ cheaters: new Set(['n3']), nameOf: (id) => `n${id}` }, report)
+  const check = honestDealersStay({ cheaters: new Set(['n3']), nameOf: (id) => `n${id}` }, report, uncounted)
   const all = [1, 2, 3]
   const verdicts = [1, 2].map((by) => ({ by, good: [1, 2] }))
   const accusations = [{ dealer: 1, accusers: [3] }]
@@ -152,4 +152,21 @@ test('draws come: only damage that leaves fewer than a threshold of shares excus
   expect(disks.isKeyLost).toBe(false)
   three.checkers.damaged('n1')
   expect(disks.isKeyLost).toBe(true)
+})
+
+test('old secrets are erased: a disk is searched only once it has had room for a while', async () => {
+  const one = cluster(1, { seed: 1 })
+  new ShareInspector(one, 0).watch()
+  one.startAll()
+  await one.until(() => one.converged(), 10_000)
+  await one.answer(one.node('n1')!.draws.key())
+  const searches = () => one.coverage.count('draw: disk searched for old secrets')
+  const before = searches()
+  for (let step = 0; step < 10; step++) {
+    one.member('n1').disk.exhaustedMs = one.time.nowMs
+    await one.run(500)
+  }
+  expect(searches()).toBe(before)
+  await one.run(2_000)
+  expect(searches()).toBe(before + 1)
 })

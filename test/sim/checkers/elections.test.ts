@@ -5,14 +5,14 @@ import { LeaderCompleteness } from '../../../src/testing/checkers/raft/leader-co
 import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
 import { PersistBeforeSend } from '../../../src/testing/checkers/raft/persist-before-send.ts'
 import { StableLeader } from '../../../src/testing/checkers/raft/stable-leader.ts'
-import { entries, entry, machine, member, message, ready } from './fixtures.ts'
+import { entries, entry, machine, member, message, ready, uncounted } from './fixtures.ts'
 
 /** Creates members 1, 2, ... with these votes in `term`. */
 function voted(term: number, ...votes: number[]): { logs: MemberLogs; checker: ElectionSafety; found: string[] } {
   const found: string[] = []
   const logs = new MemberLogs()
   for (const [i, vote] of votes.entries()) logs.opened(`n${i + 1}`, member(i + 1, { term, vote }))
-  return { logs, checker: new ElectionSafety(logs, (what) => found.push(what)), found }
+  return { logs, checker: new ElectionSafety(logs, (what) => found.push(what), uncounted), found }
 }
 
 test('one leader in each term is right, two in one term are found', () => {
@@ -43,7 +43,7 @@ function newLeader(byTerm: number, term: number, ...terms: number[]): string[] {
   const found: string[] = []
   const logs = new MemberLogs()
   const committed = new CommittedEntries(logs)
-  const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what))
+  const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what), uncounted)
   logs.opened('n1', member(1, { term: byTerm }))
   for (const one of entries(1, 1, 2)) committed.applied('n1', one, machine(one.index))
   logs.opened('n2', member(2, { term, entries: entries(...terms) }))
@@ -67,7 +67,7 @@ test('a leader whose log begins after committed entries is complete', () => {
   const found: string[] = []
   const logs = new MemberLogs()
   const committed = new CommittedEntries(logs)
-  const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what))
+  const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what), uncounted)
   logs.opened('n1', member(1, { term: 2 }))
   for (const one of entries(1, 1, 2)) committed.applied('n1', one, machine(one.index))
   logs.opened('n2', member(2, { term: 3, base: 3, baseTerm: 2 }))
@@ -85,7 +85,7 @@ function promises(disk: Parameters<typeof member>[1]): {
   const found: string[] = []
   const logs = new MemberLogs()
   logs.opened('n1', member(1, disk))
-  return { checker: new PersistBeforeSend(logs, (what) => found.push(what)), logs, found }
+  return { checker: new PersistBeforeSend(logs, (what) => found.push(what), uncounted), logs, found }
 }
 
 test('a vote that leaves before it is on disk is found, for others, for itself and in requests', () => {
@@ -142,6 +142,7 @@ function disloyal(
     () => nowMs,
     400,
     (what) => found.push(what),
+    uncounted,
   )
   checker.opened('n1', member(1, { term: 5 }))
   checker.received('n1', message('MsgHeartbeat', { from: 2, term: 5 }))

@@ -72,3 +72,6 @@ export function machine(
   const known = { appliedIndex, appliedTerm: term, revision, stateHash: () => Uint32Array.of(hash, 0, 0, 0) }
   return known as unknown as Machine
 }
+
+/** Stands in for the counting of exemptions. */
+export const uncounted = (): true => true

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { BoundedRequests } from '../../../src/testing/checkers/store/bounded-requests.ts'
 import { RefusalsMatchShortages } from '../../../src/testing/checkers/store/refusals.ts'
 import { History } from '../../../src/testing/index.ts'
+import { uncounted } from './fixtures.ts'
 
 function timed() {
   const reports: string[] = []
@@ -49,7 +50,7 @@ describe('refusals match shortages', () => {
     ['get', 'refused', 'changing', 1],
   ] as const)('%s that is %s while room is %s gives %i reports', (kind, outcome, room, count) => {
     const reports: string[] = []
-    const checker = new RefusalsMatchShortages((what) => reports.push(what))
+    const checker = new RefusalsMatchShortages((what) => reports.push(what), uncounted)
     const history = new History(checker)
     checker.expect(room)
     const operation = history.begin('c', kind, 'k')
@@ -60,7 +61,7 @@ describe('refusals match shortages', () => {
 
   test('a request that began before room came back may still be refused', () => {
     const reports: string[] = []
-    const checker = new RefusalsMatchShortages((what) => reports.push(what))
+    const checker = new RefusalsMatchShortages((what) => reports.push(what), uncounted)
     const history = new History(checker)
     checker.expect('short')
     const operation = history.begin('c', 'put', 'k', 'v')

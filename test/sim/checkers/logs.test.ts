@@ -8,7 +8,7 @@ import { LogMatching } from '../../../src/testing/checkers/raft/log-matching.ts'
 import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
 import { LogDurability } from '../../../src/testing/checkers/raft/log-durability.ts'
 import type { FakeVoters } from './fixtures.ts'
-import { entries, entry, machine, member, message, ready } from './fixtures.ts'
+import { entries, entry, machine, member, message, ready, uncounted } from './fixtures.ts'
 
 test('a leader may append; one that writes over its log or takes a snapshot is found', () => {
   const found: string[] = []
@@ -155,7 +155,7 @@ function reopens(
 ): string[] {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what), uncounted)
   logs.opened('n1', member(1, { ...before, entries: entries(...before.terms) }))
   checker.opened('n1')
   if (underWay.length > 0) logs.handsOut('n1', ready({ entries: underWay }))
@@ -186,7 +186,7 @@ function beginsAfterSecond(terms: readonly number[], baseTerm: number, applied?:
   const found: string[] = []
   const logs = new MemberLogs()
   const committed = new CommittedEntries(logs)
-  const checker = new LogDurability(logs, committed, (what) => found.push(what))
+  const checker = new LogDurability(logs, committed, (what) => found.push(what), uncounted)
   if (applied !== undefined) committed.applied('n2', entry(2, applied), machine(2))
   logs.opened('n1', member(1, { entries: entries(...terms) }))
   logs.opened('n1', member(1, { base: 2, baseTerm }))
@@ -206,7 +206,7 @@ test('a log may begin anew after a committed entry that it did not have, and dro
 test('a write that was reported is under way no more', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what), uncounted)
   logs.opened('n1', member(1, { entries: entries(1, 1) }))
   logs.handsOut('n1', ready({ entries: [entry(2, 2), entry(3, 2)] }))
   logs.written('n1', { entries: [entry(2, 2), entry(3, 2)] })
@@ -218,7 +218,7 @@ test('a write that was reported is under way no more', () => {
 test('a log that cannot be opened is found, unless a fault damaged the disk', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what), uncounted)
   checker.failed('n1', 'DiskFailed')
   checker.damaged('n2')
   checker.failed('n2', 'LogDamaged')
@@ -231,7 +231,7 @@ test('a log that cannot be opened is found, unless a fault damaged the disk', ()
 function counts(match: number, term: number, ...terms: number[]): string[] {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new CountedCopiesExist(logs, (what) => found.push(what))
+  const checker = new CountedCopiesExist(logs, (what) => found.push(what), uncounted)
   const voters = { incoming: [1, 2, 3], match: new Map([[2, match]]) }
   logs.opened('n1', member(1, { term: 2, entries: entries(1, 1, 2) }, voters))
   logs.opened('n2', member(2, { term, entries: entries(...terms) }))

@@ -5,6 +5,7 @@ import type { Request } from '../../../src/testing/simulator/workloads/modules/r
 import { ModuleLog } from '../../../src/testing/simulator/workloads/modules/log.ts'
 import { probe } from '../../../src/testing/simulator/workloads/modules/probe.ts'
 import type { ProbeResult } from '../../../src/testing/simulator/workloads/modules/probe.ts'
+import { uncounted } from './fixtures.ts'
 
 /**
  * Edition 1 is active from 1,000 on and edition 2 from 3,000; call 1 took effect at revision 2, and the log is at
@@ -13,7 +14,11 @@ import type { ProbeResult } from '../../../src/testing/simulator/workloads/modul
 class Story {
   readonly found: string[] = []
   readonly log = new ModuleLog((property, what) => this.found.push(`${property}: ${what}`))
-  readonly answers = new ModuleResultChecker(this.log, (property, what) => this.found.push(`${property}: ${what}`))
+  readonly answers = new ModuleResultChecker(
+    this.log,
+    (property, what) => this.found.push(`${property}: ${what}`),
+    uncounted,
+  )
 
   constructor() {
     this.deploy(0, 1, 1_000)

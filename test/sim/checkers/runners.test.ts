@@ -16,6 +16,7 @@ import { UnrelatedProcessesUntouched } from '../../../src/testing/checkers/runne
 import { desiredStateMismatch } from '../../../src/testing/checkers/runners/desired-state.ts'
 import type { SyncLog } from '../../../src/testing/checkers/sync/log.ts'
 import { wanted } from '../../runner/plan/values.ts'
+import { uncounted } from './fixtures.ts'
 
 const shop = { namespace: 'default', name: 'shop' }
 
@@ -74,7 +75,7 @@ function judged(changes: Partial<DesiredState>, state: Progress['state'], ...run
     labels: {},
     starts: (running[at] ?? []).map((code) => ({ service: 'default/shop', code, isReady: true })),
   }))
-  return desiredStateMismatch({ get, revision: 1 }, shop, machines)
+  return desiredStateMismatch({ get, revision: 1 }, shop, machines, uncounted)
 }
 
 test('what runs in the end is right if it is what is wanted, or the good release in place of one that does not work', () => {

@@ -8,7 +8,7 @@ import { RestartsFailNoCall } from '../../../src/testing/checkers/services/resta
 import { RunsOnce } from '../../../src/testing/checkers/services/runs-once.ts'
 import { UnexecutedIsUnseen } from '../../../src/testing/checkers/services/unexecuted-unseen.ts'
 import { OneHistory } from '../../../src/testing/checkers/store/one-history.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const began = (call: string, mayRunTwice = false, key?: string): ServiceFact => ({
   kind: 'call began',
@@ -131,7 +131,7 @@ test('a list of instances is that of the registry at its revision, and in the en
     [`${key}i1`, undefined],
   ])
   const found: string[] = []
-  const checker = new InstancesMatchRegistry(history, (what) => found.push(what))
+  const checker = new InstancesMatchRegistry(history, (what) => found.push(what), uncounted)
   const list = (revision: number, ids: string[], isLive = true): void =>
     checker.told({
       kind: 'instances listed',

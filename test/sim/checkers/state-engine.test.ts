@@ -8,7 +8,7 @@ import type { TrueEvent } from '../../../src/testing/checkers/store/one-history.
 import { ReadsAgree } from '../../../src/testing/checkers/store/reads-agree.ts'
 import { TransactionsAtomic } from '../../../src/testing/checkers/store/transactions-atomic.ts'
 import type { Fact, ReadFact, WriteFact } from '../../../src/testing/checkers/facts.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const bytes = new TextEncoder()
 
@@ -179,7 +179,7 @@ test('a lease ends within its bound', () => {
     // Attached at 1,000 ms and gone at 3,000 ms.
     const { history } = world([[put('lease/7', 'v', 1, 1, 7)], [put('a', 'x', 2, 1)], [remove('lease/7')]])
     const found: string[] = []
-    const checker = new LeaseBound(history, 0.2, (what) => found.push(what))
+    const checker = new LeaseBound(history, 0.2, (what) => found.push(what), uncounted)
     checker.told({ kind: 'lease', client: 'c', what: 'renewed', id: 7, ttlMs: 1_201, sentAtMs })
     for (const fact of extra) checker.told(fact)
     checker.finished()
@@ -209,7 +209,7 @@ test('a lease that is over is over for good', () => {
   const grant: Fact = { kind: 'lease', client: 'c', what: 'granted', id: 7, ttlMs: 1_000, sentAtMs: 0 }
   const lives = (facts: readonly Fact[], ...machines: readonly Machine[]): string => {
     const found: string[] = []
-    const checker = new EndedLeases((what) => found.push(what))
+    const checker = new EndedLeases((what) => found.push(what), uncounted)
     for (const fact of facts) checker.told(fact)
     for (const one of machines) checker.applied('n1', entry(one.appliedIndex, 1), one)
     checker.finished()

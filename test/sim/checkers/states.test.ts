@@ -3,7 +3,7 @@ import { EqualState } from '../../../src/testing/checkers/replica/equal-state.ts
 import { RevisionsRise } from '../../../src/testing/checkers/store/revisions-rise.ts'
 import { StateSurvivesCrashes } from '../../../src/testing/checkers/replica/state-survives-crashes.ts'
 import { StateMachineSafety } from '../../../src/testing/checkers/replica/state-machine-safety.ts'
-import { entry, machine } from './fixtures.ts'
+import { entry, machine, uncounted } from './fixtures.ts'
 
 test('equal entries in order are right; other entries, other terms and gaps are found', () => {
   const run = (...second: Parameters<typeof entry>): string[] => {
@@ -58,7 +58,7 @@ test('a revision that falls along the log is found, one that falls with a loaded
 test('a member that lost its state in a crash is found, unless its disk was damaged or it had not come up before', () => {
   const run = (...steps: ('loaded' | 'opened' | 'down' | 'damaged')[]): number => {
     const found: string[] = []
-    const checker = new StateSurvivesCrashes((what) => found.push(what))
+    const checker = new StateSurvivesCrashes((what) => found.push(what), uncounted)
     for (const step of steps) checker[step]('n1')
     return found.length
   }
@@ -74,7 +74,7 @@ test.each([
   [['loaded', 'opened', 'discards', 'loaded', 'down', 'opened'], 1],
 ] as const)('a discarded state may be missing after a crash, but not its successor: %j', (events, count) => {
   const found: string[] = []
-  const checker = new StateSurvivesCrashes((what) => found.push(what))
+  const checker = new StateSurvivesCrashes((what) => found.push(what), uncounted)
   for (const event of events) checker[event]('n1')
   expect(found).toHaveLength(count)
 })

@@ -14,7 +14,7 @@ import type { StreamFact } from '../../../src/testing/checkers/streams/facts.ts'
 import { addStreamCheckers } from '../../../src/testing/checkers/streams/standard.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
 import { StreamHarness } from '../../execution/streams-harness.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const [stream, group, name] = ['orders', 'billing', 'default/orders']
 
@@ -23,7 +23,7 @@ async function scene(flags?: number[]) {
   const box = new StreamHarness({ streamSizes: { blockBytes: 1, ids: 2 } }, flags)
   const violations = new Violations()
   const checkers = new Checkers(violations)
-  addStreamCheckers(checkers, checkers.add(new OneHistory(() => 0, checkers.reportOf('one history'))))
+  addStreamCheckers(checkers, checkers.add(new OneHistory(() => 0, checkers.reportOf('one history'))), uncounted)
   box.ran = () => checkers.observer('n1').applied?.(entry(box.machine.appliedIndex, 1), box.machine)
   await box.streams.set(name, { partitions: 1 })
   await box.streams.begin(name, group, 1)

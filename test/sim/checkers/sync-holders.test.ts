@@ -6,6 +6,7 @@ import { HeldIsTrue } from '../../../src/testing/checkers/sync/held-is-true.ts'
 import { OneLeader } from '../../../src/testing/checkers/sync/one-leader.ts'
 import { SignalInTime } from '../../../src/testing/checkers/sync/signal-in-time.ts'
 import { SyncHistory, holderStep } from './sync-history.ts'
+import { uncounted } from './fixtures.ts'
 
 const leader = { resource: 'leader a' } as const
 
@@ -142,7 +143,7 @@ describe('acquires', () => {
 
   test('that have not ended are known, until their client is over', () => {
     const world = new SyncHistory()
-    const checker = new EveryAcquireEnds(world.log, world.report)
+    const checker = new EveryAcquireEnds(world.log, world.report, uncounted)
     for (const label of ['1', '2', '3']) checker.told(began(label))
     checker.told(ended('1', { how: 'granted', token: 1 }))
     checker.told(ended('2', { how: 'cancelled' }))
@@ -153,7 +154,7 @@ describe('acquires', () => {
 
   test('leave nothing behind that nobody wants: no holder and no waiter', () => {
     const world = new SyncHistory()
-    const checker = new EveryAcquireEnds(world.log, world.report)
+    const checker = new EveryAcquireEnds(world.log, world.report, uncounted)
     const one = world.grantAtOnce({ label: '1' })
     const two = world.queue({ label: '2' })
     for (const label of ['1', '2']) checker.told(began(label))
@@ -168,7 +169,7 @@ describe('acquires', () => {
 
   test('may fail for want of an answer, and for nothing else', () => {
     const world = new SyncHistory()
-    const checker = new EveryAcquireEnds(world.log, world.report)
+    const checker = new EveryAcquireEnds(world.log, world.report, uncounted)
     const failed = (code: string): void =>
       checker.told({ kind: 'acquire ended', client: 'c', label: '1', outcome: { how: 'failed', code } })
     failed('Timeout')

@@ -8,7 +8,7 @@ import type { SentFrame } from '../../../src/testing/checkers/trust/frames.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { simulatedCertificates } from '../../../src/testing/ports/certificates.ts'
 import { encodeCall, frameKinds } from '../../../src/wire/index.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const [hello, refusal, message, hint] = [
   [0, 1],
@@ -29,7 +29,7 @@ const said = ([version = 0, kind = 0]: Uint8Array, nowMs: number, security?: Lin
 
 test('messages that go through a man in the middle are found, and a welcome for a thief; handshakes are not', () => {
   const found: string[] = []
-  const checker = new MemberAuthentication((what) => found.push(what))
+  const checker = new MemberAuthentication((what) => found.push(what), uncounted)
   for (const frame of [hello, refusal, hint]) checker.passed({ from: 'n1', to: 'n2', frame })
   checker.passed({ from: 'n1', to: 'n2', frame: refusal, isPretended: true })
   expect(found).toEqual([])
@@ -48,7 +48,7 @@ test.each([
   ['raft', 'join', {}, 2],
 ])('on %s, a relayed call of %s with %j and its reply are reported %i times', (consensus, method, params, count) => {
   const found = []
-  const checker = new MemberAuthentication((what) => found.push(what), consensus === 'bft')
+  const checker = new MemberAuthentication((what) => found.push(what), uncounted, consensus === 'bft')
   const frame = Uint8Array.of(2, frameKinds.call, ...encodeCall({ id: 1, method, params }))
   const reply = { from: 'n1', to: 'n5', frame: Uint8Array.of(2, frameKinds.reply) }
   checker.passed({ from: 'n5', to: 'n1', frame })
@@ -64,6 +64,7 @@ test('plain text after it was ended is found, at the door at once and on open li
   const checker = new EncryptionIsRequired(
     () => nowMs,
     (what) => found.push(what),
+    uncounted,
   )
   checker.applied('n1', entry(1, 1), machine({ isRequired: false }))
   checker.said('n1', said(hello, nowMs))
@@ -90,7 +91,7 @@ test('void certificates that open a door are found, and revoked ones that keep i
   const certificate = await certificates.issue(authority, wish)
   const shown = (): LinkSecurity => ({ binding: new Uint8Array(32), certificates: [certificate], isIssued: true })
   const found: string[] = []
-  const checker = new CertificateValidity((what) => found.push(what))
+  const checker = new CertificateValidity((what) => found.push(what), uncounted)
   const open = shown()
   checker.loaded('n1', machine({}))
   checker.said('n1', said(hello, 2_000, open))

@@ -4,7 +4,7 @@ import { encodeConfiguration } from '../../../src/replica/index.ts'
 import type { Member } from '../../../src/replica/index.ts'
 import { StableMemberKeys } from '../../../src/testing/checkers/trust/stable-member-keys.ts'
 import { FlagActivation } from '../../../src/testing/checkers/replica/flag-activation.ts'
-import { entry } from './fixtures.ts'
+import { entry, uncounted } from './fixtures.ts'
 
 const member = (id: number, key?: number): Member => ({
   id,
@@ -59,7 +59,7 @@ test('a flag that comes into force while a member runs a release without it is f
 test('other keys of a member are found, unless it is alone or its successor has them', () => {
   const run = (...tables: Member[][]): string[] => {
     const found: string[] = []
-    const checker = new StableMemberKeys((what) => found.push(what))
+    const checker = new StableMemberKeys((what) => found.push(what), uncounted)
     for (const [at, members] of tables.entries()) checker.applied('n1', entry(at + 1, 1), machine(at + 1, members))
     return found
   }

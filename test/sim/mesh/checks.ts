@@ -3,6 +3,7 @@
  * are named by their ids.
  */
 import type { Message } from '../../../net/gossip/messages.ts'
+import { Coverage, exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
 
 export const meshProperties = [
   'all arrives',
@@ -43,6 +44,8 @@ export class MeshChecks {
   readonly facts = { due: 0, arrived: 0, falseDeaths: 0, kills: 0, foundMs: 0, idleRate: 0 }
   /** The worst verdict about a live member that the current faults excuse. */
   excused: 'nothing' | 'suspicion' | 'death' = 'suspicion'
+  readonly coverage = new Coverage()
+  private readonly exempt = exemptIn(this.coverage)
   private readonly counts = new Map<MeshProperty, number>()
   /** By receiver and sender: the rumors that have come, and when the sender has last asked for some. */
   private readonly heard = new Map<string, { readonly rumors: Set<string>; askedMs: number }>()
@@ -65,7 +68,10 @@ export class MeshChecks {
   }
 
   declaredDead(by: View, { id, killedMs }: View): void {
-    if (this.excused === 'death') return
+    if (this.excused === 'death') {
+      if (killedMs === undefined) this.exempt('the living stay: there is heavy loss, a partition or a long pause')
+      return
+    }
     if (killedMs === undefined) {
       this.facts.falseDeaths++
       return this.report('the living stay', `${by.id} declares ${id} dead`)
@@ -90,14 +96,19 @@ export class MeshChecks {
   }
 
   sent(from: string, to: string, message: Message): void {
-    if (message.type === 'suspect' && this.excused === 'nothing')
-      this.report('the reachable are not suspected', `${message.by} suspects ${message.id}`)
+    if (message.type === 'suspect') {
+      if (this.excused !== 'nothing')
+        this.exempt('the reachable are not suspected: there are faults beyond one bad link')
+      else this.report('the reachable are not suspected', `${message.by} suspects ${message.id}`)
+    }
     if (message.type !== 'rumor' && message.type !== 'have') return
     const { origin, number } = message
     const heard = this.heard.get(from + to)
+    if (to !== origin && heard?.rumors.has(origin + number) !== true) return
     // An answer is written at once, and leaves when the later frames of that turn have been read.
-    if (to === origin || (heard?.rumors.has(origin + number) === true && heard.askedMs !== this.time.nowMs))
-      this.report('nobody is told what it knows', `${from} sends ${to} message ${number} of ${origin}`)
+    if (to !== origin && heard?.askedMs === this.time.nowMs)
+      this.exempt('nobody is told what it knows: it has asked in the same turn')
+    else this.report('nobody is told what it knows', `${from} sends ${to} message ${number} of ${origin}`)
   }
 
   idled(link: string, bytesPerSecond: number): void {

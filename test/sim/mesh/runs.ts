@@ -7,6 +7,7 @@ import { loudest } from '../../../examples/mesh/loudest.ts'
 import { foundMsMax } from './checks.ts'
 import type { MeshChecks } from './checks.ts'
 import { World } from './world.ts'
+import type { CoverageList } from '../../../src/testing/index.ts'
 
 const kinds = { loss, faults, hour }
 
@@ -17,6 +18,7 @@ export interface MeshRun {
   readonly hash: string
   readonly virtualMs: number
   readonly mesh: MeshFacts
+  readonly coverage: CoverageList
 }
 
 /** Whether a seed has a mesh beside its cluster. */
@@ -50,6 +52,7 @@ export async function simulateMesh(seed: number, size = isLarge(seed) ? 100 : 20
     hash: time.trace.hash,
     virtualMs: time.nowMs,
     mesh: { ...checks.facts, kind, size },
+    coverage: checks.coverage.list(),
   }
 }
 

@@ -16,6 +16,7 @@ import type { SignedLog } from './log.ts'
 import type { Operators } from './operators.ts'
 import { absentGuest, administrator, workers } from './users.ts'
 import type { UserEvents } from './users.ts'
+import { exemptIn } from '../../../src/testing/coverage-table/coverage.ts'
 
 /** What liars write in the names of users, or without a signature. The role of unsigned commands does not cover it. */
 export const forgedKey = 'forged user'
@@ -46,8 +47,12 @@ export class ReceiptChecks implements UserEvents {
       ({ commands, user }) => user === author.user && commands.some((one) => equalBytes(one, command)),
     )
     const isDated = entry?.epoch === head.epoch && entry.logTime === head.logTime && entry.wallTime === head.wallTime
-    const result = this.log.results.get(`${head.index}/${position}`) ?? outcome.result
-    if (isThere === true && isDated && equalBytes(result, outcome.result)) return
+    const result = this.log.results.get(`${head.index}/${position}`)
+    if (isThere === true && isDated) {
+      if (result === undefined)
+        return void exemptIn(coverage)('receipts are true: the result of the command was not seen')
+      if (equalBytes(result, outcome.result)) return
+    }
     const { method, program } = decodeCommand(command)
     const what = `${program}.${method} of ${author.user} at index ${head.index} of epoch ${head.epoch}`
     violations.add('receipts are true', `${client} has accepted a receipt for ${what}, and the log differs`)
@@ -101,11 +106,15 @@ export class WriteChecks implements Picture {
   finished({ history }: FinishedRun): void {
     const forged = this.world.watched.sync.log.byLabel.get(forgedKey) ?? []
     // A liar copies the resource and the lease of an entry. That of its accomplice's own lock is the accomplice's to use.
-    for (const one of forged.filter(({ resource }) => !resource.endsWith(` ${accomplice}`)))
-      this.world.violations.add(
-        'only users write as users',
-        `a liar has used the lease ${one.lease} for ${one.resource}`,
-      )
+    for (const one of forged) {
+      if (one.resource.endsWith(` ${accomplice}`))
+        exemptIn(this.world.coverage)('only users write as users: the lock is that of the accomplice')
+      else
+        this.world.violations.add(
+          'only users write as users',
+          `a liar has used the lease ${one.lease} for ${one.resource}`,
+        )
+    }
     for (const one of history.operations) {
       const revision = one.outcome === 'failed' ? this.revisions.get(one.value ?? '') : undefined
       if (revision !== undefined)
@@ -160,6 +169,8 @@ export class AuthorityChecks {
     const isRedeemed = [...trust.invites.values()].some(({ name, takers }) => name === absentGuest && takers.length > 0)
     for (const { name, takers } of trust.invites.values())
       if (takers.length > 0 && !trust.isKeyOf(name, keyOf(name))) this.dismissed.add(name)
+    if (!isRequired && holders(plantedKey).length > 0)
+      exemptIn(this.world.coverage)('keys stay with their users: signatures are not required yet')
     const returned = [...this.dismissed].filter((user) => trust.isKeyOf(user, keyOf(user)))
     return [
       ...returned.map((user) => `${user} has a key again that was removed`),

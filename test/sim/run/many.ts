@@ -1,6 +1,14 @@
 /** Runs many simulation seeds, in this process or in child processes, and prints the progress and a summary. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
+import { exemptionTable } from '../../../src/testing/coverage-table/coverage.ts'
+import {
+  meshExemptions,
+  receiptExemptions,
+  standardExemptions,
+  workloadExemptions,
+} from '../../../src/testing/coverage-table/exemptions.ts'
+import type { Exemption } from '../../../src/testing/coverage-table/exemptions.ts'
 import { meshSummary } from '../mesh/summary.ts'
 import { Results } from './results.ts'
 import { runSeed } from './worker.ts'
@@ -44,7 +52,7 @@ export async function many(options: ManyOptions): Promise<number> {
   } finally {
     clearInterval(progress)
   }
-  return conclude(results, lineOf(results, runs, startedMs, before), options.options.meshes !== 'only')
+  return conclude(results, lineOf(results, runs, startedMs, before), options.options)
 }
 
 /** Seeds that were not run yet. */
@@ -114,9 +122,18 @@ function lineOf(
   return `${done}${of} runs, ${results.failed.length} failed; ${rate} runs/s, ${real}x real time, ${cpu}x per core`
 }
 
-function conclude(results: Results, line: string, hasClusters: boolean): number {
+/** The exemptions of the checkers that these runs have. */
+function exemptionsOf({ meshes, receipts }: SeedOptions): readonly Exemption[] {
+  if (meshes === 'only') return meshExemptions
+  if (receipts === true) return [...standardExemptions, ...receiptExemptions]
+  return [...standardExemptions, ...workloadExemptions, ...(meshes === 'some' ? meshExemptions : [])]
+}
+
+function conclude(results: Results, line: string, options: SeedOptions): number {
+  const hasClusters = options.meshes !== 'only'
   const { done, failed, operations, answers, cpuMs } = results
   if (hasClusters) for (const row of results.table()) print(row)
+  for (const row of exemptionTable(results.coverage, exemptionsOf(options))) print(row)
   for (const row of meshSummary(results.meshes)) print(row)
   print(line)
   const rate = ((100 * answers) / Math.max(1, operations)).toFixed(1)

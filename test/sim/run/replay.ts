@@ -36,6 +36,7 @@ export async function replay(seed: number, given: SimulationOptions, options: Re
   })
   if (options.trace) for (const line of run.trace.tail(keptEvents)) print(line)
   print('')
+  for (const [row, times] of Object.entries(run.coverage)) if (row.startsWith('exempt: ')) print(`${row}: ${times}`)
   for (const one of run.violations) print(`BROKEN ${one}`)
   print(summary(run))
   return run.violations.length === 0 ? 0 : 1

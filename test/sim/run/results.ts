@@ -11,8 +11,6 @@ import {
   rowsOf,
   successRateMin,
 } from '../../../src/testing/index.ts'
-import { exemptionTable } from '../../../src/testing/coverage-table/coverage.ts'
-import { exemptions } from '../../../src/testing/coverage-table/exemptions.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'
 
@@ -86,9 +84,9 @@ export class Results {
     return createHash('sha256').update(JSON.stringify(inOrder)).digest('hex').slice(0, 16)
   }
 
-  /** How often each situation was reached, and each exemption was used. */
+  /** How often each situation was reached. */
   table(): string[] {
-    return [...this.coverage.table(rowsOf(this.kind)), ...exemptionTable(this.coverage, exemptions)]
+    return this.coverage.table(rowsOf(this.kind))
   }
 
   /** Describes the failures of the runs as a whole: coverage rows never reached, or too few answered operations. */

@@ -40,16 +40,22 @@ export async function runSeed(seed: number, { meshes, ...options }: SeedOptions 
   if (meshes === 'only') return runMesh(seed)
   const result = await runCluster(seed, options)
   if (meshes === undefined || !hasMesh(seed)) return result
-  const { mesh, violations, cpuMs } = await runMesh(seed)
+  const { mesh, violations, cpuMs, coverage } = await runMesh(seed)
   const all = [...result.violations, ...violations.map((what) => `${what} (replay with --mesh)`)]
-  return { ...result, mesh, violations: all, cpuMs: result.cpuMs + cpuMs }
+  return {
+    ...result,
+    mesh,
+    violations: all,
+    cpuMs: result.cpuMs + cpuMs,
+    coverage: { ...result.coverage, ...coverage },
+  }
 }
 
 async function runMesh(seed: number): Promise<Required<SeedResult>> {
   const before = process.cpuUsage()
   const run = await simulateMesh(seed)
   const { user, system } = process.cpuUsage(before)
-  return { ...run, seed, operations: 0, answers: 0, cpuMs: (user + system) / 1000, coverage: {} }
+  return { ...run, seed, operations: 0, answers: 0, cpuMs: (user + system) / 1000 }
 }
 
 async function runCluster(seed: number, { receipts, ...options }: SeedOptions): Promise<SeedResult> {

@@ -8,6 +8,7 @@ import type { Machine } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import { decidedByMember, forbiddenBy } from './model.ts'
 import type { CredentialKind, Ending, Need } from './model.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Who asks which member. */
 export interface Asker {
@@ -28,9 +29,11 @@ export class EndedAccess implements Checker {
   /** Each loaded state gets a new object, since it may be older than the one before. */
   private readonly states = new Map<string, MemberState>()
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   loaded(node: string, { revision, appliedIndex }: Machine): void {
@@ -67,14 +70,18 @@ export class EndedAccess implements Checker {
       const isSameState = state !== undefined && state === this.states.get(asker.member)
       const mustRefuse = isSameState && (revision >= ending.revision || (state.isEmpty && need === 'root'))
       if (mustRefuse || !decidedByMember.has(request)) this.violated(asker, `allows ${request}`, ending)
+      else this.exempt('ended credentials open nothing: the member decides alone, and may lag')
     }
   }
 
   /** A watch has delivered a write that began after the first `count` endings of its user. */
   delivered(asker: Asker, count: number): void {
-    const endings = asker.endings.slice(0, count).filter(({ kind }) => kind !== 'token expired')
-    const ending = forbiddenBy(endings, asker.credential, 'key')
-    if (ending !== undefined) this.violated(asker, 'delivers a later write', ending)
+    const endings = asker.endings.slice(0, count)
+    if (forbiddenBy(endings, asker.credential, 'key') === undefined) return
+    const others = endings.filter(({ kind }) => kind !== 'token expired')
+    const ending = forbiddenBy(others, asker.credential, 'key')
+    if (ending === undefined) this.exempt('ended credentials open nothing: the token of a watch has only expired')
+    else this.violated(asker, 'delivers a later write', ending)
   }
 
   private violated({ member, user, credential }: Asker, what: string, { kind }: Ending): void {

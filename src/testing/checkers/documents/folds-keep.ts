@@ -8,6 +8,7 @@ import type { Machine } from '../../../../execution/index.ts'
 import type { Report } from '../checker.ts'
 import { newBaseOf, recordOfBase } from './log.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The minimum number of writers that a folded document remembers. */
 const writersKept = 1_000
@@ -18,9 +19,11 @@ export class FoldsKeepValues implements DocumentListener {
   folds = 0
   floors = 0
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   settled(machine: Machine, live: Iterable<LoggedDocument>): void {
@@ -33,7 +36,10 @@ export class FoldsKeepValues implements DocumentListener {
       if (foldedAt <= document.foldedAt) continue
       document.foldedAt = foldedAt
       const base = newBaseOf(machine, head.base)
-      if (base === undefined) continue
+      if (base === undefined) {
+        this.exempt('folds keep values: the parts of the base are damaged')
+        continue
+      }
       const updates = document.updates.filter(({ revision }) => revision > head.upTo)
       const kept = head.tail?.updates.length ?? 0
       this.folds++

@@ -7,12 +7,15 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { DocumentLog } from './log.ts'
 import { hasChange } from './change-markers.ts'
+import type { Exempt, Exemption } from '../../coverage-table/exemptions.ts'
 
 interface PendingChange {
   readonly document: string
   readonly by: string
   /** Whether it is on a disk. */
   isWritten: boolean
+  /** Why it may be lost without a word. */
+  exemption?: Exemption
 }
 
 export class RefusalsReported implements Checker {
@@ -21,10 +24,12 @@ export class RefusalsReported implements Checker {
   private readonly open = new Map<string, PendingChange>()
   private readonly log: DocumentLog
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(log: DocumentLog, report: Report) {
+  constructor(log: DocumentLog, report: Report, exempt: Exempt) {
     this.log = log
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -42,8 +47,10 @@ export class RefusalsReported implements Checker {
         for (const one of this.open.values()) if (one.by === fact.by) one.isWritten = true
         break
       case 'writer over':
-        for (const [change, { by, isWritten }] of this.open) {
-          if (by === fact.by && (fact.isLost || !isWritten)) this.open.delete(change)
+        for (const one of this.open.values()) {
+          if (one.by !== fact.by) continue
+          if (fact.isLost) one.exemption ??= 'refused changes are told: the disk was lost'
+          else if (!one.isWritten) one.exemption ??= 'refused changes are told: the author ended before it had saved'
         }
         break
       default:
@@ -54,9 +61,10 @@ export class RefusalsReported implements Checker {
   settled(): void {
     if (!this.log.whole) return
     const documents = [...this.log.all.values()]
-    for (const [change, { document, by }] of this.open) {
+    for (const [change, { document, by, exemption }] of this.open) {
       if (documents.some(({ name, doc }) => name === document && hasChange(doc, change))) continue
-      this.report(`${change} of ${by} in ${document} is not in the log, and nobody was told`)
+      if (exemption !== undefined) this.exempt(exemption)
+      else this.report(`${change} of ${by} in ${document} is not in the log, and nobody was told`)
     }
   }
 }

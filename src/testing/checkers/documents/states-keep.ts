@@ -4,15 +4,18 @@ import { inPartsVersion, readDocumentKey } from '../../../../execution/index.ts'
 import type { EventView, Machine } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { DocumentLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 export class StatesKeepUpdates implements Checker {
   readonly property = 'states keep updates'
   private readonly log: DocumentLog
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(log: DocumentLog, report: Report) {
+  constructor(log: DocumentLog, report: Report, exempt: Exempt) {
     this.log = log
     this.report = report
+    this.exempt = exempt
   }
 
   loaded(node: string, machine: Machine): void {
@@ -31,6 +34,7 @@ export class StatesKeepUpdates implements Checker {
     } catch (error) {
       // The member finds damage of its disk by itself.
       if (!isNitroError(error, 'StateDamaged')) throw error
+      this.exempt('states keep updates: the state is damaged')
     }
   }
 }

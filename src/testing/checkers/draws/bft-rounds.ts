@@ -3,12 +3,13 @@ import { awaitedIn } from '../../../../execution/index.ts'
 import type { Report } from '../checker.ts'
 import { bftThresholdFor } from './log.ts'
 import type { CeremonyListener, DrawLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 const phaseMsMin = 3_000
 const wantEveryMs = 60_000
 
 /** A sharing replaces the old one only if no more members lack it than may be Byzantine. */
-export function enoughHold(report: Report): CeremonyListener {
+export function enoughHold(report: Report, exempt: Exempt): CeremonyListener {
   return (before, { shared }) => {
     if (shared === null || shared.round === before?.shared?.round) return
     const { holders, members } = shared
@@ -16,6 +17,8 @@ export function enoughHold(report: Report): CeremonyListener {
     const reported = Math.max(holders.length, before?.round?.held.length ?? 0)
     if (members.length - reported >= bftThresholdFor(members.length))
       report(`after round ${shared.round}, only ${holders.length} of ${members.length} members hold the key`)
+    else if (members.length - holders.length >= bftThresholdFor(members.length))
+      exempt('enough members hold the key: a share was lost as the round ended')
   }
 }
 

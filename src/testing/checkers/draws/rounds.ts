@@ -6,6 +6,7 @@ import { coefficientsOf } from '../../ports/secret-sharing.ts'
 import type { Report } from '../checker.ts'
 import { thresholdFor } from './log.ts'
 import type { CeremonyListener, DrawLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Fewer than a threshold of members can neither sign nor have made the key among themselves. */
 export function fewAreNotEnough(report: Report, thresholdAmong = thresholdFor): CeremonyListener {
@@ -26,6 +27,7 @@ export function fewAreNotEnough(report: Report, thresholdAmong = thresholdFor): 
 export function honestDealersStay(
   log: Pick<DrawLog, 'cheaters' | 'nameOf'>,
   report: Report,
+  exempt: Exempt,
   thresholdAmong = thresholdFor,
 ): CeremonyListener {
   const isHonest = ({ by }: { readonly by: number }): boolean => !log.cheaters.has(log.nameOf(by))
@@ -36,13 +38,18 @@ export function honestDealersStay(
     for (const { by } of earlier.dealings.filter(isHonest)) {
       const where = `in round ${rounds} the honest dealer ${log.nameOf(by)}`
       const wasAccused = round.accusations.some(({ dealer }) => dealer === by)
-      if (earlier.phase === 'reveal' && wasAccused && !round.revealed.some((one) => one.by === by)) continue
+      if (earlier.phase === 'reveal' && wasAccused && !round.revealed.some((one) => one.by === by)) {
+        exempt('honest dealers stay: the dealer did not answer an accusation')
+        continue
+      }
       const accuser = verdicts.find(({ good }) => !good.includes(by))
       if (accuser !== undefined) report(`${where} is accused by ${log.nameOf(accuser.by)}, which is honest too`)
       // In the last phase a dealer needs a threshold of verdicts, and resharing an existing key keeps only as many
       // dealers as it needs.
       const mayGo = round.phase === 'hold' && (!round.isNew || verdicts.length < thresholdAmong(round.members.length))
-      if (!mayGo && !round.dealings.some((one) => one.by === by)) report(`${where} is dropped`)
+      if (round.dealings.some((one) => one.by === by)) continue
+      if (mayGo) exempt('honest dealers stay: the dealer is not needed, or has too few verdicts')
+      else report(`${where} is dropped`)
     }
   }
 }

@@ -4,6 +4,7 @@ import { enoughHold, roundsKeepPace } from './bft-rounds.ts'
 import { DrawLog, bftThresholdFor, thresholdFor } from './log.ts'
 import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
 import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /**
  * The checkers of draws that the members' ports report to. The checkers in `src/testing/simulator/workloads/draws/result-checkers.ts` need reports from callers
@@ -17,14 +18,14 @@ export interface DrawCheckers {
   readonly erased: SecretsAreErased
 }
 
-export function addDrawCheckers(checkers: Checkers, isBft: boolean): DrawCheckers {
+export function addDrawCheckers(checkers: Checkers, isBft: boolean, exempt: Exempt): DrawCheckers {
   const report = checkers.reportOf.bind(checkers)
   const log = checkers.add(new DrawLog())
   const thresholdAmong = isBft ? bftThresholdFor : thresholdFor
   log.listen(fewAreNotEnough(report('too few know nothing'), thresholdAmong))
-  log.listen(honestDealersStay(log, report('honest dealers stay'), thresholdAmong))
+  log.listen(honestDealersStay(log, report('honest dealers stay'), exempt, thresholdAmong))
   if (isBft) {
-    log.listen(enoughHold(report('enough members hold the key')))
+    log.listen(enoughHold(report('enough members hold the key'), exempt))
     log.listen(roundsKeepPace(log, report('no member steers the rounds')))
   }
   const parts = new NoPartBeforeCommit(log, report('no part before the commit'))

@@ -6,6 +6,7 @@
 import type { Message, NodeId, Ready } from '../../../../consensus/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { MemberLogs } from './member-logs.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Checks a leader's `match` of a follower after each acknowledgement of that follower. */
 export class CountedCopiesExist implements Checker {
@@ -14,10 +15,12 @@ export class CountedCopiesExist implements Checker {
   private readonly heard = new Map<string, Set<NodeId>>()
   private readonly logs: MemberLogs
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(logs: MemberLogs, report: Report) {
+  constructor(logs: MemberLogs, report: Report, exempt: Exempt) {
     this.logs = logs
     this.report = report
+    this.exempt = exempt
   }
 
   received(node: string, { type, from, reject }: Message): void {
@@ -45,10 +48,12 @@ export class CountedCopiesExist implements Checker {
   private verify(node: string, id: NodeId, match: number): void {
     const leader = this.logs.of(node)
     const follower = this.logs.member(id)
-    // A follower in a later term may rightly have replaced entries that this leader still counts.
-    if (leader === undefined || follower === undefined || follower.term > leader.coreTerm) return
+    if (leader === undefined || follower === undefined) return
     const term = leader.handed.term(match)
     if (term === undefined || follower.durable.has(match, term)) return
+    // A follower in a later term may rightly have replaced entries that this leader still counts.
+    if (follower.term > leader.coreTerm)
+      return void this.exempt('counted copies exist: the follower is in a later term')
     const has = follower.durable.term(match)
     const found = has === undefined ? `a log that ends at ${follower.durable.lastIndex}` : `one of term ${has} there`
     this.report(`${node} counts ${follower.node} up to entry ${match} of term ${term}, and that has ${found} on disk`)

@@ -4,6 +4,7 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { MemberLogs } from './member-logs.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Watches elections of all nodes. */
 export class ElectionSafety implements Checker {
@@ -11,10 +12,12 @@ export class ElectionSafety implements Checker {
   private readonly leaders = new Map<number, string>()
   private readonly logs: MemberLogs
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(logs: MemberLogs, report: Report) {
+  constructor(logs: MemberLogs, report: Report, exempt: Exempt) {
     this.logs = logs
     this.report = report
+    this.exempt = exempt
   }
 
   /** The number of terms that had a leader. */
@@ -36,7 +39,8 @@ export class ElectionSafety implements Checker {
     // The disk of a voter that is already in a later term no longer shows its vote in this term.
     const voted = (id: number): boolean => {
       const voter = this.logs.member(id)
-      return voter !== undefined && (voter.term > term || (voter.term === term && voter.vote === one.raftId))
+      if (voter !== undefined && voter.term > term) return this.exempt('election safety: a voter is in a later term')
+      return voter?.term === term && voter.vote === one.raftId
     }
     if (this.logs.majority({ voters: incoming, votersOutgoing: outgoing }, voted)) return
     const votes = incoming.filter(voted).join(' ')

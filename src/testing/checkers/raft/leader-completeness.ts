@@ -6,6 +6,7 @@ import type { Ready } from '../../../../consensus/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { CommittedEntries } from './committed-entries.ts'
 import type { MemberLogs } from './member-logs.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Checks the log of every new leader. */
 export class LeaderCompleteness implements Checker {
@@ -13,11 +14,13 @@ export class LeaderCompleteness implements Checker {
   private readonly logs: MemberLogs
   private readonly committed: CommittedEntries
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report) {
+  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report, exempt: Exempt) {
     this.logs = logs
     this.committed = committed
     this.report = report
+    this.exempt = exempt
   }
 
   handsOut(node: string, { softState }: Ready): void {
@@ -26,8 +29,9 @@ export class LeaderCompleteness implements Checker {
     const { handed, coreTerm } = one
     for (let index = handed.baseIndex + 1; index <= this.committed.highest; index++) {
       const entry = this.committed.at(index)
+      if (entry === undefined || handed.has(index, entry.term)) continue
       // A candidate that wins late, by votes that were delayed, may lack entries that were committed in later terms.
-      if (entry === undefined || entry.byTerm >= coreTerm || handed.has(index, entry.term)) continue
+      if (entry.byTerm >= coreTerm && this.exempt('leader completeness: the leader has won late')) continue
       const instead = handed.term(index)
       const found = instead === undefined ? `a log that ends at ${handed.lastIndex}` : `one of term ${instead}`
       this.report(

@@ -7,6 +7,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { CommittedEntries } from './committed-entries.ts'
 import type { MemberLog, MemberLogs } from './member-logs.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Compares every opened log with its previous content. */
 export class LogDurability implements Checker {
@@ -14,12 +15,14 @@ export class LogDurability implements Checker {
   private readonly logs: MemberLogs
   private readonly committed: CommittedEntries
   private readonly report: Report
+  private readonly exempt: Exempt
   private readonly damagedNodes = new Set<string>()
 
-  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report) {
+  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report, exempt: Exempt) {
     this.logs = logs
     this.committed = committed
     this.report = report
+    this.exempt = exempt
   }
 
   damaged(node: string): void {
@@ -27,7 +30,8 @@ export class LogDurability implements Checker {
   }
 
   failed(node: string, code: string): void {
-    if (!lossCodes.has(code) || this.damagedNodes.has(node)) return
+    if (!lossCodes.has(code)) return
+    if (this.damagedNodes.has(node)) return void this.exempt('what is written stays: the disk was damaged')
     this.report(`${node} misses something of its log, ${code}, and no fault damaged its disk`)
   }
 
@@ -44,15 +48,18 @@ export class LogDurability implements Checker {
   }
 
   private compareEntries(node: string, before: MemberLog, after: MemberLog): void {
-    if (before.pendingSnapshot > 0 && after.durable.baseIndex >= before.pendingSnapshot) return
-    if (this.beginsAnew(before, after)) return
     const replaced = replacements(before)
     for (let index = after.durable.baseIndex + 1; index <= before.durable.lastIndex; index++) {
       const was = before.durable.term(index)
       const now = after.durable.term(index)
       if (was === undefined || was === now) continue
+      if (before.pendingSnapshot > 0 && after.durable.baseIndex >= before.pendingSnapshot)
+        return void this.exempt('what is written stays: a snapshot in flight has replaced the log')
+      if (this.beginsAnew(before, after))
+        return void this.exempt('what is written stays: the cluster has replaced an earlier entry')
       const other = replaced.get(index)
-      if (now !== undefined && other?.has(now) === true) return
+      if (now !== undefined && other?.has(now) === true)
+        return void this.exempt('what is written stays: a write in flight has replaced the entry')
       const text = now === undefined ? `ends at ${after.durable.lastIndex}` : `has one of term ${now} there`
       this.report(`${node} had entry ${index} of term ${was} on disk; after a start its log ${text}`)
       return

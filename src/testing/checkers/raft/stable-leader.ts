@@ -7,6 +7,7 @@
 import type { Message, Ready } from '../../../../consensus/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
 import type { Checker, Report } from '../checker.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 interface LeaderContact {
   readonly self: number
@@ -30,11 +31,13 @@ export class StableLeader implements Checker {
   /** Less than this time since the last message is surely less than an election timeout, even if the node's clock is wrong. */
   private readonly recentMs: number
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(nowMs: () => number, recentMs: number, report: Report) {
+  constructor(nowMs: () => number, recentMs: number, report: Report, exempt: Exempt) {
     this.nowMs = nowMs
     this.recentMs = recentMs
     this.report = report
+    this.exempt = exempt
   }
 
   opened(node: string, { raftId, core }: ObservedMember): void {
@@ -71,8 +74,7 @@ export class StableLeader implements Checker {
     if (contact === undefined) return
     // If a transfer began in this turn, the answers after it are not checked.
     const disturbed = hardState !== undefined && hardState.term > contact.term && contact.forced.size > 0
-    if (!disturbed)
-      for (const { responses } of messages) for (const answer of responses) this.verify(node, contact, answer)
+    for (const { responses } of messages) for (const answer of responses) this.verify(node, contact, answer, disturbed)
     contact.heardNow = false
     if (hardState !== undefined && hardState.term > contact.term) {
       contact.term = hardState.term
@@ -82,22 +84,15 @@ export class StableLeader implements Checker {
     if (softState?.lead === 0) contact.leader = 0
   }
 
-  private verify(node: string, contact: LeaderContact, answer: Message): void {
+  private verify(node: string, contact: LeaderContact, answer: Message, disturbed: boolean): void {
     // Only answers count. A node that votes for itself was told to, or has waited long enough by its own clock.
     if (answer.type !== 'MsgVoteResp' && answer.type !== 'MsgPreVoteResp') return
     const { to, reject, term } = answer
-    if (
-      reject ||
-      to === contact.self ||
-      to === contact.leader ||
-      term <= contact.term ||
-      contact.leader === 0 ||
-      contact.heardNow ||
-      contact.forced.has(to)
-    )
-      return
+    if (reject || to === contact.self || to === contact.leader || term <= contact.term || contact.leader === 0) return
     const agoMs = this.nowMs() - contact.heardMs
     if (agoMs >= this.recentMs) return
+    if (disturbed || contact.forced.has(to)) return void this.exempt('stable leader: a transfer has begun')
+    if (contact.heardNow) return void this.exempt('stable leader: the leader was heard in the same turn')
     this.report(
       `${node} gives ${to} a ${answer.type} for term ${term}, ${agoMs.toFixed(0)} ms after it heard from ` +
         `${contact.leader}, who leads in term ${contact.term}`,

@@ -4,14 +4,15 @@
  * ends.
  */
 import type { Checker, Report } from '../checker.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 interface Life {
   /** Whether the member takes part in the cluster. */
   opened: boolean
   /** Whether the member has a state. */
   loaded: boolean
-  /** Whether the member was open and had a state when its process last ended. */
-  wasWhole: boolean
+  /** Whether the member was open and had a state when its process last ended; undefined before the first end. */
+  wasWhole: boolean | undefined
   damaged: boolean
 }
 
@@ -20,9 +21,11 @@ export class StateSurvivesCrashes implements Checker {
   readonly property = 'state survives crashes'
   private readonly lives = new Map<string, Life>()
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   loaded(node: string): void {
@@ -37,7 +40,10 @@ export class StateSurvivesCrashes implements Checker {
   opened(node: string): void {
     const life = this.lifeOf(node)
     life.opened = true
-    if (life.wasWhole && !life.loaded && !life.damaged) this.report(`${node} has lost its state in a crash`)
+    if (life.loaded || life.wasWhole === undefined) return
+    if (life.damaged) this.exempt('state survives crashes: the disk was damaged')
+    else if (!life.wasWhole) this.exempt('state survives crashes: no state was open at the crash')
+    else this.report(`${node} has lost its state in a crash`)
   }
 
   damaged(node: string): void {
@@ -55,7 +61,7 @@ export class StateSurvivesCrashes implements Checker {
   private lifeOf(node: string): Life {
     let life = this.lives.get(node)
     if (life === undefined) {
-      life = { opened: false, loaded: false, wasWhole: false, damaged: false }
+      life = { opened: false, loaded: false, wasWhole: undefined, damaged: false }
       this.lives.set(node, life)
     }
     return life

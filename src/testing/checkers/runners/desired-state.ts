@@ -5,6 +5,7 @@
 import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../platform/runner/codec.ts'
 import type { Progress, Release, ServiceId, DesiredState } from '../../../platform/runner/codec.ts'
 import type { OneHistory } from '../store/one-history.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /**
  * The environment variable that identifies the code of a release. Its value is unique, and begins with `sound` if the
@@ -26,6 +27,7 @@ export function desiredStateMismatch(
   keys: Keys,
   service: ServiceId,
   machines: readonly SeenMachine[],
+  exempt: Exempt,
 ): string | undefined {
   const id = `${service.namespace}/${service.name}`
   const starts = machines.flatMap(({ name, starts: all }) =>
@@ -44,7 +46,7 @@ export function desiredStateMismatch(
     return wrong(`is ${progress.state} with ${codeOf(keys, service, wanted.release)} (${progress.failure?.message})`)
   }
   // No release of the service was ever ready, so its runners keep retrying.
-  if (!works && progress.good === 0) return undefined
+  if (!works && progress.good === 0) return void exempt('what is wanted runs: no release was ever ready')
   const code = codeOf(keys, service, works ? wanted.release : progress.good)
   const suited = machines
     .filter(({ name }) => keys.get(drainedPrefix + name, keys.revision) === undefined)

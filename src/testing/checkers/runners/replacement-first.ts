@@ -7,6 +7,7 @@ import { drainedPrefix, placedAt, placedKey, reportedAt, wantedKey } from '../..
 import type { DesiredState, InstanceId, Placement, Report as InstanceReport } from '../../../platform/runner/codec.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { OneHistory, TrueEvent } from '../store/one-history.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** How old a planner's view can be when its write commits. It exceeds the planner's lease. */
 const staleMs = 15_000
@@ -22,12 +23,14 @@ export class ReplacementsReadyFirst implements Checker {
   readonly property = 'replacements are ready first'
   private readonly history: OneHistory
   private readonly report: Report
+  private readonly exempt: Exempt
   private readonly placed = new Map<string, Placed>()
   private readonly drainedUntilMs = new Map<string, number>()
 
-  constructor(history: OneHistory, report: Report) {
+  constructor(history: OneHistory, report: Report, exempt: Exempt) {
     this.history = history
     this.report = report
+    this.exempt = exempt
   }
 
   finished(): void {
@@ -37,8 +40,10 @@ export class ReplacementsReadyFirst implements Checker {
       for (const event of events) this.apply(event, revision, atMs)
       for (const one of removed) {
         const healthySinceMs = Math.max(one.readySinceMs, this.drainedUntilMs.get(one.host) ?? 0)
-        if (!one.single && atMs - healthySinceMs > staleMs && this.isNeeded(one, revision))
-          this.report(`instance ${one.instance} of ${one.name} on ${one.host} is removed too early, at ${revision}`)
+        if (one.single || healthySinceMs === Infinity || !this.isNeeded(one, revision)) continue
+        if (atMs - healthySinceMs <= staleMs)
+          this.exempt('replacements are ready first: the planner may have had an old view')
+        else this.report(`instance ${one.instance} of ${one.name} on ${one.host} is removed too early, at ${revision}`)
       }
     }
   }
@@ -68,7 +73,9 @@ export class ReplacementsReadyFirst implements Checker {
     if (!running || single) return false
     const others = [...this.placed.values()].filter((other) => other.wasReady && wantedKey(other) === wantedKey(one))
     if (instances !== 'each host') return others.length < instances
-    // With labels, the host may no longer be one of the service's.
-    return !others.some(({ host }) => host === one.host || Object.keys(on).length > 0)
+    if (others.some(({ host }) => host === one.host)) return false
+    if (others.length === 0 || Object.keys(on).length === 0) return true
+    this.exempt('replacements are ready first: the host may no longer have the labels')
+    return false
   }
 }

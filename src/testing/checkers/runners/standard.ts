@@ -6,11 +6,12 @@ import { OnlyLeaderPlans } from './leader-plans.ts'
 import { ReplacementsReadyFirst } from './replacement-first.ts'
 import { SingleRunsOnce } from './single-once.ts'
 import { UnrelatedProcessesUntouched } from './unrelated-processes.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
-export function addRunnerCheckers(checkers: Checkers, history: OneHistory, log: SyncLog): void {
+export function addRunnerCheckers(checkers: Checkers, history: OneHistory, log: SyncLog, exempt: Exempt): void {
   const report = checkers.reportOf.bind(checkers)
   checkers.add(new SingleRunsOnce(report('single services run once')))
   checkers.add(new UnrelatedProcessesUntouched(report('strangers are left alone')))
   checkers.add(new OnlyLeaderPlans(history, log, report('only the leader plans')))
-  checkers.add(new ReplacementsReadyFirst(history, report('replacements are ready first')))
+  checkers.add(new ReplacementsReadyFirst(history, report('replacements are ready first'), exempt))
 }

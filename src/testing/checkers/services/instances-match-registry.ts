@@ -7,6 +7,7 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { OneHistory } from '../store/one-history.ts'
 import type { InstancesListed } from './facts.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The beginning of the registry's keys in the namespace of the simulator's apps. */
 const registryPrefix = '\0ndefault/services/'
@@ -18,10 +19,12 @@ export class InstancesMatchRegistry implements Checker {
   private readonly lists = new Map<string, InstancesListed>()
   private readonly history: OneHistory
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(history: OneHistory, report: Report) {
+  constructor(history: OneHistory, report: Report, exempt: Exempt) {
     this.history = history
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -31,7 +34,9 @@ export class InstancesMatchRegistry implements Checker {
     const before = this.lists.get(name)
     this.lists.set(name, fact)
     const { history } = this
-    if (!history.whole || revision > history.revision) return
+    if (!history.whole) return
+    if (revision > history.revision)
+      return void this.exempt('instances are those of the registry: no node has finished the entry')
     // Most lists are read again and again.
     if (before?.revision === revision && idsOf(before).join() === idsOf(fact).join()) return
     const prefix = `${registryPrefix}${service}/`

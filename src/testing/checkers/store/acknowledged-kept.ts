@@ -5,14 +5,17 @@
 import type { Checker, Final, FinishedRun, Report } from '../checker.ts'
 import { describeOperation } from '../../history/history.ts'
 import type { Operation } from '../../history/history.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Compares the final content of the store with the acknowledged writes. */
 export class AcknowledgedKept implements Checker {
   readonly property = 'acknowledged is kept'
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   finished({ history, finals }: FinishedRun): void {
@@ -34,8 +37,10 @@ export class AcknowledgedKept implements Checker {
     if (newest === undefined || newest.revision === undefined) return
     const told = describeOperation(newest)
     if (final === undefined) {
-      const gone = newest.kind === 'delete' || writes.some((one) => one.kind === 'delete' && one.outcome !== 'ok')
-      if (!gone) this.report(`an acknowledged write is lost: ${told}`)
+      if (newest.kind === 'delete') return
+      if (writes.some((one) => one.kind === 'delete' && one.outcome !== 'ok'))
+        this.exempt('acknowledged is kept: a delete was not acknowledged')
+      else this.report(`an acknowledged write is lost: ${told}`)
     } else if (final.revision < newest.revision) {
       this.report(`an acknowledged write is lost: ${told}; ${key} holds ${final.value} @${final.revision}`)
     } else if (final.revision === newest.revision && final.value !== newest.value) {

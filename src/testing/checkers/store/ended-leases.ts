@@ -13,6 +13,7 @@ import {
 import type { Machine } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 const nothing = new Uint8Array(0)
 
@@ -24,12 +25,14 @@ export class EndedLeases implements Checker {
   private readonly revived = new Map<number, string>()
   private readonly granted = new Set<number>()
   private readonly report: Report
+  private readonly exempt: Exempt
   private readonly graceMs: number
   private appliedIndex = 0
 
   /** `graceMs` is how long leases outlive their reported deadline. */
-  constructor(report: Report, graceMs = 0) {
+  constructor(report: Report, exempt: Exempt, graceMs = 0) {
     this.report = report
+    this.exempt = exempt
     this.graceMs = graceMs
   }
 
@@ -47,14 +50,18 @@ export class EndedLeases implements Checker {
       const deadline = logTime + status.remainingMs
       const before = this.deadlines.get(id)
       this.deadlines.set(id, deadline)
-      if (before !== undefined && before + this.graceMs <= logTime && deadline > before) {
-        this.revived.set(id, `lease ${id} was over at ${before} ms of log time and lives on at ${logTime} ms`)
-      }
+      if (before === undefined || before > logTime || deadline <= before) continue
+      if (before + this.graceMs > logTime)
+        this.exempt('ended leases stay ended: renewed within the grace period of BFT')
+      else this.revived.set(id, `lease ${id} was over at ${before} ms of log time and lives on at ${logTime} ms`)
     }
   }
 
   finished(): void {
-    for (const [id, what] of this.revived) if (this.granted.has(id)) this.report(what)
+    for (const [id, what] of this.revived) {
+      if (this.granted.has(id)) this.report(what)
+      else this.exempt('ended leases stay ended: a client may have chosen the id')
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { Fact, LeaseFact } from '../facts.ts'
 import type { OneHistory } from './one-history.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The rounding error of log time, whose stamps are whole milliseconds. */
 const roundingMs = 1
@@ -22,11 +23,13 @@ export class LeaseBound implements Checker {
   private readonly history: OneHistory
   private readonly rho: number
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(history: OneHistory, rho: number, report: Report) {
+  constructor(history: OneHistory, rho: number, report: Report, exempt: Exempt) {
     this.history = history
     this.rho = rho
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -52,9 +55,9 @@ export class LeaseBound implements Checker {
       const told = `${client} had lease ${id} of ${ttlMs} ms ${what} by a request sent at ${sentAtMs.toFixed(1)} ms`
       if (sentAtMs > endMs) this.report(`${told}, when it had ended, at ${endMs.toFixed(1)} ms`)
       const least = sentAtMs + (ttlMs - roundingMs) / (1 + this.rho)
-      if (!ending.has(id) && endMs < least) {
-        this.report(`${told}; it ended at ${endMs.toFixed(1)} ms, before ${least.toFixed(1)} ms`)
-      }
+      if (endMs >= least) continue
+      if (ending.has(id)) this.exempt('lease bound: the owner has asked to end the lease')
+      else this.report(`${told}; it ended at ${endMs.toFixed(1)} ms, before ${least.toFixed(1)} ms`)
     }
   }
 

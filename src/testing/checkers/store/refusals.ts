@@ -5,6 +5,7 @@
 import { describeOperation } from '../../history/history.ts'
 import type { Operation } from '../../history/history.ts'
 import type { Checker, Report } from '../checker.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Whether a quorum has room. It is `changing` while the members may not have noticed a change yet. */
 export type Room = 'enough' | 'short' | 'changing'
@@ -12,12 +13,14 @@ export type Room = 'enough' | 'short' | 'changing'
 export class RefusalsMatchShortages implements Checker {
   readonly property = 'refusals match shortages'
   private readonly report: Report
+  private readonly exempt: Exempt
   private room: Room = 'enough'
   /** The pending requests that began after the last change. */
   private readonly current = new Set<Operation>()
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   expect(room: Room): void {
@@ -36,7 +39,10 @@ export class RefusalsMatchShortages implements Checker {
     if (outcome === 'ok') {
       // A put may shrink the state, but a counter never gets shorter.
       if (room === 'short' && kind === 'increment') report('accepted although no quorum has room')
+      else if (room === 'changing' && kind === 'increment')
+        this.exempt('refusals match shortages: accepted while the room changes')
     } else if (kind === 'get' || kind === 'delete') report('refused although it needs no room')
     else if (room === 'enough') report('refused although a quorum has room')
+    else if (room === 'changing') this.exempt('refusals match shortages: refused while the room changes')
   }
 }

@@ -6,8 +6,9 @@ import type { Checker } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { OneHistory } from './one-history.ts'
 import type { Violations } from '../violations.ts'
-import { checkWatch } from './watch.ts'
+import { checkWatchWith } from './watch.ts'
 import type { WatchRecord } from './watch.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Keeps the watches of a run. */
 export class WatchGuarantees implements Checker {
@@ -15,10 +16,12 @@ export class WatchGuarantees implements Checker {
   private readonly watches: WatchRecord[] = []
   private readonly history: OneHistory
   private readonly violations: Violations
+  private readonly exempt: Exempt
 
-  constructor(history: OneHistory, violations: Violations) {
+  constructor(history: OneHistory, violations: Violations, exempt: Exempt) {
     this.history = history
     this.violations = violations
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -33,6 +36,8 @@ export class WatchGuarantees implements Checker {
   finished(): void {
     const { history, violations } = this
     if (!history.whole) return
-    for (const watch of this.watches) checkWatch(watch, history.forWatches, violations, history.compactions)
+    const mayLackPrevious = (revision: number): boolean =>
+      history.compactions.has(revision) && this.exempt('watch guarantees: the previous record was compacted')
+    for (const watch of this.watches) checkWatchWith(watch, history.forWatches, violations, mayLackPrevious)
   }
 }

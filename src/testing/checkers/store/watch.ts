@@ -115,6 +115,16 @@ export function checkWatch(
   violations: Violations,
   compactedAt: ReadonlySet<number> = new Set(),
 ): void {
+  checkWatchWith(record, history, violations, (revision) => compactedAt.has(revision))
+}
+
+/** Like {@link checkWatch}, and asks `mayLackPrevious` about each previous record that is missing. */
+export function checkWatchWith(
+  record: WatchRecord,
+  history: WatchHistory,
+  violations: Violations,
+  mayLackPrevious: (revision: number) => boolean,
+): void {
   const wrong = (rule: string, what: string): void =>
     violations.add('watch guarantees', `${rule}: watch ${record.name} ${what}`)
   /** The revision up to which all expected events are checked. */
@@ -139,7 +149,7 @@ export function checkWatch(
     else if (revision <= through) wrong('Unique', `got revision ${revision} after ${through}: again, or out of order`)
     passOver(revision - 1)
     through = Math.max(through, revision)
-    checkBatch(revision, events, record, history, compactedAt, wrong)
+    checkBatch(revision, events, record, history, mayLackPrevious, wrong)
   }
   passOver(record.until)
 }
@@ -149,7 +159,7 @@ function checkBatch(
   events: readonly SeenEvent[],
   record: WatchRecord,
   history: WatchHistory,
-  compactedAt: ReadonlySet<number>,
+  mayLackPrevious: (revision: number) => boolean,
   wrong: (rule: string, what: string) => void,
 ): void {
   const due = history.of(revision, record)
@@ -176,8 +186,8 @@ function checkBatch(
   due.forEach((expected, i) => {
     const { entry, previous } = events[i] as SeenEvent
     if (!same(entry, expected.entry)) wrong('Reliable', `got another record of ${expected.key} at ${revision}`)
-    const gone = previous === undefined && compactedAt.has(revision)
-    if (!gone && !same(previous, record.prev ? expected.previous : undefined)) {
+    if (same(previous, record.prev ? expected.previous : undefined)) return
+    if (previous !== undefined || !mayLackPrevious(revision)) {
       wrong(
         'PrevKV',
         `got ${show(previous)} as previous of ${expected.key} at ${revision}, not ${show(expected.previous)}`,

@@ -8,6 +8,7 @@ import type { Checker, FinishedRun, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { AppendBegan, Due } from './facts.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Equal delays keep their order unless the wall time steps back by more than this. */
 const clockStepMsMax = 60_000
@@ -30,10 +31,12 @@ export class DelaysKept implements Checker, StreamListener {
   private wasClockReset = false
   private readonly log: StreamLog
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(log: StreamLog, report: Report) {
+  constructor(log: StreamLog, report: Report, exempt: Exempt) {
     this.log = log
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -64,11 +67,13 @@ export class DelaysKept implements Checker, StreamListener {
     const { due, sentMs, source, key } = pending
     const earlyMs = ('atMs' in due ? due.atMs : sentMs + due.delayMs) - this.wallTime
     if (earlyMs > 0) this.report(`#${label} entered ${name} ${earlyMs} ms early`)
-    if (source === undefined || key === undefined || this.wasClockReset) return
+    if (source === undefined || key === undefined) return
     const line = JSON.stringify([source, name, key, due])
     const before = this.last.get(line) ?? 0
     this.last.set(line, label)
-    if (before > label) this.report(`#${before} overtook #${label} in ${name}, with the same key and delay`)
+    if (before <= label) return
+    if (this.wasClockReset) this.exempt('delayed events come when due: the wall time has stepped back')
+    else this.report(`#${before} overtook #${label} in ${name}, with the same key and delay`)
   }
 
   finished({ finals }: FinishedRun): void {

@@ -8,6 +8,7 @@ import type { OneHistory } from '../store/one-history.ts'
 import { effectKey } from './facts.ts'
 import type { EventDelivery } from './facts.ts'
 import type { StreamLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 export class HandledEvents implements Picture {
   /** How many reports of handled events there were so far. */
@@ -16,10 +17,12 @@ export class HandledEvents implements Picture {
   private readonly reported = new Map<string, number>()
   private readonly log: StreamLog
   private readonly history: OneHistory
+  private readonly exempt: Exempt
 
-  constructor(log: StreamLog, history: OneHistory) {
+  constructor(log: StreamLog, history: OneHistory, exempt: Exempt) {
     this.log = log
     this.history = history
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -41,7 +44,8 @@ export class HandledEvents implements Picture {
     const { stream, group, sequence } = event
     if ((this.reported.get(effectKey(event)) ?? Infinity) <= reports) return true
     const logged = this.log.streams.get(stream)
-    if (sequence < Math.max(logged?.first ?? 0, logged?.groups.get(group)?.from ?? 0)) return true
-    return this.effects(event) > 0 || this.log.deadLetters(stream, group, sequence).length > 0
+    if (sequence < (logged?.groups.get(group)?.from ?? 0)) return true
+    if (this.effects(event) > 0 || this.log.deadLetters(stream, group, sequence).length > 0) return true
+    return sequence < (logged?.first ?? 0) && this.exempt('no event is lost: retention has overtaken a group')
   }
 }

@@ -9,6 +9,7 @@ import type { Fact } from '../facts.ts'
 import type { AppendBegan, EventRead } from './facts.ts'
 import type { HandledEvents } from './handled-events.ts'
 import type { LoggedStream, Retention, StreamListener, StreamLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** A producer, reader or group has seen an event under this sequence. */
 interface Claim {
@@ -40,11 +41,13 @@ export class NoneLost implements Checker, StreamListener {
   private readonly log: StreamLog
   private readonly handled: HandledEvents
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(log: StreamLog, handled: HandledEvents, report: Report) {
+  constructor(log: StreamLog, handled: HandledEvents, report: Report, exempt: Exempt) {
     this.log = log
     this.handled = handled
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -100,6 +103,7 @@ export class NoneLost implements Checker, StreamListener {
   settled(): void {
     for (const { stream, last, what } of this.skipped.splice(0)) {
       if (last >= (this.log.streams.get(stream)?.first ?? 1)) this.report(what)
+      else this.exempt('no event is lost: a reader has skipped what retention had dropped')
     }
   }
 
@@ -129,8 +133,11 @@ export class NoneLost implements Checker, StreamListener {
     for (const { who, stream, sequence, label, id } of this.claims) {
       const { first = 1, next = 1, events } = this.log.streams.get(stream) ?? {}
       const event = events?.get(sequence)
+      if (event === undefined && sequence < first && this.exempt('no event is lost: retention has dropped it unseen'))
+        continue
       // If the cluster has not healed, it may be that no node has finished applying the last entry.
-      if (event === undefined && (sequence < first || (sequence >= next && finals === undefined))) continue
+      const isUnfinished = event === undefined && sequence >= next && finals === undefined
+      if (isUnfinished && this.exempt('no event is lost: no node has finished the entry')) continue
       if (event?.label === label || (id !== undefined && event?.id?.split('\0')[0] === id)) continue
       const there = event === undefined ? 'nothing' : `#${event.label}`
       this.report(`${who} was told that #${label} is event ${sequence} of ${stream}; the log has ${there} there`)

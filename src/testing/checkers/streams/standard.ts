@@ -12,6 +12,7 @@ import { NoneLost } from './none-lost.ts'
 import { BroadcastsOnce } from './broadcasts-once.ts'
 import { PlacesRise } from './places-rise.ts'
 import { SettingsEndEqual } from './settings-equal.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The stream checkers and models that the workload reads directly. */
 export interface StreamCheckers {
@@ -20,17 +21,17 @@ export interface StreamCheckers {
 }
 
 /** To be called after `history` was added: effects must be known when their group moves. */
-export function addStreamCheckers(checkers: Checkers, history: OneHistory): StreamCheckers {
+export function addStreamCheckers(checkers: Checkers, history: OneHistory, exempt: Exempt): StreamCheckers {
   const report = checkers.reportOf.bind(checkers)
   const log = checkers.add(new StreamLog())
-  const handled = checkers.add(new HandledEvents(log, history))
+  const handled = checkers.add(new HandledEvents(log, history, exempt))
   const add = (one: Checker & StreamListener): void => void checkers.add(log.add(one))
   add(new KeysKeepOrder(log, handled, report('keys keep their order')))
-  add(new NoneLost(log, handled, report('no event is lost')))
+  add(new NoneLost(log, handled, report('no event is lost'), exempt))
   add(new AppendedOnce(report('events are appended once')))
   add(new EffectsOnce(log, handled, report('effects of events are there once')))
   add(new PlacesRise(report('places never go back')))
-  add(new DelaysKept(log, report('delayed events come when due')))
+  add(new DelaysKept(log, report('delayed events come when due'), exempt))
   checkers.add(new BroadcastsOnce(report('notices come at most once')))
   return { log, settings: checkers.add(new SettingsEndEqual(report('settings end equal'))) }
 }

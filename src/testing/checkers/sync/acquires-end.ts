@@ -7,6 +7,7 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import { describeAcquisition, isUnreported } from './log.ts'
 import type { Acquisition, SyncLog } from './log.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The errors with which a request may end that got no answer, or found no room. */
 const failures: ReadonlySet<string> = new Set(['Timeout', 'Unavailable', 'Closed', 'SessionEvicted', 'NoSpace'])
@@ -18,10 +19,12 @@ export class EveryAcquireEnds implements Checker {
   private readonly wanted = new Map<string, { readonly client: string; waits: boolean }>()
   private readonly log: SyncLog
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(log: SyncLog, report: Report) {
+  constructor(log: SyncLog, report: Report, exempt: Exempt) {
     this.log = log
     this.report = report
+    this.exempt = exempt
   }
 
   told(fact: Fact): void {
@@ -46,6 +49,11 @@ export class EveryAcquireEnds implements Checker {
         break
       default:
     }
+  }
+
+  finished(): void {
+    for (const one of this.log.present())
+      if (isUnreported(one)) this.exempt('nothing left behind: its client does not report to the checkers')
   }
 
   /** The acquires that have not ended. */

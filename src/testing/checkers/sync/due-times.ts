@@ -8,6 +8,7 @@ import type { Machine } from '../../../../execution/index.ts'
 import { decodeJobRecord } from '../../../sync/index.ts'
 import { exemptIn } from '../../coverage-table/coverage.ts'
 import type { Coverage } from '../../coverage-table/coverage.ts'
+import type { Exempt, Exemption } from '../../coverage-table/exemptions.ts'
 import type { Picture } from '../checker.ts'
 import type { Violations } from '../violations.ts'
 import type { Acquisition, SyncListener } from './log.ts'
@@ -40,6 +41,12 @@ interface Write {
   readonly place: Place
   readonly passedMs: number
   readonly beginsMs: number | undefined
+}
+
+interface HandOver {
+  readonly tookMs: number
+  /** Why it may take long. */
+  readonly exemption: Exemption | undefined
 }
 
 /** The product rounds times to milliseconds. */
@@ -104,8 +111,9 @@ export class DueTimes implements Picture, SyncListener {
 
   /** Judges all runs and closes, and the times that fell due up to `untilMs`. */
   check(untilMs: number, missed: 'skip' | 'run', violations: Violations, coverage: Coverage): void {
+    const exempt = exemptIn(coverage)
     for (const run of this.runs) {
-      const wrong = this.faultOf(run, missed)
+      const wrong = this.faultOf(run, missed, exempt)
       if (wrong !== undefined) violations.add('due times run once', `the time ${run.scheduledMs} ran ${wrong}`)
       const isTakenOver = this.placesOf(run.by).some(
         ({ grantedMs }) => grantedMs > run.scheduledMs && grantedMs < run.fromMs,
@@ -121,15 +129,18 @@ export class DueTimes implements Picture, SyncListener {
         judged.add(dueMs)
         violations.add('due times run once', `the time ${dueMs} never ran, although ${label} was up`)
       }
-      const tookMs = this.handOverOf(instance)
-      if (tookMs === undefined) continue
-      coverage.hit('job: handed over at a close')
-      if (tookMs > handOverMs)
+      const handOver = this.handOverOf(instance)
+      if (handOver === undefined) continue
+      const { tookMs, exemption } = handOver
+      if (exemption === undefined) coverage.hit('job: handed over at a close')
+      if (tookMs <= handOverMs) continue
+      if (exemption !== undefined) exempt(exemption)
+      else
         violations.add('jobs are handed over', `${label} kept an idle job for ${Math.round(tookMs)} ms after its close`)
     }
   }
 
-  private faultOf(run: Run, missed: 'skip' | 'run'): string | undefined {
+  private faultOf(run: Run, missed: 'skip' | 'run', exempt: Exempt): string | undefined {
     const { scheduledMs, fromMs, by } = run
     if (this.runs.find((one) => one.scheduledMs === scheduledMs) !== run) return 'twice'
     if (scheduledMs % by.everyMs !== 0 || fromMs < scheduledMs - roundingMs) return 'before it was due'
@@ -137,14 +148,14 @@ export class DueTimes implements Picture, SyncListener {
       (one) => one.everyMs === by.everyMs && one.fromMs < scheduledMs + roundingMs,
     )
     if (started.length === 0) return 'although its schedule came later'
+    const lasted = ({ toMs }: Span): boolean => toMs > scheduledMs - roundingMs
+    if (missed === 'run' || started.some(lasted)) return undefined
     // An instance that starts soon after the time cannot tell whether a waiter in the queue was still alive then.
     const isInDoubt = [...this.instances.values()].some(
       (one) => one.fromMs > scheduledMs && one.fromMs < scheduledMs + 2 * this.ttlMs + takeoverSlackMs + roundingMs,
     )
-    const wasUp = started.some((one) =>
-      [one, ...(isInDoubt ? this.placesOf(one) : [])].some(({ toMs }) => toMs > scheduledMs - roundingMs),
-    )
-    return wasUp || missed === 'run' ? undefined : 'although no instance was up'
+    if (!isInDoubt || !started.some((one) => this.placesOf(one).some(lasted))) return 'although no instance was up'
+    return void exempt('due times run once: a dead waiter was still in the queue')
   }
 
   private isExcused(dueMs: number, everyMs: number, coverage: Coverage): boolean {
@@ -188,13 +199,19 @@ export class DueTimes implements Picture, SyncListener {
     return wasUp(by) || met(by.fromMs, arrivedMs(by)) || met(place.grantedMs, atMs)
   }
 
-  /** How long an instance kept the job after its close; undefined unless it was the idle runner, without faults. */
-  private handOverOf(instance: JobInstance): number | undefined {
+  /** How long an instance kept the job after its close; undefined unless it was the idle runner. */
+  private handOverOf(instance: JobInstance): HandOver | undefined {
     const { closedMs } = instance
-    if (closedMs === undefined || this.hadFault(closedMs)) return undefined
+    if (closedMs === undefined) return undefined
     if (this.runs.some((run) => run.by === instance && overlaps(run, closedMs, closedMs + handOverMs))) return undefined
     const held = this.placesOf(instance).find(({ grantedMs, toMs }) => grantedMs < closedMs && toMs > closedMs)
-    return held === undefined || this.tookBack.has(held) ? undefined : held.toMs - closedMs
+    if (held === undefined) return undefined
+    const tookMs = held.toMs - closedMs
+    if (this.hadFault(closedMs)) return { tookMs, exemption: 'jobs are handed over: a fault came at the close' }
+    return {
+      tookMs,
+      exemption: this.tookBack.has(held) ? 'jobs are handed over: the runner was recording a run' : undefined,
+    }
   }
 
   private hadFault(atMs: number): boolean {

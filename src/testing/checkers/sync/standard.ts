@@ -11,6 +11,7 @@ import { NoLostWaiter } from './no-lost-waiter.ts'
 import { OneLeader } from './one-leader.ts'
 import { SignalInTime } from './signal-in-time.ts'
 import { TokensRise } from './tokens-rise.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** The checkers of locks and elections that the workload calls directly. */
 export interface SyncCheckers {
@@ -19,14 +20,14 @@ export interface SyncCheckers {
   readonly observers: ElectionsInOrder
 }
 
-export function addSyncCheckers(checkers: Checkers, nowMs: () => number): SyncCheckers {
+export function addSyncCheckers(checkers: Checkers, nowMs: () => number, exempt: Exempt): SyncCheckers {
   const report = checkers.reportOf.bind(checkers)
   const log = checkers.add(new SyncLog(nowMs))
   log.add(new GrantsExclude(report('grants exclude each other')))
   checkers.add(log.add(new TokensRise(log, report('tokens rise'))))
   log.add(new FirstComeFirstServed(report('first come, first served')))
   log.add(new NoLostWaiter(report('no lost waiter')))
-  const acquires = checkers.add(new EveryAcquireEnds(log, report('every acquire ends')))
+  const acquires = checkers.add(new EveryAcquireEnds(log, report('every acquire ends'), exempt))
   checkers.add(log.add(new GuardedWrites(log, report('guarded writes'))))
   checkers.add(new HeldIsTrue(log, nowMs, report('held is true')))
   checkers.add(new SignalInTime(report('signal in time')))

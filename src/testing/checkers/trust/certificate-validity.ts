@@ -9,6 +9,7 @@ import { factsOf } from '../../ports/certificates.ts'
 import type { Checker, Report } from '../checker.ts'
 import { closeGraceMs, isClosingFrame, isHello } from './frames.ts'
 import type { SentFrame } from './frames.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /**
  * Compares the frames that a node sends with the validity period of the peer's certificate, and with the revocations in
@@ -20,9 +21,11 @@ export class CertificateValidity implements Checker {
   /** For each link, when the node first sent a frame after the link's certificate was revoked. */
   private readonly late = new WeakMap<LinkSecurity, number>()
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   loaded(node: string, machine: Machine): void {
@@ -40,17 +43,20 @@ export class CertificateValidity implements Checker {
   said(node: string, said: SentFrame): void {
     const { security, wallMs, nowMs, awakeMs } = said
     const [shown] = security?.certificates ?? []
-    if (security === undefined || shown === undefined || isClosingFrame(said)) return
+    if (security === undefined || shown === undefined) return
     const { holder = '', serial, device, startMs, endMs } = factsOf(shown)
-    const isIn = isHello(said)
+    const isClosing = isClosingFrame(said)
+    const isIn = !isClosing && isHello(said)
     if (isIn && (wallMs < startMs || wallMs > endMs)) {
       this.report(`${node} lets ${holder} in, whose certificate is out of date`)
     }
     if (this.machines.get(node)?.trust.isRevoked(holder, serial, device) !== true) return
+    if (isClosing) return void this.exempt('void certificates open nothing: the frame closes the link')
     const firstMs = this.late.get(security) ?? nowMs
     this.late.set(security, firstMs)
     if (isIn) this.report(`${node} lets ${holder} in, whose certificate was revoked`)
     else if (nowMs > Math.max(firstMs, awakeMs) + closeGraceMs)
       this.report(`${node} goes on with ${holder}, who was revoked`)
+    else this.exempt('void certificates open nothing: the link has time to close')
   }
 }

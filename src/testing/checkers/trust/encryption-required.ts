@@ -7,6 +7,7 @@ import type { Machine } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import { closeGraceMs, isClosingFrame, isHello } from './frames.ts'
 import type { SentFrame } from './frames.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Compares the frames that a node sends on unencrypted links with the requirement in its own state. */
 export class EncryptionIsRequired implements Checker {
@@ -15,10 +16,12 @@ export class EncryptionIsRequired implements Checker {
   private readonly since = new Map<string, number>()
   private readonly nowMs: () => number
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(nowMs: () => number, report: Report) {
+  constructor(nowMs: () => number, report: Report, exempt: Exempt) {
     this.nowMs = nowMs
     this.report = report
+    this.exempt = exempt
   }
 
   loaded(node: string, machine: Machine): void {
@@ -41,8 +44,10 @@ export class EncryptionIsRequired implements Checker {
 
   said(node: string, said: SentFrame): void {
     const sinceMs = this.since.get(node)
-    if (said.security !== undefined || sinceMs === undefined || isClosingFrame(said)) return
-    if (isHello(said)) this.report(`${node} lets somebody in who uses plain text`)
+    if (said.security !== undefined || sinceMs === undefined) return
+    if (isClosingFrame(said)) this.exempt('no plain text once encryption is required: the frame closes the link')
+    else if (isHello(said)) this.report(`${node} lets somebody in who uses plain text`)
     else if (said.nowMs > Math.max(sinceMs, said.awakeMs) + closeGraceMs) this.report(`${node} goes on in plain text`)
+    else this.exempt('no plain text once encryption is required: the link has time to close')
   }
 }

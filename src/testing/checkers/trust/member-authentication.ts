@@ -7,17 +7,20 @@ import { firstFreeKind, frameKinds, handshakeFormat } from '../../../../net/inde
 import { decodeCall } from '../../../wire/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { InterceptedFrame } from './frames.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Inspects the frames that reach the simulated intruder. */
 export class MemberAuthentication implements Checker {
   readonly property = 'members prove themselves'
   private readonly report: Report
+  private readonly exempt: Exempt
   private readonly isBft: boolean
   /** The routes on which a reply to a public join request is due, once for each request. */
   private readonly dueReplies: string[] = []
 
-  constructor(report: Report, isBft = false) {
+  constructor(report: Report, exempt: Exempt, isBft = false) {
     this.report = report
+    this.exempt = exempt
     this.isBft = isBft
   }
 
@@ -29,8 +32,11 @@ export class MemberAuthentication implements Checker {
     const [version, kind = 0] = frame
     if (isPretended) {
       if (version === handshakeFormat && kind === frameKinds.hello) this.report(`${from} takes a thief for ${to}`)
-    } else if (version !== handshakeFormat && kind >= firstFreeKind && kind !== clientFrames.leaderHint) {
-      if (this.isBft && this.isPublicJoin({ from, to, frame })) return
+    } else if (version !== handshakeFormat && kind >= firstFreeKind) {
+      if (kind === clientFrames.leaderHint)
+        return void this.exempt('members prove themselves: the frame is a leader hint')
+      if (this.isBft && this.isPublicJoin({ from, to, frame }))
+        return void this.exempt('members prove themselves: a public request to join, or its reply')
       this.report(`${from} and ${to} do not notice who is between them: a message of kind ${kind} goes through`)
     }
   }

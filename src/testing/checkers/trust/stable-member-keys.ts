@@ -3,6 +3,7 @@ import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
 import { decodeConfiguration } from '../../../replica/index.ts'
 import type { Checker, Report } from '../checker.ts'
+import type { Exempt } from '../../coverage-table/exemptions.ts'
 
 /** Compares the keys in each member table with those in the tables before. */
 export class StableMemberKeys implements Checker {
@@ -11,9 +12,11 @@ export class StableMemberKeys implements Checker {
   private newest = 0
   private readonly known = new Map<number, string>()
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(report: Report) {
+  constructor(report: Report, exempt: Exempt) {
     this.report = report
+    this.exempt = exempt
   }
 
   applied(_node: string, _entry: Entry, machine: Machine): void {
@@ -28,8 +31,9 @@ export class StableMemberKeys implements Checker {
       const told = Buffer.from(keys).toString('hex')
       const before = this.known.get(id)
       this.known.set(id, told)
-      if (before === undefined || before === told || members.length === 1) continue
-      this.report(`member ${id}, ${name}, has other keys from entry ${appliedIndex} on`)
+      if (before === undefined || before === told) continue
+      if (members.length === 1) this.exempt('first keys count: it is the only member')
+      else this.report(`member ${id}, ${name}, has other keys from entry ${appliedIndex} on`)
     }
   }
 }

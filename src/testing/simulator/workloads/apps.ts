@@ -10,6 +10,7 @@ import type { ProcessTraits } from '../../cluster/simulated-processes.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../runtime/process.ts'
 import type { SeededRandom } from '../../runtime/random.ts'
+import { exemptIn } from '../../coverage-table/coverage.ts'
 
 const startAgainMs = 500
 
@@ -51,6 +52,7 @@ export class Supervisor {
         return
       } catch (error) {
         if (!isNitroError(error, 'CertificateInvalid')) throw error
+        exemptIn(this.cluster.coverage)('progress: an app meets an invalid certificate at its start')
         await new Promise<void>((resolve) => this.outside(startAgainMs, resolve))
       }
     }

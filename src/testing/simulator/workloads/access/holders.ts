@@ -18,6 +18,7 @@ import type { Account } from './account.ts'
 import { patienceMs } from './administrator.ts'
 import { callRequests, keyRequests } from './requests.ts'
 import type { AccessRequest, CallingClient } from './requests.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 export interface Holder extends Asker {
   readonly account: Account
@@ -42,7 +43,9 @@ export class Holders {
     this.cluster = cluster
     this.process = cluster.guests.client('holders', {})
     this.random = cluster.random.split('requests of holders')
-    this.checker = checkers.add(new EndedAccess(checkers.reportOf('ended credentials open nothing')))
+    this.checker = checkers.add(
+      new EndedAccess(checkers.reportOf('ended credentials open nothing'), exemptIn(cluster.coverage)),
+    )
     checkers.add({
       applied: (_node, _entry, { trust }) => {
         this.authority = trust.authority?.certificate ?? this.authority

@@ -18,6 +18,7 @@ import { countRounds } from '../../../coverage-table/draw-coverage.ts'
 import { ShareInspector } from './share-inspector.ts'
 import { drawName } from '../../../ports/draw-ports.ts'
 import { operatorKey } from '../../../ports/keys.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 type Target = Pick<Client, 'admin' | 'draws'>
 
@@ -170,7 +171,10 @@ export class DrawWorkload {
     const [first = ''] = cluster.names
     const limitMs = this.isBft ? bftSettleMs : settleMs
     const isWhole = await this.retryUntil('draws come', 'after the faults', limitMs, async (nodeOf) => {
-      if (disks.isKeyLost) await this.renew(nodeOf(first))
+      if (disks.isKeyLost) {
+        exemptIn(cluster.coverage)('draws come: damage has left too few shares')
+        await this.renew(nodeOf(first))
+      }
       await nodeOf(first).draws.key({ timeoutMs: 2_000 })
       const lacking = cluster.names.filter((name) => cluster.node(name)?.status().draws?.hasShare !== true)
       if (lacking.length > 0) throw new Error(`no share on ${lacking.join(', ')}`)

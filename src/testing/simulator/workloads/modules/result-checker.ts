@@ -6,6 +6,7 @@ import { tooManyIterations } from './probe.ts'
 import type { ProbeResult } from './probe.ts'
 import type { Picture, Property } from '../../../checkers/checker.ts'
 import type { ModuleLog, Reports } from './log.ts'
+import type { Exempt } from '../../../coverage-table/exemptions.ts'
 
 /** A call or a query. */
 export interface Request {
@@ -40,11 +41,13 @@ const described = ({ args, isQuery, method, name }: Request): string =>
 export class ModuleResultChecker implements Picture {
   private readonly log: ModuleLog
   private readonly report: Reports
+  private readonly exempt: Exempt
   private readonly waiting: (() => void)[] = []
 
-  constructor(log: ModuleLog, report: Reports) {
+  constructor(log: ModuleLog, report: Reports, exempt: Exempt) {
     this.log = log
     this.report = report
+    this.exempt = exempt
   }
 
   /** Records that the method itself has failed. */
@@ -85,7 +88,7 @@ export class ModuleResultChecker implements Picture {
     const { log, report } = this
     const { args, isQuery, name } = request
     // A run that checks only safety may end before any node has finished the entry.
-    if (revision > log.revision) return
+    if (revision > log.revision) return void this.exempt('modules count each call once: no node has finished the entry')
     const what = `${described(request)} at revision ${revision}`
     const before = isQuery ? revision : revision - 1
     const due = log.inForce(name, before, time)

@@ -17,6 +17,7 @@ import { ModuleCoverage } from './module-coverage.ts'
 import type { ModuleRow } from '../../../coverage-table/module-rows.ts'
 import { invalidProbe, probe, tooManyIterations } from './probe.ts'
 import type { ProbeResult } from './probe.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 type Target = Pick<Client, 'admin' | 'leases' | 'programs' | 'store'>
 
@@ -40,7 +41,7 @@ export class ModuleWorkload {
   private readonly random: SeededRandom
   private readonly report: Reports = (property, what) => this.cluster.violations.add(property, what)
   private readonly log = new ModuleLog(this.report)
-  private readonly answers = new ModuleResultChecker(this.log, this.report)
+  private readonly answers: ModuleResultChecker
   /** The editions whose deploys have returned. */
   private readonly deployed: number[] = []
   private editions = 0
@@ -50,6 +51,7 @@ export class ModuleWorkload {
   constructor(cluster: Cluster, knobs: Knobs) {
     this.cluster = cluster
     this.knobs = knobs
+    this.answers = new ModuleResultChecker(this.log, this.report, exemptIn(cluster.coverage))
     this.random = cluster.random.split('module work')
   }
 

@@ -1,6 +1,7 @@
 /** Judges a queue by what its producers and handlers have seen, and by what is stored at the end. */
 import type { JobState, QueueStatus, StoredJob } from '../../../../platform/service/index.ts'
 import type { Violations } from '../../../checkers/violations.ts'
+import type { Exempt, Exemption } from '../../../coverage-table/exemptions.ts'
 
 export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
 /** A delay that no jump of a clock ends. */
@@ -48,11 +49,13 @@ export const doneKey = ({ label }: TrackedJob): string => `${keyPrefix}done/${la
 export class QueueChecker {
   /** By label. */
   readonly jobs: TrackedJob[] = []
-  private readonly running = new Set<{ readonly job: TrackedJob; readonly isHeld: () => boolean }>()
+  private readonly running = new Set<{ readonly job: TrackedJob; readonly excuse: () => Exemption | undefined }>()
   private readonly violations: Violations
+  private readonly exempt: Exempt
 
-  constructor(violations: Violations) {
+  constructor(violations: Violations, exempt: Exempt) {
     this.violations = violations
+    this.exempt = exempt
   }
 
   asked(request: JobRequest): TrackedJob {
@@ -66,23 +69,28 @@ export class QueueChecker {
     job.precedes = this.jobs.length
   }
 
-  /** `isHeld` says whether the handler can still rely on being alone. Call the result when it has returned. */
-  began(job: TrackedJob, isHeld: () => boolean): () => void {
-    const { violations, running } = this
+  /** `excuse` says why the handler can no longer rely on being alone, if that is so. Call the result when it has returned. */
+  began(job: TrackedJob, excuse: () => Exemption | undefined): () => void {
+    const { violations, running, exempt } = this
     const name = `job ${job.label}`
     const sharesKey = (other: TrackedJob): boolean => job.key !== undefined && other.key === job.key
     if (job.isCommitted) violations.add('jobs take effect once', `${name} runs after its transaction`)
     if (job.removed === 'yes') violations.add('queues keep their jobs', `${name} runs after it was removed`)
     if (job.delayMs === farMs) violations.add('queues keep their jobs', `${name} runs years early`)
     for (const other of running) {
-      if ((other.job === job || sharesKey(other.job)) && other.isHeld())
-        violations.add('jobs of a key run alone', `${name} begins while job ${other.job.label} runs`)
+      if (other.job !== job && !sharesKey(other.job)) continue
+      const exemption = other.excuse()
+      if (exemption !== undefined) exempt(exemption)
+      else violations.add('jobs of a key run alone', `${name} begins while job ${other.job.label} runs`)
     }
     const later = this.jobs.slice(job.precedes).find((other) => other.hasBegun && sharesKey(other))
-    if (later !== undefined && job.delayMs === undefined && !job.isRetried)
-      violations.add('jobs of a key run in order', `${name} runs after job ${later.label}`)
+    if (later !== undefined) {
+      if (job.delayMs !== undefined) exempt('jobs of a key run in order: the job was delayed')
+      else if (job.isRetried) exempt('jobs of a key run in order: somebody has asked to retry the job')
+      else violations.add('jobs of a key run in order', `${name} runs after job ${later.label}`)
+    }
     job.hasBegun = true
-    const run = { job, isHeld }
+    const run = { job, excuse }
     running.add(run)
     return () => void running.delete(run)
   }
@@ -111,8 +119,11 @@ export class QueueChecker {
     if (effects > 1 || (job.isCommitted && effects === 0)) notOnce(`took effect ${effects} times`)
     if (effects > 0 && (isStored || job.removed === 'yes')) notOnce('took effect, but did not count as done')
     const isWritten = job.isInTransaction && versions.has(addedKey(job))
-    const isAccountedFor = isStored || effects > 0 || job.hasReturned === true || job.removed !== 'no'
-    if ((job.added === 'yes' || isWritten === true) && !isAccountedFor) notKept('is lost')
+    const isAccountedFor = isStored || effects > 0 || job.hasReturned === true || job.removed === 'yes'
+    if ((job.added === 'yes' || isWritten === true) && !isAccountedFor) {
+      if (job.removed === 'maybe') this.exempt('queues keep their jobs: a removal got no answer')
+      else notKept('is lost')
+    }
     if ((job.added === 'no' || isWritten === false) && (isStored || job.hasBegun)) notKept('exists, but was not added')
     if (job.removed === 'yes' && isStored) notKept('exists, but was removed')
   }

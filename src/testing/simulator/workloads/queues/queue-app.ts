@@ -164,7 +164,11 @@ export class QueueApp {
         // A signal that a timeout or a close has aborted can't show that the job was lost afterwards.
         // Without a key, a close gives the job back at once.
         const keepsKey = isSafe && job.key !== undefined
-        const ended = checker.began(job, () => keepsKey || (this.isAwake && !context.signal.aborted))
+        const ended = checker.began(job, () => {
+          if (keepsKey) return undefined
+          if (!this.isAwake) return 'jobs of a key run alone: the other handler is paused or dead'
+          return context.signal.aborted ? 'jobs of a key run alone: the other handler was aborted' : undefined
+        })
         try {
           await this.handle(job, context)
         } finally {

@@ -11,6 +11,7 @@ import { Supervisor, appTraits } from '../apps.ts'
 import { QueueChecker } from './checker.ts'
 import { QueueApp } from './queue-app.ts'
 import type { QueueWorld } from './queue-app.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 const startAgainMs = 200
 const calmMs = 2_500
@@ -33,7 +34,7 @@ export class QueueWorkload {
     this.supervisor = new Supervisor('queues', cluster)
     this.world = {
       random: cluster.random.split('queue work'),
-      checker: new QueueChecker(cluster.violations),
+      checker: new QueueChecker(cluster.violations, exemptIn(cluster.coverage)),
       hasFaults: () => this.hasFaults,
       note: (who, what) => cluster.note(who, what),
       crash: (process) => {

@@ -10,6 +10,7 @@ import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { RunnerMachine } from '../../../cluster/runner-machine.ts'
 import { Deployer, deployedServices } from './deployer.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 const personMs = 30_000
 /** Enough for the longest pause between two starts, the lease of a host, and an update of every instance. */
@@ -48,6 +49,7 @@ export class RunnerWorkload {
     const supervisor = new Supervisor('runners', cluster)
     await supervisor.within(deploying.done, personMs, 'the person who deploys gets no answer')
     const untilMs = Math.max(cluster.time.nowMs, cluster.certifiedMs) + settleMs
+    const exempt = exemptIn(cluster.coverage)
     const askedAgain = new Set<object>()
     let wrong: string[] = []
     let crashing: string[] = []
@@ -55,6 +57,7 @@ export class RunnerWorkload {
       await cluster.run(lookEveryMs)
       for (const service of deployedServices.filter((one) => !askedAgain.has(one) && isGivenUp(history, one))) {
         askedAgain.add(service)
+        exempt('what is wanted runs: a sound release was given up under faults')
         await supervisor.within(deploying.person.again(service), personMs, 'the person who deploys gets no answer')
       }
       const machines = cluster.guests.machines.map(({ name, labels, system }) => ({
@@ -62,7 +65,7 @@ export class RunnerWorkload {
         labels,
         starts: system.starts(),
       }))
-      wrong = deployedServices.flatMap((service) => desiredStateMismatch(history, service, machines) ?? [])
+      wrong = deployedServices.flatMap((service) => desiredStateMismatch(history, service, machines, exempt) ?? [])
       crashing = deployedServices.flatMap((service) => missedRollback(history, service) ?? [])
       looks = wrong.length + crashing.length === 0 ? looks + 1 : 0
     }

@@ -14,6 +14,7 @@ import { VirtualProcess } from '../../../runtime/process.ts'
 import type { Life } from '../../../runtime/process.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
 import { clientFaults } from '../../faults/clients.ts'
+import { addExemptions } from '../../../coverage-table/coverage.ts'
 
 const ttlMs = 2_000
 /** Without a logger of their own, instances would print a process warning for each interrupted run. */
@@ -35,6 +36,7 @@ export async function checkJobs(seed: string, deploys: number, run: Cluster): Pr
   world.onNote = run.onNote
   await new JobDeploys(world).run(deploys, run)
   for (const { property, what } of world.violations.all) run.violations.add(property, `with jobs: ${what}`)
+  addExemptions(run.coverage, world.coverage)
 }
 
 class JobDeploys {
