@@ -186,3 +186,21 @@ describe('a mark on a text', () => {
     expect(into).toEqual(own)
   })
 })
+
+test('a mark is rebased although its ends have changed places in the target', () => {
+  const common = new Doc({ replica: 1 })
+  common.text('t').insert(0, '-')
+  // The target lacks the only neighbour of both letters, so each goes to the end.
+  const [ada, bob, into] = [common.fork(2), common.fork(3), new Doc({ replica: 4 })]
+  ada.text('t').insert(1, 'a')
+  bob.text('t').insert(1, 'b')
+  const ofAda = new Redoer(ada, into)
+  const ofBob = new Redoer(bob, into, Infinity, ofAda)
+  ofBob.redo(0, 1)
+  ofAda.redo(0, 1)
+  bob.merge(ada)
+  bob.text('t').mark(1, 3, 'bold', true, { expand: 'none' })
+  expect([bob.text('t').toString(), into.text('t').toString()]).toEqual(['-ab', 'ba'])
+  ofBob.redo(1, 2)
+  expect(into.text('t').spans()).toMatchObject([{ start: 0, end: 2, marks: new Map([['bold', true]]) }])
+})

@@ -19,6 +19,17 @@ describe('a snapshot for a follower', () => {
     expect(to.unable).toMatchObject([{ code: 'UnsupportedVersion', details: { missing: 'flag 99' } }])
   })
 
+  test('that the sender cannot read is given up, and the sender repairs its own state', async () => {
+    const [from, to] = await senderAndReceiver(1)
+    const damage = new NitroError('StateDamaged', 'a record is damaged')
+    const pages = () => ({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(damage) }) })
+    const view = { pages, close: () => Promise.resolve() }
+    from.flusher.snapshot = () => Promise.resolve({ position: from.flusher.durable, view })
+    from.snapshots.start(2)
+    await exchange([from, to])
+    expect([from.finished, from.unable]).toEqual([['2 not taken'], [damage]])
+  })
+
   test('arrives whole, is offered to the core with its message, and both ends hear of it once', async () => {
     const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)

@@ -3,7 +3,7 @@ import { cluster, firstDifference, simulate } from '../../src/testing/index.ts'
 import type { Cluster } from '../../src/testing/index.ts'
 
 describe('a cluster and its clients under faults of all kinds', () => {
-  // Many more, and those that once found a bug, are run by `npm run sim`.
+  // Many more are run by `npm run sim`.
   test.each([0, 1])('keep every promise: seed %i', { timeout: 240_000 }, async (seed) => {
     const { violations, facts } = await simulate(seed)
     expect(violations).toEqual([])

@@ -1,11 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { cluster, firstDifference, knobsOf, simulate } from '../../src/testing/index.ts'
-import { moduleCallersOf } from '../../src/testing/simulator/workloads/modules/knobs.ts'
 import { editionOf, probe } from '../../src/testing/simulator/workloads/modules/probe.ts'
 import { wat } from '../support/wasm.ts'
 import { climates } from './mutants/climates.ts'
-import { foundBugs } from './regressions/seeds.ts'
 
 test('the bytes of the probe are those of its text', () => {
   const bytes = wat(readFileSync(new URL('probe.wat', import.meta.url), 'utf8'))
@@ -13,10 +11,9 @@ test('the bytes of the probe are those of its text', () => {
   expect(editionOf(probe(70_000))).toBe(70_000)
 })
 
-test('few seeds have modules, and none that is kept for a bug', () => {
+test('few seeds have modules', () => {
   const seeds = Array.from({ length: 32 }, (_, seed) => seed)
   expect(seeds.filter((seed) => knobsOf(seed, { sessions: 10_000 }).moduleCallers > 0)).toEqual([11, 12, 27, 28])
-  expect(foundBugs.filter(({ seed }) => moduleCallersOf(seed) > 0)).toEqual([])
 })
 
 test('a member whose engine fails halts, and answers as the others once its engine works', async () => {

@@ -3,10 +3,10 @@
  *
  * ```
  * npm run sim -- --seed N [--trace] [--log] [--minimize] [--only 3,7] [--climate NAME] [--knobs JSON] [--draws] [--modules]
- * npm run sim -- --runs N [--jobs 2] [--from SEED] [--out FILE] [--minutes M] [--found] [--older] [--climate NAME] [--consensus bft]
+ * npm run sim -- --runs N [--jobs 2] [--from SEED] [--out FILE] [--minutes M] [--older] [--climate NAME] [--consensus bft]
  * ```
- * The first replays one run with a timeline. The second runs fresh seeds, with `--found` after those that once found a bug,
- * prints what they reached, and ends with `N passed, N failed`; with `--out` it can be interrupted and resumed.
+ * The first replays one run with a timeline. The second runs fresh seeds, prints what they reached and which exemptions
+ * they used, and ends with `N passed, N failed`; with `--out` it can be interrupted and resumed.
  * A climate is a preset of knobs for one kind of fault (`../mutants/climates.ts`). With `--draws` every seed draws,
  * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
  * With `--receipts` every seed runs verifying clients on BFT, against members that lie to them (`../receipts`).
@@ -21,7 +21,6 @@ import { packedReleases } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { climates } from '../mutants/climates.ts'
 import { receiptsClimate } from '../receipts/knobs.ts'
-import { foundBugs } from '../regressions/seeds.ts'
 import { many } from './many.ts'
 import { olderRelease } from './older.ts'
 import { replay } from './replay.ts'
@@ -44,7 +43,6 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     jobs: { type: 'string', default: '1' },
     from: { type: 'string' },
     out: { type: 'string' },
-    found: { type: 'boolean', default: false },
     older: { type: 'boolean', default: false },
     release: { type: 'string' },
     draws: { type: 'boolean', default: false },
@@ -89,7 +87,7 @@ async function run(cluster: SeedOptions, out: string | undefined): Promise<numbe
     return 0
   }
   if (seed !== undefined && values.mesh) {
-    return many({ runs: 1, minutes: undefined, jobs: 1, from: seed, out: undefined, known: [], options })
+    return many({ runs: 1, minutes: undefined, jobs: 1, from: seed, out: undefined, options })
   }
   if (seed !== undefined) return replay(seed, cluster, values)
   if (values.runs === undefined && values.minutes === undefined) {
@@ -102,7 +100,6 @@ async function run(cluster: SeedOptions, out: string | undefined): Promise<numbe
     jobs: number(values.jobs) ?? 1,
     from: number(values.from),
     out,
-    known: values.found ? foundBugs.map((bug) => bug.seed) : [],
     options,
   })
 }

@@ -24,8 +24,6 @@ export interface ManyOptions {
   /** The first seed. Default: the one in the results file, or one derived from the clock. */
   readonly from: number | undefined
   readonly out: string | undefined
-  /** Regression seeds, which run before the fresh ones. */
-  readonly known: readonly number[]
   readonly options: SeedOptions
 }
 
@@ -57,8 +55,7 @@ export async function many(options: ManyOptions): Promise<number> {
 
 /** Seeds that were not run yet. */
 function* seedsOf(options: ManyOptions, results: Results, endsMs: number): Generator<number> {
-  const { runs = Infinity, known } = options
-  yield* known.filter((seed) => !results.done.has(seed))
+  const { runs = Infinity } = options
   for (let seed = results.from; seed < results.from + runs && Date.now() < endsMs; seed++) {
     if (!results.done.has(seed)) yield seed
   }

@@ -13,6 +13,7 @@ import {
   minimize,
   simulate,
 } from '../../../src/testing/index.ts'
+import { isLogFile } from '../../../src/testing/disk/damage.ts'
 import { DamageBudget } from '../../../src/testing/simulator/faults/damage-budget.ts'
 import { planFaults } from '../../../src/testing/simulator/faults/schedule.ts'
 import { Operator } from '../../../src/testing/simulator/operator.ts'
@@ -112,6 +113,34 @@ describe('an operator', () => {
       expect(world.names).toEqual(['n1', 'n2', 'n3', 'n4'])
       expect([...world.ruined]).toEqual([])
     }
+  })
+
+  test('replaces a member whose damage only its last start finds', async () => {
+    const world = cluster(3, { seed: 1 })
+    world.startAll()
+    await world.until(() => world.converged(), 10_000)
+    const before = world.node('n3')?.status().incarnation
+    world.crash('n3')
+    for (let times = 0; times < 20; times++) world.damageFile('n3', 'rot', isLogFile)
+    world.member('n3').ruin = 'maybe'
+    world.start('n3')
+    expect([...world.ruined]).toEqual([])
+    await new Operator(world, new DamageBudget(world, 'minority'), knobsOf(0)).settle()
+    expect(await world.until(() => world.converged(), 10_000)).toBe(true)
+    expect(world.node('n3')?.status().incarnation).not.toBe(before)
+    expect(world.violations.found).toEqual([])
+  })
+
+  test('may take the place of a damaged member away once more, which ends the process that had claimed it', async () => {
+    const world = cluster(3, { seed: 1 })
+    world.startAll()
+    await world.until(() => world.converged(), 10_000)
+    world.member('n3').ruin = 'maybe'
+    const { admin } = await world.answer(world.client('a').connect())
+    await world.answer(admin.removeMember('n3'))
+    expect(await world.until(() => !world.isRunning('n3'), 10_000)).toBe(true)
+    expect(world.coverage.count('exempt: nodes stay up: the member was replaced again')).toBe(1)
+    expect(world.violations.found).toEqual([])
   })
 })
 

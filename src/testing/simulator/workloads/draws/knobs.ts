@@ -21,7 +21,7 @@ export interface DrawKnobs {
   readonly drawWeights: Readonly<Record<DrawFaultKind, number>>
 }
 
-/** One seed in thirteen uses draws. These must not include a regression seed that found its bug without draws. */
+/** One seed in thirteen uses draws. */
 export const drawersOf = (seed: number): number => (seed % 13 === 1 ? 2 : 0)
 
 export function knobsOfDraws(random: SeededRandom): DrawKnobs {

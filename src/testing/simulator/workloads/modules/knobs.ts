@@ -17,7 +17,7 @@ export interface ModuleKnobs {
   readonly engineFaults: EngineFaults
 }
 
-/** One seed in eight has modules. These must not include a regression seed that found its bug without modules. */
+/** One seed in eight has modules. */
 export const moduleCallersOf = (seed: number): number => ([11, 12].includes(seed % 16) ? 2 : 0)
 
 export function knobsOfModules(random: SeededRandom): ModuleKnobs {
