@@ -27,7 +27,7 @@ export const standardExemptions = [
   'void certificates open nothing: the frame closes the link',
   'void certificates open nothing: the link has time to close',
   'acknowledged is kept: a delete was not acknowledged',
-  'ended leases stay ended: renewed within the grace period of BFT',
+  'ended leases stay ended: it lives on within the grace period of BFT',
   'ended leases stay ended: a client may have chosen the id',
   'lease bound: the owner has asked to end the lease',
   'watch guarantees: the previous record was compacted',

@@ -11,13 +11,13 @@ test('a change that was shared in an outage does not wait for a leader whose clo
     return three.answer(store.doc('note'))
   }
   const [ada, bob] = [await open('ada'), await open('bob')]
-  await three.answer(ada.change((doc) => doc.text('body').insert(0, 'a')).anchored())
+  await three.answer(ada.change((doc) => doc.map('fields').set('title', 'old')).anchored())
   await three.run(1_000)
   three.partition('n1', ['n2', 'n3'])
   for (const name of ['n2', 'n3']) three.pause(name)
-  const receipt = ada.change((doc) => doc.text('body').insert(1, 'b'))
+  const receipt = ada.change((doc) => doc.map('fields').set('title', 'new'))
   await three.run(2_000)
-  expect([bob.text('body').toString(), receipt.state]).toEqual(['ab', 'local'])
+  expect([bob.map('fields').get('title'), receipt.state]).toEqual(['new', 'local'])
 
   // The others elect a leader without n1, which may have stamped an entry by the right clock.
   for (const name of three.names) three.member(name).process.setWallClock(-3_600_000)
@@ -27,5 +27,5 @@ test('a change that was shared in an outage does not wait for a leader whose clo
   three.healAll()
   expect(await three.until(() => receipt.state === 'anchored', 60_000)).toBe(true)
   await three.run(2_000)
-  expect([ada, bob].map((note) => note.text('body').toString())).toEqual(['ab', 'ab'])
+  expect([ada, bob].map((note) => note.map('fields').get('title'))).toEqual(['new', 'new'])
 })

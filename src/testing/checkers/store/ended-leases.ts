@@ -52,7 +52,7 @@ export class EndedLeases implements Checker {
       this.deadlines.set(id, deadline)
       if (before === undefined || before > logTime || deadline <= before) continue
       if (before + this.graceMs > logTime)
-        this.exempt('ended leases stay ended: renewed within the grace period of BFT')
+        this.exempt('ended leases stay ended: it lives on within the grace period of BFT')
       else this.revived.set(id, `lease ${id} was over at ${before} ms of log time and lives on at ${logTime} ms`)
     }
   }
