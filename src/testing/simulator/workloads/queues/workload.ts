@@ -11,6 +11,7 @@ import { Supervisor, appTraits } from '../apps.ts'
 import { QueueChecker } from './checker.ts'
 import { QueueApp } from './queue-app.ts'
 import type { QueueWorld } from './queue-app.ts'
+import { exemptIn } from '../../../coverage-table/coverage.ts'
 
 const startAgainMs = 200
 const calmMs = 2_500
@@ -33,13 +34,19 @@ export class QueueWorkload {
     this.supervisor = new Supervisor('queues', cluster)
     this.world = {
       random: cluster.random.split('queue work'),
-      checker: new QueueChecker(cluster.violations),
+      checker: new QueueChecker(cluster.violations, exemptIn(cluster.coverage)),
       hasFaults: () => this.hasFaults,
       note: (who, what) => cluster.note(who, what),
       crash: (process) => {
         if (!this.hasFaults) return
         process.kill()
         this.supervisor.outside(startAgainMs, () => void process.start())
+      },
+      cutOff: ({ name }, durationMs) => {
+        cluster.note(name, 'is cut off during a long job')
+        cluster.coverage.hit('queue: worker cut off during a long job')
+        cluster.partition(name, cluster.names, this.world.random.pick(['cut', 'blackhole']))
+        this.supervisor.outside(durationMs, () => cluster.rejoin(name))
       },
     }
   }
@@ -83,7 +90,9 @@ export class QueueWorkload {
     if (!(await this.drains(reader))) return
     const untilMs = time.nowMs + calmMs
     await Promise.all(lives.map(({ app }) => app.produce(() => time.nowMs < untilMs, true)))
-    if (await this.drains(reader)) this.world.checker.finished(await reader.read())
+    if (!(await this.drains(reader))) return
+    this.world.checker.finished(await reader.read())
+    this.cluster.coverage.hit('queue: drained and checked')
   }
 
   /** Only reads, because any command could wake a worker that has missed a job. */
