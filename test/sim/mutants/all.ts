@@ -1,5 +1,6 @@
 /** Lists all mutants: the deliberate bugs that the simulator's checkers or the tests must catch. */
 import { access } from './access.ts'
+import { application } from './application.ts'
 import { clientChecks } from './client-checks.ts'
 import { cosigned } from './cosigned.ts'
 import { disk } from './disk.ts'
@@ -84,6 +85,7 @@ export const mutants: readonly Mutant[] = [
   ...divergence,
   ...gray,
   ...replicas,
+  ...application,
 ]
 
 export const testedMutants: readonly TestedMutant[] = [

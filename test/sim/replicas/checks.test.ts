@@ -3,11 +3,12 @@ import { Grants, KeptData, VoterCount } from './checks.ts'
 
 function twoClusters(hidden: readonly string[]) {
   const [split, fall] = [vi.fn<(what: string) => void>(), vi.fn<(what: string) => void>()]
-  const grants = new Grants(split, fall)
+  const exempt = vi.fn<(name: string) => true>()
+  const grants = new Grants(split, fall, exempt)
   grants.founded('old', [])
   grants.granted({ cluster: 'old', token: 10, askedMs: 0, atMs: 1 })
   grants.founded('new', hidden)
-  return { grants, split, fall }
+  return { grants, split, fall, exempt }
 }
 
 test.each([
@@ -15,11 +16,12 @@ test.each([
   { hidden: [], askedMs: 2, reports: 0 },
   { hidden: ['old'], askedMs: 4, reports: 0 },
 ])('an older cluster may grant after a newer one only if it was hidden: %j', ({ hidden, askedMs, reports }) => {
-  const { grants, split, fall } = twoClusters(hidden)
+  const { grants, split, fall, exempt } = twoClusters(hidden)
   grants.granted({ cluster: 'new', token: 100, askedMs: 2, atMs: 3 })
   grants.granted({ cluster: 'old', token: 11, askedMs, atMs: 5 })
   expect(split).toHaveBeenCalledTimes(reports)
   expect(fall).not.toHaveBeenCalled()
+  expect(exempt).toHaveBeenCalledTimes(hidden.length)
 })
 
 test('a new cluster must give higher tokens, even if the old one was hidden', () => {
@@ -30,9 +32,11 @@ test('a new cluster must give higher tokens, even if the old one was hidden', ()
 
 test('voters may be fewer than the target only until they have reached it', () => {
   const reports: string[] = []
-  const count = new VoterCount(3, (what) => reports.push(what))
+  const exempt = vi.fn<(name: string) => true>()
+  const count = new VoterCount(3, (what) => reports.push(what), exempt)
   for (const voters of [1, 5, 3, 2]) count.configured(voters)
   expect(reports).toEqual(['2 of 3 voters are left'])
+  expect(exempt).toHaveBeenCalledTimes(1)
 })
 
 test.each([
@@ -42,15 +46,18 @@ test.each([
   { cluster: 'new', index: 2, mayReset: true, count: 0 },
 ])('old files may be deleted after catching up, or by a reset: %j', ({ cluster, index, mayReset, count }) => {
   const reports: string[] = []
+  const exempt = vi.fn<(name: string) => true>()
   const data = new KeptData(
     () => mayReset,
     (what) => reports.push(what),
+    exempt,
   )
   data.reached('old', 9)
   data.renewed(true)
   data.reached(cluster, index)
   data.deleted()
   expect(reports).toHaveLength(count)
+  expect(exempt).toHaveBeenCalledTimes(Number(mayReset))
 })
 
 test('a replica may found again only if it never had more than the founding list', () => {
@@ -58,6 +65,7 @@ test('a replica may found again only if it never had more than the founding list
   const data = new KeptData(
     () => false,
     (what) => reports.push(what),
+    () => true,
   )
   data.reached('first', 1)
   data.renewed(false)

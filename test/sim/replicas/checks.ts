@@ -1,5 +1,7 @@
 /** The checkers of clusters that replicas form by themselves. They get plain facts, and know nothing of the simulator. */
 import type { Report } from '../../../src/testing/checkers/checker.ts'
+import { applicationProperties } from './app/facts.ts'
+import type { Exempt } from './exemptions.ts'
 
 export const replicaProperties = [
   'one cluster grants',
@@ -9,6 +11,7 @@ export const replicaProperties = [
   'tokens rise across clusters',
   'copies stay apart',
   'members converge',
+  ...applicationProperties,
 ] as const
 
 export type ReplicaProperty = (typeof replicaProperties)[number]
@@ -28,8 +31,10 @@ export class Grants {
   private readonly hiddenFrom = new Map<string, readonly string[]>()
   private readonly reportSplit: Report
   private readonly reportToken: Report
+  private readonly exempt: Exempt
 
-  constructor(reportSplit: Report, reportToken: Report) {
+  constructor(reportSplit: Report, reportToken: Report, exempt: Exempt) {
+    this.exempt = exempt
     this.reportSplit = reportSplit
     this.reportToken = reportToken
   }
@@ -42,9 +47,10 @@ export class Grants {
   granted(grant: Grant): void {
     const { cluster, token, askedMs } = grant
     const order = [...this.hiddenFrom.keys()]
-    const earlier = this.grants.filter(
-      (one) => one.atMs < askedMs && this.hiddenFrom.get(one.cluster)?.includes(cluster) !== true,
-    )
+    const before = this.grants.filter(({ atMs }) => atMs < askedMs)
+    const earlier = before.filter((one) => this.hiddenFrom.get(one.cluster)?.includes(cluster) !== true)
+    if (earlier.length < before.length)
+      this.exempt('one cluster grants: the older cluster was hidden from the founders')
     const rival = earlier.find((one) => order.indexOf(one.cluster) > order.indexOf(cluster))
     const higher = earlier.find((one) => one.token >= token)
     if (rival !== undefined) this.reportSplit(`${cluster} grants a lock after the newer ${rival.cluster} has`)
@@ -64,8 +70,10 @@ export class VoterCount {
   private hasReached = false
   private readonly target: number
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(target: number, report: Report) {
+  constructor(target: number, report: Report, exempt: Exempt) {
+    this.exempt = exempt
     this.target = target
     this.report = report
   }
@@ -73,6 +81,7 @@ export class VoterCount {
   configured(voters: number): void {
     if (voters >= this.target) this.hasReached = true
     else if (this.hasReached) this.report(`${voters} of ${this.target} voters are left`)
+    else this.exempt('voters stay at the target: the cluster has never had enough voters')
   }
 }
 
@@ -88,8 +97,10 @@ export class KeptData {
   private old: Progress | undefined
   private readonly mayReset: (cluster: string) => boolean
   private readonly report: Report
+  private readonly exempt: Exempt
 
-  constructor(mayReset: (cluster: string) => boolean, report: Report) {
+  constructor(mayReset: (cluster: string) => boolean, report: Report, exempt: Exempt) {
+    this.exempt = exempt
     this.mayReset = mayReset
     this.report = report
   }
@@ -108,15 +119,20 @@ export class KeptData {
 
   founds(): void {
     const { old } = this
-    if (old !== undefined && !this.mayReset(old.cluster)) this.report(`founds although it has data of ${old.cluster}`)
+    if (old !== undefined) this.discards(old, `founds although it has data of ${old.cluster}`)
   }
 
   /** The files of the earlier identity are gone. */
   deleted(): void {
     const { old, current } = this
     this.old = undefined
-    if (old === undefined || this.mayReset(old.cluster)) return
+    if (old === undefined) return
     if (current?.cluster !== old.cluster || current.index < old.index)
-      this.report(`deletes ${old.index} entries of ${old.cluster} before it has caught up with that cluster`)
+      this.discards(old, `deletes ${old.index} entries of ${old.cluster} before it has caught up with that cluster`)
+  }
+
+  private discards({ cluster }: Progress, what: string): void {
+    if (this.mayReset(cluster)) this.exempt('data is not discarded early: a reset followed the loss of the quorum')
+    else this.report(what)
   }
 }

@@ -2,7 +2,7 @@
  * Simulates identical replicas that form and heal their own cluster.
  *
  * ```
- * npm run sim:replicas -- [--runs 100] [--from 0] [--jobs 1]   many seeds, and how many of them reached each situation
+ * npm run sim:replicas -- [--runs 100] [--from 0] [--jobs 1]   many seeds, with their situations and exemptions
  * npm run sim:replicas -- --seed 7 [--log]                     one seed with its timeline, and the log of the nodes
  * ```
  * With `--episode NAME`, each run plays only that episode.
@@ -10,6 +10,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { scriptArgs } from '../../../bench/harness/usage.ts'
+import { exemptionLines } from './exemptions.ts'
 import { episodeNames, simulateReplicas } from './run.ts'
 import type { ReplicasRun } from './run.ts'
 
@@ -36,6 +37,8 @@ const jobs = wholeNumber('jobs', 1)
 const episode = episodeNames.find((name) => name === values.episode)
 if (episode !== values.episode) refuse(`--episode must be one of: ${episodeNames.join(', ')}`)
 const results: Result[] = []
+// The stores warn of the writes that fail in an outage.
+process.removeAllListeners('warning').on('warning', ({ message }) => log(message))
 
 if (values.worker === undefined) {
   if (values.seed === undefined) await Promise.all(Array.from({ length: jobs }, (_, job) => startWorker(job)))
@@ -69,6 +72,7 @@ function conclude(): void {
   print(' runs  situation')
   for (const situation of new Set(reached.toSorted()))
     print(`${String(reached.filter((one) => one === situation).length).padStart(5)}  ${situation}`)
+  for (const line of exemptionLines(results.map(({ exemptions }) => exemptions))) print(line)
   const failing = results.filter(({ violations }) => violations.length > 0).map(({ seed }) => seed)
   if (failing.length > 0) print(`failing seeds: ${failing.join(' ')}`)
   if (results.length < runs) print(`${runs - results.length} seeds have no result, because their process died`)

@@ -5,9 +5,12 @@ import { decodeConfiguration } from '../../../src/replica/index.ts'
 import type { Configuration, Member } from '../../../src/replica/members/configuration.ts'
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
 import type { DrawLog } from '../../../src/testing/checkers/draws/log.ts'
-import { addStandardCheckers } from '../../../src/testing/checkers/standard.ts'
+import { addCountingCheckers } from '../../../src/testing/checkers/standard.ts'
 import { recentMsOf } from '../../../src/testing/cluster/member-context.ts'
 import { KeyStays, OneValue } from '../../../src/testing/simulator/workloads/draws/result-checkers.ts'
+import { QueueChecker } from '../../../src/testing/simulator/workloads/queues/checker.ts'
+import type { TrackedJob } from '../../../src/testing/simulator/workloads/queues/checker.ts'
+import { restoredJob } from './app/mails.ts'
 import { VoterCount } from './checks.ts'
 import type { Pod } from './pod.ts'
 import { electionTimeoutMs, skew, tickMs } from './settings.ts'
@@ -23,6 +26,11 @@ export class ObservedCluster {
   readonly values: OneValue
   /** The keys whose writes were acknowledged. */
   readonly written: string[] = []
+  readonly queue: QueueChecker
+  /** Every later cluster must have what this one had acknowledged before this time. */
+  archivedMs = -Infinity
+  /** What was known of the jobs of the queue at that time. */
+  archivedJobs: readonly TrackedJob[] = []
   /** Whether a fault has taken the data of a majority of its voters. */
   isLost = false
   /** The highest index that a member has applied. */
@@ -37,11 +45,21 @@ export class ObservedCluster {
     this.world = world
     this.checkers = new Checkers(violations)
     const recentMs = recentMsOf({ seed: 0, tickMs, electionTimeoutMs, skew })
-    this.draws = addStandardCheckers(this.checkers, { nowMs: () => time.nowMs, recentMs, skew, violations }).draws.log
+    const run = { nowMs: () => time.nowMs, recentMs, skew, violations }
+    this.draws = addCountingCheckers(this.checkers, run, world.exempt).draws.log
     this.key = new KeyStays(world.reportOf('the key stays'))
     this.values = new OneValue(world.reportOf('one value for a name'))
     this.draws.listen((_, after) => this.key.changed(after))
-    this.voterCount = new VoterCount(settings.voters, world.reportOf('voters stay at the target'))
+    this.voterCount = new VoterCount(settings.voters, world.reportOf('voters stay at the target'), world.exempt)
+    this.queue = new QueueChecker(violations)
+    const origin = [...world.clusters.values()].findLast(({ archivedMs }) => archivedMs > -Infinity)
+    for (const job of origin?.queue.jobs ?? []) this.queue.jobs.push(restoredJob(job, origin?.archivedJobs[job.label]))
+  }
+
+  /** The archive will have all that this cluster has acknowledged so far. */
+  markArchived(): void {
+    this.archivedMs = this.world.time.nowMs
+    this.archivedJobs = structuredClone(this.queue.jobs)
   }
 
   get members(): readonly Member[] {

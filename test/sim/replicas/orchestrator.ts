@@ -151,6 +151,7 @@ export class Orchestrator {
     const holders = cluster.podsOf(cluster.members.filter(({ id }) => shared.holders.includes(id)))
     if (holders.length >= thresholdFor(shared.members.length)) return
     world.reached('draws: the key is lost with a disk')
+    world.exempt('members converge: the key of draws was lost with a disk')
     await world.expect(settleMs, () => workload.ask(world.random.pick(this.pods), workload.renewKey))
   }
 

@@ -1,4 +1,4 @@
-/** One replica: a whole node on a simulated process, with a supervisor that restarts it when it stops by itself. */
+/** One replica: a whole node and its application on a simulated process, with a supervisor that restarts it when it stops by itself. */
 import { asNitroError, present, silentMetrics } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -18,6 +18,7 @@ import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import type { Life } from '../../../src/testing/runtime/process.ts'
 import { socketTransport } from '../../../src/testing/runtime/socket.ts'
 import { withDeclaredFiles } from '../../../src/testing/disk/declared-files.ts'
+import { Application } from './app/application.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { port, skew } from './settings.ts'
 import { Volume, dataDir } from './volume.ts'
@@ -39,8 +40,8 @@ export class Pod {
   life: Life | undefined
   /** Undefined while the node is down, opening or closing. */
   node: Node | undefined
-  /** Whether `ready()` has resolved in this life. */
-  isReady = false
+  /** It runs from the time when `ready()` has resolved until the process is asked to stop. */
+  app: Application | undefined
   /** The cluster in which this life takes part. */
   cluster: ObservedCluster | undefined
   /** The hosts in the last answer of DNS. */
@@ -71,6 +72,10 @@ export class Pod {
     return `${this.host}:${port}`
   }
 
+  get isReady(): boolean {
+    return this.app !== undefined
+  }
+
   get isListed(): boolean {
     return this.ordinal < this.world.settings.listed
   }
@@ -89,18 +94,21 @@ export class Pod {
     })
   }
 
-  /** Sends SIGTERM, upon which the application closes its node and exits. */
+  /** Sends SIGTERM, upon which the application hands its work over, closes its node and exits. */
   stop(): void {
-    const { node, life, world } = this
+    const { node, app, life, world } = this
     if (this.isStopping) return
     if (node === undefined || this.process.paused) return this.kill()
     this.isStopping = true
     this.node = undefined
-    this.isReady = false
+    this.app = undefined
     world.note(`${this.name} is asked to stop`)
-    void node.close().then(() => {
+    const close = async (): Promise<void> => {
+      await app?.close()
+      await node.close()
       if (this.life === life) this.end('has stopped')
-    })
+    }
+    void close()
     this.process.outside(graceMs, () => {
       if (this.life !== life) return
       world.reportOf('nodes stay up')(`${this.name} did not stop within ${graceMs} ms`)
@@ -123,12 +131,13 @@ export class Pod {
     this.process.end()
     if (this.life === undefined) return
     this.world.note(`${this.name} ${how}`)
+    if (this.isReady) this.world.faultMs = Math.max(this.world.faultMs, this.world.time.nowMs)
     this.cluster?.checkers.down(this.volume.identity?.name ?? '')
     this.life = undefined
     this.isStopping = false
     this.node = undefined
     this.cluster = undefined
-    this.isReady = false
+    this.app = undefined
     this.volume.disk.release()
     this.world.network.killHost(this.host)
   }
@@ -136,7 +145,8 @@ export class Pod {
   private async run(life: Life): Promise<void> {
     const { name, zone, world } = this
     const listen = world.settings.listensOnAll ? `0.0.0.0:${port}` : this.address
-    const ports = this.portsOf(life, this.random.split(`life ${++this.lives}`))
+    const random = this.random.split(`life ${++this.lives}`)
+    const ports = this.portsOf(life, random)
     const backup = world.settings.hasArchive && world.bucket.optionsFor(present(ports?.files, 'a disk'), life.scheduler)
     const node = await openNode({ ...world.nodeOptions(), name, zone, dataDir, listen, ports, backup })
     if (this.life !== life) return
@@ -144,7 +154,8 @@ export class Pod {
     await node.ready().then(
       () => {
         if (this.node !== node) return
-        this.isReady = true
+        const cluster = present(this.cluster, 'the cluster of a ready replica')
+        this.app = new Application(world, this, life, node, cluster, random.split('application'))
         world.note(`${name} is ready`)
       },
       () => undefined,
@@ -162,11 +173,16 @@ export class Pod {
   }
 
   private mayEndWith(code: string): boolean {
-    const { cluster, volume } = this
-    if (code === 'Removed') return cluster?.podsOf(cluster.members).includes(this) !== true
+    const { cluster, volume, world } = this
+    if (code === 'Removed')
+      return (
+        cluster?.podsOf(cluster.members).includes(this) !== true &&
+        world.exempt('nodes stay up: the replica was removed')
+      )
     // The checker of kept data judges whether the replica was allowed to give up its directory.
-    if (code === 'QuorumLost') return true
-    return volume.isDamaged && (code === 'LogDamaged' || code === 'IdentityLost')
+    if (code === 'QuorumLost') return world.exempt('nodes stay up: the replica gave up its cluster')
+    const isDamage = code === 'LogDamaged' || code === 'IdentityLost'
+    return volume.isDamaged && isDamage && world.exempt('nodes stay up: the directory was damaged')
   }
 
   private portsOf(life: Life, random: SeededRandom): NodeOptions['ports'] {

@@ -49,6 +49,7 @@ export async function restoredArchive(platform: Orchestrator): Promise<void> {
     await world.expect(settleMs, () => (isShipping() ? undefined : 'nothing is shipped'))
     await workload.ask(world.random.pick(platform.pods), workload.put)
     workload.archived.push(...platform.cluster.written)
+    platform.cluster.markArchived()
     await world.pass(2 * continuousMs)
     platform.replace(platform.pods)
     const [name, disturb] = world.random.pick(Object.entries(disturbances))

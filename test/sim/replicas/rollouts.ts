@@ -12,8 +12,15 @@ async function retire(platform: Orchestrator, pods: readonly Pod[]): Promise<voi
   await platform.stop(pods)
   const voter = platform.voters.find((pod) => pods.includes(pod))
   platform.delete(pods)
-  if (voter !== undefined && platform.pods.filter((pod) => pod.mayVote).length >= world.settings.voters)
-    world.reportOf('rollouts keep quorum and key')(`${voter.name} has left as a voter, although it had a successor`)
+  if (voter === undefined) return
+  if (platform.pods.filter((pod) => pod.mayVote).length < world.settings.voters)
+    world.exempt('rollouts keep quorum and key: a voter left without a successor')
+  else world.reportOf('rollouts keep quorum and key')(`${voter.name} has left as a voter, although it had a successor`)
+}
+
+/** Nothing happens but the application's requests. */
+export async function steadyTraffic({ world }: Orchestrator): Promise<void> {
+  await world.pass(30_000)
 }
 
 /** Scales up, and then stops many replicas at once. */

@@ -2,9 +2,11 @@
 import { messageOf, stackOf } from '../../../base/index.ts'
 import { watchRejections } from '../../../src/testing/runtime/event-loop.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
+import { Traffic } from './app/traffic.ts'
 import { clonedEnvironment } from './clones.ts'
 import { unequal, unremoved } from './convergence.ts'
 import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts'
+import type { ExemptionCounts } from './exemptions.ts'
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
@@ -16,6 +18,7 @@ import {
   rolloutByKills,
   scaling,
   spreading,
+  steadyTraffic,
   successorLeaves,
   votersLeave,
 } from './rollouts.ts'
@@ -25,7 +28,7 @@ import { RunEnded, World } from './world.ts'
 
 interface Episode {
   readonly play: (platform: Orchestrator) => Promise<void> | void
-  /** How often it is drawn, relative to the others. Those with 0 are drawn by themselves. */
+  /** How often it is drawn, relative to the others. Those with 0 are drawn by themselves, or only played on request. */
   readonly weight: number
   readonly isFounding?: true
   readonly isOrderly?: true
@@ -62,6 +65,7 @@ const table = {
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
+  'steady traffic': { play: steadyTraffic, weight: 0, isOrderly: true },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
   'restored archive': {
     play: restoredArchive,
@@ -85,6 +89,7 @@ export interface RunOptions {
 export interface ReplicasRun {
   readonly violations: readonly string[]
   readonly situations: readonly string[]
+  readonly exemptions: ExemptionCounts
   /** The hash of all events. */
   readonly hash: string
 }
@@ -106,7 +111,8 @@ export async function simulateReplicas(seed: number, { episode, log }: RunOption
   } finally {
     stopWatching()
   }
-  return { violations: world.violations.found, situations: [...world.situations], hash: world.time.trace.hash }
+  const { violations, situations, exemptions, time } = world
+  return { violations: violations.found, situations: [...situations], exemptions, hash: time.trace.hash }
 }
 
 function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly EpisodeName[] {
@@ -121,17 +127,24 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
 
 async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promise<void> {
   const { world } = platform
+  const traffic = new Traffic(world, platform.workload)
   platform.workload.start()
+  traffic.start()
   for (const name of plan) {
+    await traffic.beforeEpisode()
     world.note(`episode: ${name}`)
     world.reached(`episode: ${name}`)
     world.isOrderly = episodes[name].isOrderly === true
+    if (!world.isOrderly) world.faultMs = Infinity
     await episodes[name].play(platform)
     await platform.settle()
+    await traffic.afterEpisode(platform.pods)
+    world.faultMs = Math.min(world.faultMs, world.time.nowMs)
     world.isOrderly = false
     world.hasExpect = world.settings.keepsExpect
   }
   // Waiting for removals takes as long as an episode, so only some runs do.
   if (world.random.chance(0.25)) await world.expect(settleMs, () => unremoved(platform.pods, platform.cluster))
+  await traffic.finish(platform.pods)
   await world.expect(settleMs, () => unequal(platform.pods))
 }

@@ -31,6 +31,7 @@ export class Volume {
     this.data = new KeptData(
       (cluster) => world.mayReset(cluster),
       (what) => report(`${name} ${what}`),
+      world.exempt,
     )
   }
 

@@ -1,4 +1,4 @@
-/** The application in the replicas: it writes keys, takes a lock and draws, through its own node. */
+/** Sends requests to the replicas. Its own ones write keys, take a lock and draw; those of the application are in `app/`. */
 import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import type { SeededRandom } from '../../../src/testing/index.ts'
@@ -31,7 +31,7 @@ export class Workload {
     const { world, random } = this
     const { scheduler } = new VirtualProcess('users', world.time).begin()
     const next = (): void => {
-      const ready = world.pods.filter((pod) => pod.isReady && !pod.process.paused)
+      const ready = world.serving
       if (ready.length > 0) void this.send(random.pick(ready), random.pick([this.put, this.put, this.lock, this.draw]))
       scheduler.after(random.between(0, pauseMsMax), next)
     }
@@ -45,7 +45,8 @@ export class Workload {
     return (await this.world.until(() => isDone, answerMs)) ? outcome : `${pod.name} does not answer`
   }
 
-  private async send(pod: Pod, request: Request): Promise<string | undefined> {
+  /** Resolves with the reason if the request fails, which it must not do in a rollout. */
+  async send(pod: Pod, request: Request, name: string = request.name): Promise<string | undefined> {
     const { world } = this
     const { node, cluster } = pod
     if (node === undefined || cluster === undefined) return `${pod.name} is no running member`
@@ -54,10 +55,12 @@ export class Workload {
       await request(node, cluster)
       return undefined
     } catch (error) {
-      const failure = `${request.name} fails at ${pod.name}: ${messageOf(error)}`
+      const failure = `${name} fails at ${pod.name}: ${messageOf(error)}`
       if (!isNitroError(error)) world.reportOf('run')(failure)
-      else if (wasOrderly && world.isOrderly && pod.node === node)
-        world.reportOf('rollouts keep quorum and key')(failure)
+      else if (!wasOrderly || !world.isOrderly)
+        world.exempt('rollouts keep quorum and key: a request failed outside a rollout')
+      else if (pod.node !== node) world.exempt('rollouts keep quorum and key: a request failed at a replica that stops')
+      else world.reportOf('rollouts keep quorum and key')(failure)
       return failure
     }
   }
@@ -95,8 +98,13 @@ export class Workload {
 
   /** Checks that every write is there that this cluster has acknowledged, or an earlier one has archived. */
   readonly readAll: Request = async ({ store }, { name, written }) => {
-    const missing = new Set([...this.archived, ...written])
+    const { world } = this
+    const needed = new Set([...this.archived, ...written])
+    const missing = new Set([...world.clusters.values()].flatMap((cluster) => cluster.written))
     for await (const { key } of store.entries({ prefix: 'key/' })) missing.delete(latin1(key))
-    if (missing.size > 0) this.world.reportOf('acknowledged is kept')(`${name} has lost ${[...missing].join(', ')}`)
+    const lost = [...missing].filter(
+      (key) => needed.has(key) || !world.exempt('acknowledged is kept: a write was lost with its cluster'),
+    )
+    if (lost.length > 0) world.reportOf('acknowledged is kept')(`${name} has lost ${lost.join(', ')}`)
   }
 }

@@ -14,10 +14,13 @@ import { nodeLogger } from '../../../src/testing/ports/node-logger.ts'
 import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
 import { Trace } from '../../../src/testing/runtime/trace.ts'
 import { VirtualTime } from '../../../src/testing/runtime/virtual-time.ts'
+import { reportEveryMs } from './app/application.ts'
+import { ScheduledRuns } from './app/checks.ts'
 import { Bucket } from './archive.ts'
 import { Grants } from './checks.ts'
 import type { ReplicaProperty } from './checks.ts'
 import { Dns } from './dns.ts'
+import type { Exempt, ExemptionCounts } from './exemptions.ts'
 import { ObservedCluster, clusterName } from './observed-cluster.ts'
 import type { Pod } from './pod.ts'
 import { delayMs, electionTimeoutMs, listedHost, port, removeAfterMs, tickMs } from './settings.ts'
@@ -36,9 +39,16 @@ export class World {
   readonly dns: Dns = new Dns(this)
   readonly bucket: Bucket = new Bucket()
   readonly violations: Violations = new Violations()
+  readonly exemptions: ExemptionCounts = {}
+  readonly exempt: Exempt = (name) => {
+    this.exemptions[name] = (this.exemptions[name] ?? 0) + 1
+    return true
+  }
+  readonly reports: ScheduledRuns = new ScheduledRuns(this, reportEveryMs)
   readonly grants: Grants = new Grants(
     this.reportOf('one cluster grants'),
     this.reportOf('tokens rise across clusters'),
+    this.exempt,
   )
   readonly situations: Set<string> = new Set()
   readonly clusters: Map<string, ObservedCluster> = new Map()
@@ -48,6 +58,8 @@ export class World {
   hasExpect = true
   /** Whether the only disturbance is a rollout, in which no request may fail. */
   isOrderly = false
+  /** The last time at which a fault acted; Infinity during an episode of faults. */
+  faultMs = 0
   private readonly log: ((line: string) => void) | undefined
   /** How far the clocks of new pods are ahead. */
   wallOffsetMs = 0
@@ -59,6 +71,11 @@ export class World {
     this.time = new VirtualTime(random.split('order'), new Trace())
     const { clock, scheduler } = new VirtualProcess('network', this.time).begin()
     this.network = new MemoryNetwork({ clock, scheduler, random: random.split('network'), delayMs })
+  }
+
+  /** The replicas to which a load balancer sends requests. */
+  get serving(): Pod[] {
+    return this.pods.filter((pod) => pod.isReady && !pod.process.paused)
   }
 
   nodeOptions(): NodeOptions {
@@ -139,12 +156,16 @@ export class World {
   }
 
   /** Polls until `lacking` returns nothing. After `limitMs` its text is a violation, and the run ends. */
-  async expect(limitMs: number, lacking: () => string | undefined | Promise<string | undefined>): Promise<void> {
+  async expect(
+    limitMs: number,
+    lacking: () => string | undefined | Promise<string | undefined>,
+    property?: Property,
+  ): Promise<void> {
     for (const endMs = this.time.nowMs + limitMs; ; await this.pass(pollMs)) {
       const what = await lacking()
       if (what === undefined) return
       if (this.time.nowMs < endMs) continue
-      this.reportOf(this.isOrderly ? 'rollouts keep quorum and key' : 'members converge')(what)
+      this.reportOf(property ?? (this.isOrderly ? 'rollouts keep quorum and key' : 'members converge'))(what)
       throw new RunEnded()
     }
   }
