@@ -134,14 +134,30 @@ export const application: readonly Mutant[] = [
     name: 'committed-mail-is-sent-again',
     why: 'a job whose handler fails after its transaction is put back',
     climate: steady,
-    patches: [{ file: 'execution/queues/workers.ts', find: ' || job.isCommitted', replace: '' }],
+    patches: [
+      { file: 'execution/queues/workers.ts', find: ' || job.isCommitted', replace: '' },
+      { file: 'src/platform/service/queues/attempt.ts', find: 'if (this.isCommitted) {', replace: 'if (false) {' },
+    ],
     breaks: ['jobs take effect once'],
   },
   {
-    name: 'report-is-recorded-afterwards',
-    why: 'the successor repeats the run of a replica that was killed',
-    climate: 'replicas: new addresses',
-    patches: [{ file: 'src/sync/once.ts', find: 'await this.write(turn, begun, startedMs)', replace: '' }],
+    name: 'new-mail-wakes-nobody',
+    why: 'the idle workers of the replicas are not told of a job in an empty queue',
+    climate: steady,
+    patches: [{ file: 'execution/queues/queue.ts', find: ' || !this.hadReady', replace: '' }],
+    breaks: ['no job is stranded'],
+  },
+  {
+    name: 'new-runner-repeats-a-time',
+    why: 'the successor makes the last run of a replica that has left once more',
+    climate: 'replicas: rollout',
+    patches: [
+      {
+        file: 'src/sync/job-plan.ts',
+        find: 'const record = { ...withoutRunner(found), schedule }',
+        replace: 'return { ...withoutRunner(found), schedule, doneMs: found.doneMs - 1 }\nconst record = found',
+      },
+    ],
     breaks: ['due times run once'],
   },
   {

@@ -35,7 +35,7 @@ const ofApplication = [
 ] as const
 
 /** The checker of queues is the only one that these runs share with the workloads of `npm run sim`. */
-const ofQueues = workloadExemptions.filter((name) => /^(jobs (of|take)|queues keep|counts equal)/.test(name))
+const ofQueues = workloadExemptions.filter((name) => /^(jobs of a key|queues keep their jobs)/.test(name))
 
 export const replicaExemptions = [...standardExemptions, ...ofQueues, ...ofReplicas, ...ofApplication] as const
 

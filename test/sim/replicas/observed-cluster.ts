@@ -51,7 +51,7 @@ export class ObservedCluster {
     this.values = new OneValue(world.reportOf('one value for a name'))
     this.draws.listen((_, after) => this.key.changed(after))
     this.voterCount = new VoterCount(settings.voters, world.reportOf('voters stay at the target'), world.exempt)
-    this.queue = new QueueChecker(violations)
+    this.queue = new QueueChecker(violations, world.exempt)
     const origin = [...world.clusters.values()].findLast(({ archivedMs }) => archivedMs > -Infinity)
     for (const job of origin?.queue.jobs ?? []) this.queue.jobs.push(restoredJob(job, origin?.archivedJobs[job.label]))
   }

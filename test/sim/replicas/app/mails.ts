@@ -29,7 +29,10 @@ export async function sendMail(app: Application, label: number, context: Context
   const job = cluster.queue.jobs[label]
   if (job === undefined) return world.reportOf('queues keep their jobs')(`job ${label} runs, but was never added`)
   const mayFail = job.hasBegun !== true
-  const ended = cluster.queue.began(job, () => app.isAwake && !context.signal.aborted)
+  const ended = cluster.queue.began(job, () => {
+    if (!app.isAwake) return 'jobs of a key run alone: the other handler is paused or dead'
+    return context.signal.aborted ? 'jobs of a key run alone: the other handler was aborted' : undefined
+  })
   const work = async (): Promise<void> => {
     await app.sleep(random.between(0, random.pick([20, 20, 1_000])))
     if (mayFail && random.chance(0.15)) throw new Error('the mail service is down')
