@@ -12,7 +12,7 @@ function verdicts() {
 }
 
 /** Each write takes 1 ms, and gives a value 100 ms. All clocks are right unless a write has its own. */
-function judged(check, writes, { atMs, found = undefined, cluster = original }) {
+function judged(check, writes, { atMs, found, cluster = original }) {
   const clock = { wallMs: () => atMs }
   const history = new ExpiringValue()
   for (const { startMs, ...write } of writes) {
