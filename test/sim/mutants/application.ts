@@ -141,10 +141,10 @@ export const application: readonly Mutant[] = [
     breaks: ['jobs take effect once'],
   },
   {
-    name: 'new-mail-wakes-nobody',
-    why: 'the idle workers of the replicas are not told of a job in an empty queue',
+    name: 'failed-mail-is-never-retried',
+    why: 'a job whose attempt has failed stays in the queue, and holds up its key',
     climate: steady,
-    patches: [{ file: 'execution/queues/queue.ts', find: ' || !this.hadReady', replace: '' }],
+    patches: [{ file: 'execution/queues/workers.ts', find: 'putBack(after, delayMs)', replace: 'putBack(after, 1e9)' }],
     breaks: ['no job is stranded'],
   },
   {
