@@ -71,11 +71,17 @@ export async function successorLeaves(platform: Orchestrator): Promise<void> {
   const { world } = platform
   await platform.ready(platform.growTo(world.settings.voters + 2))
   const { voters } = platform
+  // A successor that first had to leave the scheduled job would close its node too late for that moment.
+  let haveLeftJob = false
+  const learners = platform.pods.filter((pod) => !voters.includes(pod))
+  void Promise.all(learners.map(async ({ app }) => app?.report.stop())).then(() => (haveLeftJob = true))
+  await world.until(() => haveLeftJob, graceMs)
   const successors = (): Pod[] => platform.voters.filter((pod) => !voters.includes(pod))
   const leaving = world.random.pick(voters)
   leaving.stop()
   await world.until(() => successors().length > 0, graceMs)
   await retire(platform, [...successors(), leaving])
+  for (const { app } of learners) if (app !== undefined) app.report = app.scheduleReport()
 }
 
 /** Followers store the end of a swap late. Once the old voter has left, all lose power, and the leader its disk. */

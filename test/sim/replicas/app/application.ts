@@ -27,11 +27,11 @@ export class Application {
   readonly limits: RateLimitStore
   readonly cache: KeyvStore
   readonly mails: Queue<number>
+  report: OnceJob
   private readonly sessionStores = new Map<number, SessionStore>()
   private readonly pod: Pod
   private readonly life: Life
   private readonly mailer: App
-  private readonly report: OnceJob
 
   constructor(world: World, pod: Pod, life: Life, node: Node, cluster: ObservedCluster, random: SeededRandom) {
     const { clock, scheduler } = life
@@ -95,7 +95,7 @@ export class Application {
     await this.mailer.close()
   }
 
-  private scheduleReport(): OnceJob {
+  scheduleReport(): OnceJob {
     const { world, node, random, pod } = this
     const onError = (error: unknown): void => {
       if (!isNitroError(error)) world.reportOf('run')(`the report fails at ${pod.name}: ${messageOf(error)}`)
