@@ -86,7 +86,7 @@ search_sim() {
 mutants=vote-before-fsync,flag-on-before-all-offer-it,proof-without-exporter,retries-maybe,quorum-one-too-small,fold-loses-a-word
 mutants+=,moves-before-the-handler,releases-jobs-early,orphans-never-reclaimed,close-keeps-idle-job,plans-without-guard,part-before-commit
 mutants+=,loops-free,replay-not-compared,never-refutes,idle-log-not-compared,stalled-leader-stays,shortage-ignored,founds-despite-silence
-mutants+=,key-proof-not-verified,fold-only-compared,scrub-believes-long-values,receipt-root-not-compared
+mutants+=,key-proof-not-verified,fold-only-compared,scrub-believes-long-values,receipt-root-not-compared,cut-off-worker-goes-on,save-ignores-the-logout
 suite_mutants() {
   alone "a mutant of each area is caught" "on_node 24 $run sim:mutants -- --seeds 20 --only $mutants"
 }
