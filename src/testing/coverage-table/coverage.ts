@@ -1,5 +1,5 @@
 /** The simulator's coverage table: counts how often runs have reached each of a list of situations (rows). */
-import type { Exempt, Exemption } from './exemptions.ts'
+import { type Exempt, type Exemption, exemptions } from './exemptions.ts'
 import { coverageRows } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -15,11 +15,15 @@ export const bftCoverageRunsMin = 2_000
 /** The least fraction of operations that many runs must answer. With fewer answers, the faults would prevent the tests themselves. */
 export const successRateMin = 0.6
 
-const positions: ReadonlyMap<string, number> = new Map(coverageRows.map((row, at) => [row, at]))
+const rowOf = (exemption: Exemption): string => `exempt: ${exemption}`
+
+/** Exemptions are counted with the rows, but their names are no part of the public types, so they may change. */
+export const countedRows: readonly string[] = [...coverageRows, ...exemptions.map(rowOf)]
+const positions: ReadonlyMap<string, number> = new Map(countedRows.map((row, at) => [row, at]))
 
 /** Counts by row. */
 export class Coverage {
-  private readonly counts: number[] = coverageRows.map(() => 0)
+  private readonly counts: number[] = countedRows.map(() => 0)
 
   /** Notes that a row was reached. */
   hit(row: CoverageRow, times = 1): void {
@@ -42,9 +46,8 @@ export class Coverage {
 
   /** The counts of all reached rows, in a form that can be saved. */
   list(): CoverageList {
-    const reached: Record<string, number> = {}
-    for (const row of coverageRows) if (this.count(row) > 0) reached[row] = this.count(row)
-    return reached
+    const all = countedRows.map((row, at) => [row, this.counts[at] as number] as const)
+    return Object.fromEntries(all.filter(([, times]) => times > 0))
   }
 
   /** Returns the rows that were never reached. */
@@ -54,9 +57,13 @@ export class Coverage {
 
   /** A table of these rows as lines of text. */
   table(rows: readonly CoverageRow[] = coverageRows): string[] {
-    const width = Math.max(...rows.map((row) => row.length))
-    return rows.map((row) => `${row.padEnd(width)} ${String(this.count(row)).padStart(9)}`)
+    return tableOf(this.list(), rows)
   }
+}
+
+function tableOf(list: CoverageList, rows: readonly string[]): string[] {
+  const width = Math.max(...rows.map((row) => row.length))
+  return rows.map((row) => `${row.padEnd(width)} ${String(list[row] ?? 0).padStart(9)}`)
 }
 
 /** Counts by row; zeros are left out. */
@@ -65,14 +72,14 @@ export type CoverageList = Readonly<Record<string, number>>
 /** Returns the function with which checkers count their exemptions in this coverage. */
 export function exemptIn(coverage: Coverage): Exempt {
   return (exemption) => {
-    coverage.hit(`exempt: ${exemption}`)
+    coverage.add({ [rowOf(exemption)]: 1 })
     return true
   }
 }
 
 /** How often each of these exemptions was used, as lines of text. */
-export function exemptionTable(coverage: Coverage, exemptions: readonly Exemption[]): string[] {
-  return coverage.table(exemptions.map((name) => `exempt: ${name}` as const))
+export function exemptionTable(coverage: Coverage, names: readonly Exemption[]): string[] {
+  return tableOf(coverage.list(), names.map(rowOf))
 }
 
 /** Adds the exemptions that were used in one coverage to another, and leaves the other rows out. */

@@ -37,7 +37,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
  */
 export function rowsOf(consensus: 'raft' | 'bft' | 'receipts'): readonly CoverageRow[] {
   if (consensus === 'receipts') return receiptRows
-  const rows = coverageRows.filter((row) => !row.startsWith('exempt: ') && !receiptRows.some((one) => one === row))
+  const rows = coverageRows.filter((row) => !receiptRows.some((one) => one === row))
   if (consensus === 'raft')
     return rows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
   return rows.filter((row) => !ofRaft.has(row) && !/^(service|runner|job): /.test(row))

@@ -8,7 +8,6 @@
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { accessRows } from './access-rows.ts'
-import { exemptions } from './exemptions.ts'
 import { jobRows } from './job-rows.ts'
 import { moduleRows } from './module-rows.ts'
 import { receiptRows } from './receipt-rows.ts'
@@ -347,7 +346,6 @@ export const coverageRows = [
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...behaviourNames.map((name) => `liar: ${name}` as const),
   ...receiptRows,
-  ...exemptions.map((name) => `exempt: ${name}` as const),
 ] as const
 
 /** The name of a row. */

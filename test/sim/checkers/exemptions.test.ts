@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { StateSurvivesCrashes } from '../../../src/testing/checkers/replica/state-survives-crashes.ts'
 import { addExemptions, exemptIn, exemptionTable } from '../../../src/testing/coverage-table/coverage.ts'
 import { exemptions } from '../../../src/testing/coverage-table/exemptions.ts'
-import { Coverage, Violations, cluster, rowsOf } from '../../../src/testing/index.ts'
+import { Coverage, Violations, cluster } from '../../../src/testing/index.ts'
 import { QueueChecker } from '../../../src/testing/simulator/workloads/queues/checker.ts'
 
 test('an exemption is counted only when it prevents a violation', () => {
@@ -48,6 +48,5 @@ test('the table shows exemptions that were never used, and no run has to reach t
   exemptIn(coverage)(exemptions[1])
   const counts = exemptionTable(coverage, exemptions).map((line) => Number(line.split(' ').at(-1)))
   expect(counts).toEqual(exemptions.map((_, at) => (at === 1 ? 1 : 0)))
-  for (const kind of ['raft', 'bft', 'receipts'] as const)
-    expect(rowsOf(kind).filter((row) => row.startsWith('exempt: '))).toEqual([])
+  expect(coverage.missing().filter((row) => row.startsWith('exempt: '))).toEqual([])
 })

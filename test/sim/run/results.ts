@@ -3,14 +3,8 @@
  */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
-import {
-  Coverage,
-  bftCoverageRunsMin,
-  coverageRows,
-  coverageRunsMin,
-  rowsOf,
-  successRateMin,
-} from '../../../src/testing/index.ts'
+import { Coverage, bftCoverageRunsMin, coverageRunsMin, rowsOf, successRateMin } from '../../../src/testing/index.ts'
+import { countedRows } from '../../../src/testing/coverage-table/coverage.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'
 
@@ -43,7 +37,7 @@ export class Results {
     this.kind = kind
     this.file = file
     const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
-    const header: Header = lines[0] === undefined ? { from, rows: coverageRows } : (JSON.parse(lines[0]) as Header)
+    const header: Header = lines[0] === undefined ? { from, rows: countedRows } : (JSON.parse(lines[0]) as Header)
     this.from = header.from
     this.rows = header.rows
     if (file !== undefined && lines.length === 0) writeFileSync(file, `${JSON.stringify(header)}\n`)

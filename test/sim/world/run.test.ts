@@ -139,7 +139,7 @@ describe('an operator', () => {
     const { admin } = await world.answer(world.client('a').connect())
     await world.answer(admin.removeMember('n3'))
     expect(await world.until(() => !world.isRunning('n3'), 10_000)).toBe(true)
-    expect(world.coverage.count('exempt: nodes stay up: the member was replaced again')).toBe(1)
+    expect(world.coverage.list()['exempt: nodes stay up: the member was replaced again']).toBe(1)
     expect(world.violations.found).toEqual([])
   })
 })
