@@ -24,6 +24,8 @@ interface Seen {
 /** The value that replaces a destroyed session, and for how long. */
 const destroyed = ''
 const destroyedMs = 300_000
+/** Only its lease ends a mark, so only the marks of about two seconds share one. */
+const destroyedWidthMs = 2_048
 const longestSkippedTouchMs = 60_000
 
 export class SessionRecords {
@@ -119,15 +121,14 @@ export class SessionRecords {
   }
 
   async destroy(id: string): Promise<void> {
-    const { store } = this.#space
     const name = this.#space.key(id)
     try {
-      // The mark has no deadline in its value, so it needs an exact lease.
-      await this.#order.after(name, () => store.put(name, destroyed, { ttlMs: destroyedMs }))
+      // With a lease of its own, the mark would take more of a quota than the session did.
+      await this.#send({ key: name, text: destroyed, ttlMs: destroyedMs, widthMs: destroyedWidthMs })
     } catch (error) {
       if (!isNitroError(error) || !['NoSpace', 'DiskFull', 'LimitExceeded'].includes(error.code)) throw error
       // A full cluster has no room for the mark, but must not refuse a logout.
-      await store.delete(name)
+      await this.#space.store.delete(name)
     }
   }
 
@@ -158,15 +159,18 @@ export class SessionRecords {
     const generation = session['__fastifySessionMetadata']?.generation ?? id
     const text = JSON.stringify({ generation, name: id, expiresAtMs, value: session })
     const ttlMs = leaseMs(expiresAtMs - this.#clock.wallMs())
-    const write: ExpiringWrite = { key: this.#space.key(id), text, ttlMs, when, conditions }
-    const written = await this.#order.write(
+    const written = await this.#send({ key: this.#space.key(id), text, ttlMs, when, conditions })
+    if (written === undefined) return false
+    this.#seen.set(session, { id, revision: written.revision, expiresAtMs, maxAgeMs })
+    return true
+  }
+
+  #send(write: ExpiringWrite): ReturnType<SharedLeases['write']> {
+    return this.#order.write(
       write.key,
       () => this.#leases.write(write),
       () => this.#leases.writeAlone(write),
     )
-    if (written === undefined) return false
-    this.#seen.set(session, { id, revision: written.revision, expiresAtMs, maxAgeMs })
-    return true
   }
 }
 

@@ -17,6 +17,8 @@ export interface ExpiringWrite {
   readonly text: string
   /** Within the bounds of a lease. */
   readonly ttlMs: number
+  /** A narrower bucket than usual, for a value that carries no deadline. It must be a power of two. */
+  readonly widthMs?: number
   readonly conditions?: readonly Condition[]
   /** Whether the key is written if the conditions hold, or unless they do. */
   readonly when?: 'if' | 'unless'
@@ -72,7 +74,7 @@ export class SharedLeases {
     if (isSafe !== true && !(await isSafe)) return this.writeAlone(write)
     let denials = 0
     for (let attempt = 0; attempt < 2 && !this.#isWriteOnly; attempt++) {
-      const widthMs = 2 ** Math.floor(Math.log2(write.ttlMs / 20))
+      const widthMs = write.widthMs ?? 2 ** Math.floor(Math.log2(write.ttlMs / 20))
       const bucket = (Math.floor((this.#clock.wallMs() + write.ttlMs) / widthMs) + 0.5) * widthMs
       const joined = this.#join(bucket, write.ttlMs)
       const lease = joined ?? this.#begin(bucket, write, leaseMs(write.ttlMs + widthMs))

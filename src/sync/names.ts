@@ -81,7 +81,8 @@ export function checkMs(
 ): number | undefined {
   if (value === undefined || (Number.isSafeInteger(value) && value >= least && value <= most)) return value
   const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`
-  throw new NitroError('InvalidArgument', `${what} is ${String(value)}; it must be whole milliseconds ${range}`)
+  const shown = typeof value === 'string' ? `the text ${JSON.stringify(value)}` : String(value)
+  throw new NitroError('InvalidArgument', `${what} is ${shown}; it must be whole milliseconds ${range}`)
 }
 
 /** Checks a whole number from 1 on. Throws `InvalidArgument`. */

@@ -203,3 +203,15 @@ describe('with permissions', () => {
     expect(await sizes(node.store)).toEqual([3, 2, 1, 1])
   })
 })
+
+test('logouts take no more of a quota than their sessions did', async () => {
+  const { store, world, answer } = await begin()
+  await answer(world.node('n1').admin.configure({ quotaKeys: 100 }))
+  const sessions = sessionStore(store)
+  const ids = Array.from({ length: 60 }, (_, at) => `s${at}`)
+  for (const id of ids) await call(sessions, 'set', id, { cookie: {} })
+  await Promise.all(ids.map((id) => call(sessions, 'destroy', id)))
+  await call(sessions, 'set', 'next', { cookie: {} })
+  await call(sessions, 'set', 's0', { cookie: {} })
+  expect(Object.keys(await call(sessions, 'all'))).toEqual(['next'])
+})

@@ -56,7 +56,11 @@ export const application: readonly Mutant[] = [
     why: 'the copy that a running request saves then looks like a new session',
     climate: steady,
     patches: [
-      { file: sessions, find: 'store.put(name, destroyed, { ttlMs: destroyedMs })', replace: 'store.delete(name)' },
+      {
+        file: sessions,
+        find: 'this.#send({ key: name, text: destroyed, ttlMs: destroyedMs, widthMs: destroyedWidthMs })',
+        replace: 'this.#space.store.delete(name)',
+      },
     ],
     breaks: ['a logout is final'],
   },
