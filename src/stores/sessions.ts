@@ -1,5 +1,5 @@
 /** The store for express-session and `@fastify/session`. */
-import { NitroError, OptionRules, isError, messageOf, systemWarn, warnOnce } from '../../base/index.ts'
+import { NitroError, OptionRules, isError, messageOf, stackOf, systemWarn, warnOnce } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
 import { SessionRecords } from './session-records.ts'
@@ -102,7 +102,7 @@ function callBack<T>(work: Promise<unknown>, given?: (error: unknown, result?: T
 }
 
 function warnOfException(error: unknown): void {
-  const text = messageOf((isError(error) && error.stack) || error)
+  const text = messageOf(stackOf(error) ?? error)
   systemWarn(`a callback of the session store threw, so its request may get no answer: ${text}`)
 }
 

@@ -31,6 +31,7 @@ test.each([
   ['throws', () => raise(new Error('slip'))],
   ['rejects', async () => raise(new Error('slip'))],
   ['throws nothing', () => raise(undefined)],
+  ['throws an unreadable error', () => raise(Object.defineProperty(new Error('slip'), 'stack', { get: raise }))],
 ])('a callback that always %s gets one error, and then gives a warning', async (_, body: () => unknown) => {
   const warnings = captureWarnings()
   const [afterSuccess, afterFailure] = [vi.fn(body), vi.fn(body)]
