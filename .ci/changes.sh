@@ -2,8 +2,7 @@
 
 # changed_files BASE: committed, staged, unstaged and untracked changes, each ended by a zero byte. A moved file counts in both places.
 changed_files() {
-  git diff -z --name-only --no-renames "$1" --
-  git ls-files -z --others --exclude-standard
+  git diff -z --name-only --no-renames "$1" -- && git ls-files -z --others --exclude-standard
 }
 
 # suites_of FILE: the suites that the table gives a file, or `all` if it has no row for it.

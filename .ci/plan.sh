@@ -43,11 +43,12 @@ install_tools() {
   find_releases
 }
 
-# Names the code under test: the commit, and a hash of what differs from it. It prints nothing outside a clone.
+# Names the code under test: the commit, and a hash of what differs from it. It prints nothing outside a clone, or in a damaged one.
 checkout() {
-  local commit
+  local commit status
   commit=$(git rev-parse --verify --quiet HEAD 2>/dev/null) || return 0
-  if [[ -z $(git --no-optional-locks status --porcelain --untracked-files=all) ]]; then
+  status=$(git --no-optional-locks status --porcelain --untracked-files=all) || return 0
+  if [[ -z $status ]]; then
     echo "$commit"
   else
     echo "$commit+$(uncommitted_changes | git hash-object --stdin)"

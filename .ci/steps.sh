@@ -151,6 +151,8 @@ lane() {
   local index
   export E2E_HALF=$1
   for index in "${!queued_names[@]}"; do
+    # A script that was killed could not end its lanes, which would take the ports of the next run.
+    kill -0 $$ 2>/dev/null || return 0
     if mkdir "$2/$index" 2>/dev/null; then step "${queued_names[index]}" "${queued_commands[index]}"; fi
   done
 }

@@ -1,5 +1,5 @@
 /** `.ci/full` records the steps that have passed, and runs only the others on the same code. */
-import { rmSync } from 'node:fs'
+import { appendFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { makeClone } from './clone.ts'
@@ -47,6 +47,58 @@ test('--again runs what has passed, and a failure then replaces the pass', async
   clone.write('../b', 'false')
   expect(await clone.run('full', 'two', '--again')).toMatchObject({ code: 1, ran: ['b', 'c'] })
   expect(await clone.run('full', 'two')).toMatchObject({ code: 1, ran: ['b'] })
+})
+
+test('a run with --again that is interrupted goes on where it stopped', async () => {
+  const clone = cloneWhereB('')
+  await clone.run('full')
+  clone.write('../b', 'kill -KILL -- -$$')
+  await clone.run('full', '--again')
+  clone.write('../b', '')
+  expect((await clone.run('full')).ran).toEqual(['b', 'c'])
+})
+
+test('no queued step begins after the run was killed', async () => {
+  const wait = 'while kill -0 $$; do :; done'
+  const clone = makeClone(
+    `${suites}\nsuite_two() { beside a 'kill -9 $$; ${wait}'; beside b '${wait}'; beside c 'ran c'; }`,
+  )
+  expect((await clone.run('full', 'two')).ran).toEqual([])
+})
+
+test('a torn line in the record hides no later failure', async () => {
+  const clone = cloneWhereB('')
+  await clone.run('full', 'two')
+  appendFileSync(join(clone.folder, '.ci/state/full', clone.git('rev-parse', 'HEAD')), 'one: a\t5')
+  clone.write('../b', 'false')
+  await clone.run('full', 'two', '--again')
+  expect(await clone.run('full', 'two')).toMatchObject({ code: 1, ran: ['b'] })
+})
+
+test('steps that have run without the tools of their suite run again', async () => {
+  const clone = makeClone(`${suites}\ntools_one() { ran tools; source ../tools; }`)
+  clone.write('../b', '')
+  clone.write('../tools', 'false')
+  expect((await clone.run('full')).code).toBe(1)
+  clone.write('../tools', '')
+  expect(await clone.run('full')).toMatchObject({ code: 0, ran: ['tools', 'a'] })
+})
+
+test('changed code does not count as its commit when git cannot tell what has changed', async () => {
+  const clone = cloneWhereB('')
+  await clone.run('full', 'two')
+  clone.write('new file', '')
+  clone.write('.git/index', 'damaged')
+  expect((await clone.run('full', 'two')).ran).toEqual(['b', 'c'])
+})
+
+test('--changed fails when git cannot compare the commits', async () => {
+  const clone = cloneWhereB('')
+  const tree = clone.git('rev-parse', 'HEAD^{tree}')
+  clone.write('new file', '')
+  clone.commit()
+  rmSync(join(clone.folder, '.git/objects', tree.slice(0, 2), tree.slice(2)))
+  expect((await clone.run('full', '--changed', 'HEAD~')).code).not.toBe(0)
 })
 
 test('a pass counts only for the same commit with the same uncommitted changes', async () => {

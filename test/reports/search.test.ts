@@ -1,5 +1,5 @@
 /** `.ci/search` begins with what has waited longest, and keeps to its minutes. */
-import { readFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { makeClone } from './clone.ts'
@@ -56,6 +56,21 @@ test('a failure fails the search, keeps its output, shows in the list, and holds
   expect((await clone.run('search', '--list')).output).toMatch(
     /two: long.*\n.*two: c.*\n.*one: a \(pass.*\n.*one: b \(FAIL/,
   )
+})
+
+test('a repetition that needs all the minutes runs, although installing takes some of them', async () => {
+  const clone = cloneWhereB('')
+  appendFileSync(join(clone.folder, '.ci/tools.sh'), 'set_up() { spend 2; }\n')
+  expect((await clone.run('search', 'two', '--minutes', '60')).ran).toEqual(['tools', 'long'])
+})
+
+test('a failure is printed when the disk has no room to keep it', async () => {
+  const clone = cloneWhereB('echo seed 4711; ln -sf /dev/full .ci/state/search; false')
+  clone.program('cp', 'exit 1')
+  const { code, output, last } = await clone.run('search', 'one')
+  expect([code, last]).toEqual([1, '1 passed, 1 failed'])
+  expect(output).toContain('seed 4711\n')
+  expect(output).not.toContain('The whole output is in')
 })
 
 test.for([
