@@ -59,7 +59,7 @@ test('no change runs nothing and says so, and a branch without a common commit i
 })
 
 test('every row of the table matches a file and names suites that exist, and every source has a row', async () => {
-  const files = listFiles()
+  const files = [...listFiles(), ...listFiles('test/golden')]
   const suites = new Set(['only', ...(await chosen(makeClone()))])
   const rows = (readSource('.ci/folders').text.match(/^[^#\s].*/gm) ?? []).map((line) => line.split(/ +/))
   const patterns = rows.map(([path]) => new RegExp(`^${path.replaceAll('.', '\\.').replaceAll('*', '.*')}(?:/|$)`))
