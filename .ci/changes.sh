@@ -17,14 +17,34 @@ suites_of() {
   if $is_listed; then echo "$found"; else echo all; fi
 }
 
-# suites_of_scenario FILE: for a file of test/e2e, the planned suites that run its scenario, or `all` for code that scenarios share.
-suites_of_scenario() {
-  local scenario=${1#test/e2e/} index found=
-  scenario=${scenario%%[./]*}
-  for index in "${!names[@]}"; do
-    if [[ "${commands[index]} " == *"$e2e $scenario "* ]]; then found+=" ${names[index]%%:*}"; fi
+# importers_of FILE: a file of test/e2e, and the files of scenarios and compatibility checks that import it, also through others.
+importers_of() {
+  local files=("$1") at name file
+  for ((at = 0; at < ${#files[@]}; at++)); do
+    file=${files[at]}
+    name=${file##*/}
+    # An import names the file's folder, unless the importer lies in that folder or below it.
+    for file in $(
+      grep -rlsF "/$(basename "${file%/*}")/$name'" test/e2e test/compat
+      grep -rlsF "./$name'" "${file%/*}"
+    ); do
+      has_word "$file" "${files[*]}" || files+=("$file")
+    done
   done
-  if [[ -n $found || -e test/e2e/$scenario.ts ]]; then echo "$found"; else echo all; fi
+  printf '%s\n' "${files[@]}"
+}
+
+# suites_of_scenario FILE: for a file of test/e2e, the planned suites whose scenarios use it, or `all` for the code that they all share.
+suites_of_scenario() {
+  local scenario=${1#test/e2e/} file index
+  if [[ ! -e test/e2e/${scenario%%[./]*}.ts || $scenario == main.ts ]]; then echo all && return; fi
+  importers_of "$1" | while read -r file; do
+    if [[ $file == test/compat/* ]]; then echo releases && continue; fi
+    scenario=${file#test/e2e/}
+    for index in "${!names[@]}"; do
+      if [[ "${commands[index]} " == *"$e2e ${scenario%%[./]*} "* ]]; then echo "${names[index]%%:*}"; fi
+    done
+  done
 }
 
 # changed_suites REF: the suites for what has changed since this branch left REF. All suites must have been planned.

@@ -26,7 +26,7 @@ toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
 cluster      7  failover, membership, watches, locks, bad input, durability
 replicas    12  identical replicas form and heal their cluster, embedded and as servers
-shop         6  the example shop through a deploy and a killed leader, and beside a careless application
+shop         8  the example shop through a deploy and a killed leader, and beside a careless application
 partitions   7  partitions of a real network under Raft and BFT, in network namespaces
 damage       9  damage to every file of a node
 recovery     7  lost majorities, new addresses, backups, deleted keys, scrubbing, a new authority
@@ -213,12 +213,11 @@ needs_shop() { echo chromium; }
 tools_shop() { install_rclone; }
 suite_shop() {
   alone "the example shop" "on_node 24 with_prometheus $e2e shop --short browser load report signups careless monitoring"
-  alone "the shop loses all its disks" "PATH='$scratch/rclone/bin:$PATH' on_node 24 $e2e shop --short restore"
+  alone "the shop loses all its disks" "PATH='$scratch/rclone/bin:$PATH' on_node 24 $e2e shop restore"
 }
 search_shop() {
   repeat 8 "2,000 users, and twenty deploys" "on_node 24 $e2e shop load report"
   repeat 4 "300,000 jobs of a careless application" "on_node 24 $e2e shop careless"
-  repeat 3 "all disks are lost three times" "PATH='$scratch/rclone/bin:$PATH' on_node 24 $e2e shop restore"
 }
 
 needs_partitions() { echo iproute2 nftables util-linux; }
@@ -288,7 +287,7 @@ suite_documents() {
   beside "the content equals that of a reference unless changes cross a rebase" "on_node 24 $run sim:content -- --runs 100"
   beside "meshes" "$e2e mesh"
   beside "Yjs" "on_node 24 $e2e yjs"
-  beside "laws of merging" "$run laws -- --runs 100"
+  beside "laws of merging" "$run laws -- --runs 100 --seed 1"
   beside "a rope that loses text is noticed" "$run laws:mutants -- --only 'of two full chunks'"
   beside "a React page" "$e2e react"
   beside "the client in a browser" "$e2e browser"

@@ -15,13 +15,24 @@ test.for([
   ['src/storage/etcd/a.ts', ['kubernetes']],
   ['src/storage/space/a.ts', ['long', 'sim', 'releases', 'cluster', 'damage', 'exhaustion']],
   ['src/storage/README.md', ['package']],
-  ['test/e2e/shop/a.ts', ['shop']],
   ['test/e2e/service.ts', ['liars', 'services']],
   ['CHANGELOG.md', []],
 ] as const)('a new file %s needs %j', async ([path, suites]) => {
   const clone = makeClone()
   clone.write(path, '')
   expect(await chosen(clone, '--changed', 'main')).toEqual(suites)
+})
+
+test('a file of a scenario needs the suites of all scenarios that import it, also through others', async () => {
+  const clone = makeClone()
+  clone.write('test/e2e/shop.ts', "import './shop/cart.ts'")
+  clone.write('test/e2e/shop/cart.ts', "import './prices.ts'")
+  clone.write('test/e2e/draws/tickets.ts', "import '../shop/cart.ts'")
+  clone.write('test/e2e/damage/files.ts', "import './prices.ts'")
+  clone.write('test/compat/orders.ts', "import '../e2e/draws/tickets.ts'")
+  clone.commit()
+  clone.write('test/e2e/shop/prices.ts', '')
+  expect(await chosen(clone, '--changed', 'main')).toEqual(['releases', 'shop', 'draws'])
 })
 
 test.for(['unknown/a.ts', 'test/e2e/harness/a.ts', '.ci/a.sh'])('%s needs all suites', async (path) => {

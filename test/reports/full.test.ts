@@ -137,6 +137,7 @@ test.for([
   [['three'], 'There is no suite "three"'],
   [['one two'], 'There is no suite "one two"'],
   [[''], 'There is no suite ""'],
+  [['--lst'], 'There is no option --lst'],
   [['rare'], '.ci/search rare'],
   [['--changed'], '--changed takes a commit'],
   [['--changed', '--list'], '--changed takes a commit'],
