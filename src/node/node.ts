@@ -126,8 +126,9 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly stopped: Promise<NitroError | undefined>
   /**
    * Leaves the queues of locks and elections, hands leadership over (unless `transfer` is false), flushes and stops. With `discover`, the
-   * handover includes the vote, and may take up to seven seconds, or up to 110 in a cluster that uses draws. Requests that are still
-   * pending then fail with `Closed`, so await your writes first.
+   * handover includes the vote, and may take up to seven seconds, or up to 110 if the majority or the key of draws depends on this replica.
+   * With a continuous backup, the last replicas or a single node also ship what the archive lacks, and log an error if they cannot.
+   * `transfer: false` waits for no other member, and begins no backup. Requests that are still pending fail with `Closed`, so await your writes first.
    */
   close(options?: { readonly transfer?: boolean }): Promise<void>
 }
@@ -508,8 +509,9 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     if (typeof options === 'object') closeRules.check(options, 'close')
     this.clients.sendLeaderHint(true)
     const withdrawals = [...this.syncs].map((sync) => sync.withdraw())
-    await Promise.all([...withdrawals, this.audit.close(), this.backups?.close()])
-    await this.replica.close(options)
+    const { backups } = this
+    await Promise.all([...withdrawals, this.audit.close(), backups?.beginClosing()])
+    await this.replica.close(options, backups && (() => backups.finishClosing(options.transfer !== false)))
     await this.stopped
   }
 

@@ -14,6 +14,7 @@ export {
 export type { Configuration, Founder, Member } from './members/configuration.ts'
 export type { Group } from './group/group.ts'
 export type { DurablePosition, FlushSubscriber } from './data/flusher.ts'
+export type { ShippingStatus } from './voters/status-frame.ts'
 export { type Origin, readOrigin } from './data/origin.ts'
 export type { MemberData } from './data/member-data.ts'
 export { memberFileNames, memberFiles } from './data/member-files.ts'

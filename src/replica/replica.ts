@@ -524,17 +524,21 @@ export class Replica {
     this.changed()
   }
 
-  /** Hands leadership over if this node leads, and the vote of a discovered replica. Then flushes and stops. */
-  async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
+  /** Hands leadership over if this node leads, and the vote of a discovered replica. Then runs `lastStep`, flushes and stops. */
+  async close(options: { readonly transfer?: boolean } = {}, lastStep?: () => Promise<void>): Promise<void> {
     const storing = this.group && storeLogTime(this.group, this.ports.scheduler)
     if (storing !== undefined) await storing
     const autopilot = options.transfer === false ? undefined : this.group?.autopilot
-    if (autopilot !== undefined && (await autopilot.leave())) return this.end(undefined)
-    if (this.ending === undefined && options.transfer !== false && this.group?.isLeader === true) {
+    const hasLeft = autopilot !== undefined && (await autopilot.leave())
+    if (!hasLeft && this.ending === undefined && options.transfer !== false && this.group?.isLeader === true) {
       await this.group.ordering.transfer(undefined).catch((error: unknown) => {
         this.ports.logger.debug({ reason: messageOf(error) }, 'stopping without a handover')
       })
     }
-    await this.end(undefined)
+    try {
+      if (lastStep !== undefined) await lastStep()
+    } finally {
+      await this.end(undefined)
+    }
   }
 }

@@ -44,6 +44,8 @@ export class Chain implements FlushSubscriber {
   shipped: Point | undefined
   /** The latest write to the disk. It outlasts the chain if the disk hangs. */
   diskWork: Promise<unknown> = Promise.resolve()
+  /** Whether file 0 is being shipped. It is small, so it shows sooner than the base whether the archive can be reached. */
+  isShippingFirstFile = false
   private readonly sizes: ChainSizes
   private readonly stopping = new AbortController()
   private readonly wakeup: Wakeup
@@ -98,6 +100,16 @@ export class Chain implements FlushSubscriber {
     this.wakeup.notify()
   }
 
+  /** Whether all flushes so far are shipped. */
+  get isCaughtUp(): boolean {
+    return this.queue.length === 0 && this.unshippedBytes === 0
+  }
+
+  /** Writes the next file without waiting for the interval, unless the one before is still being shipped. */
+  hurry(): void {
+    if (this.queue.length > 0 && this.unshippedBytes === 0) this.wakeup.notify()
+  }
+
   /** Ends the chain, and gives up what is not shipped. */
   readonly abort = (reason: unknown): void => {
     this.stopping.abort(reason)
@@ -117,7 +129,9 @@ export class Chain implements FlushSubscriber {
     const signal = AbortSignal.any([limit, this.stopping.signal])
     signal.throwIfAborted()
     const first = await unlessAborted(present(this.firstFile, 'file 0'), signal)
+    this.isShippingFirstFile = true
     await this.inTime('shipped', ship(this.parts.maker, this.parts.pathOf(first), signal))
+    this.isShippingFirstFile = false
     await ship(this.parts.maker, path, signal)
     this.noteShipped(first.base)
     this.startShipping()

@@ -5,15 +5,18 @@
  */
 import { hex, isNitroError, messageOf, present } from '../../../base/index.ts'
 import { readOrigin } from '../../replica/index.ts'
-import type { Origin } from '../../replica/index.ts'
+import type { Origin, ShippingStatus } from '../../replica/index.ts'
 import { atMost, onAbort, pause, unlessAborted } from '../../waiting/index.ts'
 import { Chain } from './chain.ts'
 import { endOf } from './changes-file.ts'
+import type { Point } from './changes-file.ts'
+import { LastWrites } from './last-writes.ts'
+import type { Shipper } from './last-writes.ts'
 import { makeBackup } from './maker.ts'
 import { chainIdBytes, changesName } from './names.ts'
 import type { ContinuousPlan } from './options.ts'
 import { makerKey } from './record.ts'
-import { BackupSchedule, claimTtlMs, pollMs } from './schedule.ts'
+import { BackupSchedule, claimTtlMs, closingMs, pollMs } from './schedule.ts'
 import type { ScheduleParts } from './schedule.ts'
 
 /** Encrypting takes time on the serving thread, so the leader lets the followers claim first. */
@@ -22,13 +25,17 @@ const followersFirstMs = 2 * pollMs
 const absenceMs = 2_000
 /** The longest pause after a failure, if no chain goes on meanwhile. */
 const retryMsMax = 120_000
-/** How long a member that stops waits for its last changes to be shipped. */
-const closingMs = 5_000
 
-export class ContinuousSchedule extends BackupSchedule {
+export class ContinuousSchedule extends BackupSchedule implements Shipper {
+  shipped: Point | undefined
   private readonly settings: ContinuousPlan
+  private readonly lastWrites: LastWrites
   /** The chain whose base is shipped. */
   private chain: Chain | undefined
+  /** The chain whose base is being saved or shipped. */
+  private nextChain: Chain | undefined
+  private isServing = false
+  private recordedMs = 0
   private ownOrigin: Promise<Origin | undefined> | undefined
   private origin: Origin | undefined
   private isRecording = false
@@ -37,17 +44,70 @@ export class ContinuousSchedule extends BackupSchedule {
   constructor(parts: ScheduleParts, settings: ContinuousPlan) {
     super(parts)
     this.settings = settings
+    this.lastWrites = new LastWrites(parts.replica, parts.records, this)
     onAbort(this.loop.signal, () => this.chain?.abort(this.loop.signal.reason))
   }
 
-  override async close(): Promise<void> {
-    const { group, ports, ended } = this.parts.replica
+  /** The chain goes on during the handover, since the other members may be stopping too. */
+  override beginClosing(): Promise<void> {
     this.isClosing = true
-    if (this.chain !== undefined && group !== undefined && !ended) {
-      const shipping = group.flusher.flushAll().then(() => this.chain?.finish())
-      await atMost(ports.scheduler, closingMs, shipping)
+    this.lastWrites.beginClosing()
+    return Promise.resolve()
+  }
+
+  override async finishClosing(mayWait: boolean): Promise<void> {
+    await this.lastWrites.finishClosing(mayWait)
+    await this.close()
+  }
+
+  override async close(): Promise<void> {
+    const { group, ports } = this.parts.replica
+    const writing = [this.work, this.chain?.diskWork]
+    this.lastWrites.stop()
+    const closing = super.close()
+    // A member that takes no more writes cannot release its claim.
+    await (group?.closingRefusal === undefined ? closing : atMost(ports.scheduler, closingMs, Promise.all(writing)))
+  }
+
+  get stage(): ShippingStatus['stage'] {
+    if (this.nextChain !== undefined) return this.nextChain.isShippingFirstFile ? 'changes' : 'base'
+    if (this.hasChain) return 'changes'
+    return this.hasGoodState ? 'idle' : 'unable'
+  }
+
+  get hasChain(): boolean {
+    return this.chain !== undefined && this.chain.failure === undefined
+  }
+
+  hurry(): void {
+    const { chain } = this
+    const flusher = this.parts.replica.group?.flusher
+    if (chain?.isCaughtUp === true) void flusher?.flushAll().then(() => chain.hurry())
+    else chain?.hurry()
+  }
+
+  /** Neither claims nor records the backup, because that would need a majority. */
+  async beginChain(): Promise<void> {
+    if (this.nextChain !== undefined) return
+    try {
+      await this.learnOrigin()
+      await this.makeInTime(Math.floor(this.parts.replica.ports.clock.wallMs()))
+    } catch (error) {
+      if (!this.loop.signal.aborted) this.logFailure(error)
+      throw error
     }
-    await super.close()
+  }
+
+  endUnclaimedChain(): void {
+    if (!this.isServing) void this.endChain()
+  }
+
+  private async endChain(): Promise<void> {
+    const { chain } = this
+    if (chain === undefined) return
+    await chain.finish()
+    this.work = Promise.all([this.work, chain.diskWork])
+    if (this.chain === chain) this.chain = undefined
   }
 
   protected override async step(): Promise<number> {
@@ -113,11 +173,15 @@ export class ContinuousSchedule extends BackupSchedule {
   }
 
   /** Only founders and discovered replicas have the file. Every member remembers the origin, since a member of an older release drops it from the record. */
-  private async shareOrigin(): Promise<void> {
+  private async learnOrigin(): Promise<void> {
     const { records, replica } = this.parts
     this.ownOrigin ??= readOrigin(replica.ports, replica.options.dataDir).catch(() => undefined)
     this.origin ??= (await this.ownOrigin) ?? records.current?.origin
-    if (this.origin !== undefined && records.current?.origin === undefined)
+  }
+
+  private async shareOrigin(): Promise<void> {
+    await this.learnOrigin()
+    if (this.origin !== undefined && this.parts.records.current?.origin === undefined)
       await this.record((before) => ({ ...before, origin: this.origin }))
   }
 
@@ -128,6 +192,7 @@ export class ContinuousSchedule extends BackupSchedule {
     const { signal } = this.loop
     let notBeforeMs = 0
     let last: Chain | undefined
+    this.isServing = true
     try {
       while (isMaker() && !signal.aborted && this.chain?.isOpen !== false) {
         if (this.chain === undefined || (clock.monotonicMs() >= notBeforeMs && this.isDue(records.current))) {
@@ -142,9 +207,8 @@ export class ContinuousSchedule extends BackupSchedule {
       }
     } finally {
       last = this.chain
-      await last?.finish()
-      this.work = Promise.all([this.work, last?.diskWork])
-      this.chain = undefined
+      await this.endChain()
+      this.isServing = false
     }
     if (last?.failure === undefined || signal.aborted) return 0
     return Math.min(await this.fail(last.failure, Math.floor(clock.wallMs())), retryMsMax)
@@ -157,12 +221,15 @@ export class ContinuousSchedule extends BackupSchedule {
     signal.throwIfAborted()
     const chain = this.newChain(timeMs)
     const { id } = chain.parts
+    this.nextChain = chain
     const detach = onAbort(signal, () => chain.abort(signal.reason))
     const ship = async (base: string): Promise<void> => {
       await chain.shipBase(base, signal)
       signal.throwIfAborted()
       const previous = this.chain
       this.chain = chain
+      this.nextChain = undefined
+      this.shipped = chain.shipped
       const release = onAbort(signal, () => previous?.abort(signal.reason))
       await previous?.finish()
       release()
@@ -178,6 +245,7 @@ export class ContinuousSchedule extends BackupSchedule {
       throw error
     } finally {
       detach()
+      if (this.nextChain === chain) this.nextChain = undefined
     }
   }
 
@@ -207,6 +275,9 @@ export class ContinuousSchedule extends BackupSchedule {
       mayContinue: () =>
         replica.group === group && this.hasGoodState && group.machine?.trust.authority?.epoch === epoch,
       onShipped: (point) => {
+        this.shipped = this.chain?.shipped ?? this.shipped
+        // Recording is a write, which would be shipped in a hurry too, and so on without end.
+        if (this.lastWrites.isUrgent && Math.abs(point.timeMs - this.recordedMs) < intervalMs) return
         if (point.index >= (this.chain?.shipped?.index ?? 0)) this.recordShipped(point.timeMs)
       },
     })
@@ -217,6 +288,7 @@ export class ContinuousSchedule extends BackupSchedule {
     if (this.isRecording || this.isClosing) return
     const { options, ports } = this.parts.replica
     this.isRecording = true
+    this.recordedMs = timeMs
     void this.record((before) => ({ ...before, shipped: { timeMs, member: options.name } }))
       .catch((error: unknown) => ports.logger.debug({ reason: messageOf(error) }, 'a shipped point was not recorded'))
       .finally(() => (this.isRecording = false))

@@ -38,7 +38,7 @@ export const claimTtlMs = 10_000
 const retryMs = { first: 10_000, max: 900_000 }
 /** A recorded time that is further ahead was written by a wrong clock. */
 const aheadMsMax = 60_000
-const closingMs = 2_000
+export const closingMs = 2_000
 
 export class BackupSchedule {
   protected readonly parts: ScheduleParts
@@ -61,6 +61,16 @@ export class BackupSchedule {
       },
     })
     this.loop.start()
+  }
+
+  /** Call when the node begins to close, before it hands anything over. */
+  beginClosing(): Promise<void> {
+    return this.close()
+  }
+
+  /** Call after the handover, just before the member stops. */
+  finishClosing(_mayWait: boolean): Promise<void> {
+    return Promise.resolve()
   }
 
   /** Stops a backup that is under way, and waits briefly for its files and its claim to go. */
@@ -155,9 +165,8 @@ export class BackupSchedule {
 
   /** Reports a failure. Returns how long to wait afterwards. */
   protected async fail(error: unknown, timeMs: number): Promise<number> {
-    const { options, ports } = this.parts.replica
-    ports.logger.error({ reason: messageOf(error) }, 'a backup has failed')
-    ports.metrics.add('nitrostate_backup_failures_total')
+    const { options } = this.parts.replica
+    this.logFailure(error)
     await this.record((before) => ({
       ...before,
       failure: { timeMs, member: options.name, reason: publicReason(error) },
@@ -165,7 +174,13 @@ export class BackupSchedule {
     return Math.min(retryMs.max, retryMs.first * 2 ** this.failures++)
   }
 
-  private async makeInTime(timeMs: number): Promise<string> {
+  protected logFailure(error: unknown): void {
+    const { logger, metrics } = this.parts.replica.ports
+    logger.error({ reason: messageOf(error) }, 'a backup has failed')
+    metrics.add('nitrostate_backup_failures_total')
+  }
+
+  protected async makeInTime(timeMs: number): Promise<string> {
     const { plan, replica } = this.parts
     const late = new AbortController()
     const timer = replica.ports.scheduler.after(plan.timeoutMs, () =>

@@ -22,6 +22,8 @@ export async function admit(group: Group, handshakes: Handshakes, params: CallPa
   const unable = handshakes.checkNewcomer(name, [fields.text('machine')], decodeOffer(fields.bytes('offer')))
   if (unable !== undefined) throw unable
   await group.ordering.change((view) => {
+    // A learner that outlived all voters would keep the next replicas from restoring the archive.
+    if (group.closingRefusal !== undefined) throw group.closingRefusal
     const { configuration } = view
     if (configuration.members.length >= membersMax && memberByName(configuration, name) === undefined) {
       const message = `the cluster has ${membersMax} members, which is the limit; further processes can use connect`

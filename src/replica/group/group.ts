@@ -68,6 +68,8 @@ export class Group implements MemberStatus {
   readonly parts: Parts
   /** The error for all requests while another cluster may be serving in the place of this one. */
   conflict: NitroError | undefined
+  /** The error for all requests once this member has answered its last one. */
+  closingRefusal: NitroError | undefined
   private readonly partList: PartList
   private readonly schedule: TickSchedule
   private readonly options: GroupOptions
@@ -609,7 +611,14 @@ export class Group implements MemberStatus {
   }
 
   private get refusal(): NitroError | undefined {
-    return this.parts.divergence.refusal ?? this.conflict
+    return this.parts.divergence.refusal ?? this.conflict ?? this.closingRefusal
+  }
+
+  /** Acknowledges no further write, and admits no replica. The member goes on replicating and voting until it stops. */
+  stopAnswering(): void {
+    if (this.stopped || this.closingRefusal !== undefined) return
+    this.closingRefusal = new NitroError('Unavailable', 'the node is stopping')
+    this.interruptRequests(this.closingRefusal)
   }
 
   /** Refuses all requests for this reason, or with undefined serves again. The member goes on replicating and voting. */

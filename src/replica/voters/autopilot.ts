@@ -9,16 +9,19 @@ import type { AutopilotStatus } from '../members/member-status.ts'
 import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
 import { LeaderSteps } from './leader-steps.ts'
 import type { AutopilotOptions } from './options.ts'
+import { Majority } from './majority.ts'
 import { StatusExchange } from './status-exchange.ts'
-import type { LeaderStatus, ReplicaStatus } from './status-frame.ts'
+import type { LeaderStatus, ReplicaStatus, ShippingStatus } from './status-frame.ts'
 
 /** Leaves time to flush within the ten seconds that Docker allows by default. */
 const leaveMsMax = 7_000
 /** Dealing the key of draws is slow on a busy machine, so a holder uses most of the 30 seconds that Kubernetes allows by default. */
 const holderLeaveMsMax = 25_000
-/** Losing that key is worse than being killed, so a holder on which it depends stays for as long as its platform is likely to let it. */
-const lastHolderLeaveMsMax = 110_000
-const keyAtStake = 'the key of draws depends on this replica: keep its data directory, and start it again'
+/** Losing that key or the majority is worse than being killed, so a replica on which one depends stays for as long as its platform is likely to let it. */
+const neededLeaveMsMax = 110_000
+const keepDirectory = 'keep its data directory, and start it again'
+const keyAtStake = `the key of draws depends on this replica: ${keepDirectory}`
+const majorityAtStake = `the majority depends on this replica, and no successor is ready: ${keepDirectory}`
 /** No event tells of a follower that stops answering, or of a new result of discovery. */
 const idleReviewMs = 500
 const leavePollMs = 10
@@ -28,8 +31,11 @@ const manualOperation: LeaderStatus = { configuredIndex: 0, waitingFor: '', rele
 
 export class Autopilot implements AutopilotStatus, MemberPart {
   readonly frames: FrameHandlers = {
-    [memberFrames.replicaStatus]: (from, payload) => this.exchange.receive(from, payload),
+    [memberFrames.replicaStatus]: (from, payload) => this.exchange.receive(from, payload) ?? this.onPeersChanged?.(),
   }
+  readonly majority: Majority
+  /** Called when a peer's status has changed, or its link is lost. */
+  onPeersChanged: (() => void) | undefined
   /** What this replica's first readiness waits for. Once empty, it stays empty. */
   waitingFor = 'not caught up yet'
   private readonly options: AutopilotOptions
@@ -39,12 +45,15 @@ export class Autopilot implements AutopilotStatus, MemberPart {
   /** Undefined unless this member leads. */
   private leading: LeaderStatus | undefined
   private isLeaving = false
+  private awaitsSuccessorUntilMs = -Infinity
+  private shipping: ShippingStatus | undefined
   private logWaitingAtMs: number
 
   constructor(options: AutopilotOptions) {
     this.options = options
     this.member = options.memberStatus
     this.exchange = new StatusExchange(options)
+    this.majority = new Majority(options, this.exchange)
     this.logWaitingAtMs = options.ports.clock.monotonicMs() + logWaitingEveryMs
   }
 
@@ -80,6 +89,7 @@ export class Autopilot implements AutopilotStatus, MemberPart {
     if (isUp) return
     this.exchange.linkLost(id)
     this.steps?.linkLost(id)
+    this.onPeersChanged?.()
   }
 
   private lead(): void {
@@ -112,10 +122,29 @@ export class Autopilot implements AutopilotStatus, MemberPart {
       isHealthy: health.reason === undefined,
       isCaughtUp: catchUp.isDone && machine !== undefined,
       isLeaving: this.isLeaving,
+      awaitsSuccessor: this.options.ports.clock.monotonicMs() < this.awaitsSuccessorUntilMs,
       flushedIndex: Math.min(stored.flusher.durable.index, this.leaderStatus?.configuredIndex ?? 0),
       absences: this.exchange.absences(),
       leader: this.leading,
+      shipping: this.shipping,
     }
+  }
+
+  // ---- shipping
+
+  /** Tells the peers at once. */
+  reportShipping(status: ShippingStatus): void {
+    if (this.member.halted || JSON.stringify(status) === JSON.stringify(this.shipping)) return
+    this.shipping = status
+    this.exchange.send(this.ownStatus())
+  }
+
+  /** The reports of the linked peers that have a continuous backup. */
+  get peersShipping(): readonly (ShippingStatus & { readonly id: number })[] {
+    return this.exchange.linked.flatMap((id) => {
+      const shipping = this.exchange.statusOf(id)?.shipping
+      return shipping === undefined ? [] : { ...shipping, id }
+    })
   }
 
   // ---- absent members
@@ -175,21 +204,24 @@ export class Autopilot implements AutopilotStatus, MemberPart {
     const isHolder = this.options.draws.mayHoldShare(this.member.selfId)
     const startedMs = clock.monotonicMs()
     let limitMs = isHolder ? holderLeaveMsMax : leaveMsMax
+    const { archive, dns } = this.options.discovery.options
+    // With a list, the successor may need this replica's address. Without automatic restore, the disks are likely to be kept.
+    if (dns !== undefined && archive !== undefined) this.awaitsSuccessorUntilMs = startedMs + leaveMsMax
     this.isLeaving = true
     this.options.wakeParts()
     this.tick()
-    while (!this.member.halted && this.canHandOver) {
+    while (!this.member.halted && this.majority.mayHandOver) {
       const isNeeded = isHolder && this.isKeyAtStake
       if (!isNeeded && this.leaderStatus?.released.includes(this.member.selfId) === true) return true
       if (!this.isActive || this.leaderStatus?.configuredIndex === manualOperation.configuredIndex) return false
       const elapsedMs = clock.monotonicMs() - startedMs
-      // After the key is safe, the rest of the handover still gets its usual time.
-      if (isNeeded) limitMs = Math.min(Math.max(limitMs, elapsedMs + leaveMsMax), lastHolderLeaveMsMax)
+      const { dependsOnSelf, hasSuccessor } = this.majority
+      // After the key and the majority are safe, the rest of the handover still gets its usual time.
+      if (isNeeded || (dependsOnSelf && hasSuccessor))
+        limitMs = Math.min(Math.max(limitMs, elapsedMs + leaveMsMax), neededLeaveMsMax)
       if (elapsedMs >= limitMs) {
-        logger.warn(
-          { reason: isNeeded ? keyAtStake : this.obstacle() || 'the leader has not confirmed it' },
-          'stopping before the handover is complete',
-        )
+        const reason = isNeeded ? keyAtStake : dependsOnSelf ? majorityAtStake : this.obstacle()
+        logger.warn({ reason: reason || 'the leader has not confirmed it' }, 'stopping before the handover is complete')
         return false
       }
       await pause(scheduler, leavePollMs)
@@ -201,15 +233,5 @@ export class Autopilot implements AutopilotStatus, MemberPart {
     const { draws } = this.options
     const { selfId } = this.member
     return draws.isAtStake((id) => id === selfId || this.exchange.statusOf(id)?.isLeaving === true)
-  }
-
-  /** Whether some member stays, and enough voters are connected to change anything. */
-  private get canHandOver(): boolean {
-    const { exchange, member } = this
-    const { voters, votersOutgoing } = member.configuration.confState
-    const hasMajority = (ids: readonly number[]): boolean =>
-      2 * ids.filter((id) => id === member.selfId || this.options.peers.connected(id)).length > ids.length
-    const hasQuorum = hasMajority(voters) && (votersOutgoing.length === 0 || hasMajority(votersOutgoing))
-    return hasQuorum && exchange.linked.some((id) => exchange.statusOf(id)?.isLeaving !== true)
   }
 }

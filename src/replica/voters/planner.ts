@@ -61,6 +61,7 @@ const zoneOf = ({ status }: MemberFacts): string => status?.zone ?? ''
 const inZoneOf = (one: MemberFacts, all: Members): number => all.filter((other) => zoneOf(other) === zoneOf(one)).length
 const responds = (one: MemberFacts): boolean => one.silentMs === undefined && !one.hasLeft
 const isLeaving = (one: MemberFacts): boolean => one.status?.isLeaving === true
+const stays = (one: MemberFacts): boolean => responds(one) && !isLeaving(one)
 const hasMajority = (voters: Members): boolean => 2 * voters.filter(responds).length > voters.length
 
 /** Whether a member is not expected back soon. */
@@ -80,9 +81,12 @@ function isSuccessor(one: MemberFacts): boolean {
 /** Whether a learner can take a vote, or is expected to once it has caught up. */
 function maySucceed(one: MemberFacts): boolean {
   const { absentMs, isVoter, status } = one
-  return (
-    !isVoter && absentMs === undefined && !isLeaving(one) && status?.mayVote !== false && status?.isHealthy !== false
-  )
+  return !isVoter && absentMs === undefined && mayTakeVote(status)
+}
+
+/** Whether nothing in the status of a linked learner rules a vote out. */
+export function mayTakeVote(status: ReplicaStatus | undefined): boolean {
+  return status?.isLeaving !== true && status?.mayVote !== false && status?.isHealthy !== false
 }
 
 /** The number of voters to keep. */
@@ -149,7 +153,10 @@ function release(cluster: ClusterFacts): Step | undefined {
   if (cluster.isDealing) return undefined
   if (unflushedVoters(cluster).length > 0) return undefined
   const awaitsChange = cluster.members.some(maySucceed) || votersOf(cluster).length > targetOf(cluster)
-  const free = cluster.members.filter((one) => isLeaving(one) && !one.hasLeft && !(one.isVoter && awaitsChange))
+  const endsMajority = 2 * votersOf(cluster).filter(stays).length <= votersOf(cluster).length
+  const keepsVote = ({ isVoter, status }: MemberFacts): boolean =>
+    isVoter && (awaitsChange || (endsMajority && status?.awaitsSuccessor === true))
+  const free = cluster.members.filter((one) => isLeaving(one) && !one.hasLeft && !keepsVote(one))
   return free.length === 0 ? undefined : { kind: 'release', ids: idsOf(free) }
 }
 

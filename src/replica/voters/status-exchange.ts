@@ -14,15 +14,22 @@ interface Peer {
   absentAfterIndex?: number | undefined
 }
 
+/** How long a replica may need from its admission to its first status. */
+const arrivalMsMax = 5_000
+
 export class StatusExchange {
   private readonly options: AutopilotOptions
   private readonly table: PeerTable<ReplicaStatus, Uint8Array>
   private readonly known = new Map<number, Peer>()
   private own: Uint8Array | undefined
+  /** When each member that was admitted after this one's start was first seen in the table, until it sends a status. */
+  private readonly admittedAtMs = new Map<number, number>()
+  private nextId: number
 
   constructor(options: AutopilotOptions) {
     this.options = options
     this.table = new PeerTable(options.peers, memberFrames.replicaStatus, capabilities.discovery)
+    this.nextId = options.data.position.configuration.nextId
   }
 
   get others(): readonly number[] {
@@ -45,6 +52,22 @@ export class StatusExchange {
   /** Whether a peer has announced that it stops, and has not come back. */
   hasLeft(id: number): boolean {
     return this.known.get(id)?.wasLeaving === true && !this.options.peers.linked(id)
+  }
+
+  /** The members that were admitted a moment ago, and have not been heard of yet. */
+  arriving(): readonly number[] {
+    this.noteAdmissions()
+    return this.others.filter((id) => this.admittedAtMs.has(id))
+  }
+
+  private noteAdmissions(): void {
+    const { memberStatus, ports } = this.options
+    const nowMs = ports.clock.monotonicMs()
+    for (; this.nextId < memberStatus.configuration.nextId; this.nextId++) this.admittedAtMs.set(this.nextId, nowMs)
+    for (const [id, atMs] of this.admittedAtMs) {
+      if (nowMs - atMs >= arrivalMsMax || this.known.get(id)?.wasLeaving === true || this.statusOf(id) !== undefined)
+        this.admittedAtMs.delete(id)
+    }
   }
 
   absences(): readonly Absence[] {
@@ -78,6 +101,7 @@ export class StatusExchange {
     const { peers } = this.options
     const payload = encodeReplicaStatus(status)
     this.own = payload
+    this.noteAdmissions()
     for (const id of this.known.keys()) {
       if (peers.nameOf(id) !== '') continue
       this.known.delete(id)

@@ -17,11 +17,28 @@ export interface ReplicaStatus {
   readonly isCaughtUp: boolean
   /** Once true, it stays true until the process ends. */
   readonly isLeaving: boolean
+  /** Whether the sender would rather wait for a successor to appear than end the majority by leaving. */
+  readonly awaitsSuccessor?: boolean | undefined
   /** The index of the sender's flushed state, but at most the leader's `configuredIndex`, so that it rarely changes. */
   readonly flushedIndex: number
   readonly absences: readonly Absence[]
   /** Undefined unless the sender leads. */
   readonly leader: LeaderStatus | undefined
+  /** Undefined without a continuous backup. */
+  readonly shipping?: ShippingStatus | undefined
+}
+
+const shippingStages = ['unable', 'idle', 'base', 'changes'] as const
+
+/** What replicas must know of each other, so that one of them ships the last writes before the majority ends. */
+export type ShippingStatus = {
+  /** `base` while the sender saves or ships a full backup, which may take long. `unable` if it has no state to ship. */
+  readonly stage: (typeof shippingStages)[number]
+  /** The newest log index that the sender knows to be in the archive, and its revision; 0 if it knows none. */
+  readonly shippedIndex: number
+  readonly shippedRevision: number
+  /** The log index that the sender wants in the archive at once; 0 if there is no hurry. */
+  readonly neededIndex: number
 }
 
 export type LeaderStatus = {
@@ -33,8 +50,14 @@ export type LeaderStatus = {
   readonly released: readonly number[]
 }
 
-export function encodeReplicaStatus({ mayVote, leader, ...rest }: ReplicaStatus): Uint8Array {
-  return encodeValue({ ...rest, ...(mayVote === undefined ? {} : { mayVote }), ...(leader && { leader }) })
+export function encodeReplicaStatus({ awaitsSuccessor, mayVote, leader, shipping, ...rest }: ReplicaStatus): Uint8Array {
+  return encodeValue({
+    ...rest,
+    ...(awaitsSuccessor === true && { awaitsSuccessor }),
+    ...(mayVote === undefined ? {} : { mayVote }),
+    ...(leader && { leader }),
+    ...(shipping && { shipping }),
+  })
 }
 
 /** Throws `MalformedFrame`. */
@@ -48,9 +71,20 @@ export function decodeReplicaStatus(payload: Uint8Array): ReplicaStatus {
     isHealthy: fields.isTrue('isHealthy'),
     isCaughtUp: fields.isTrue('isCaughtUp'),
     isLeaving: fields.isTrue('isLeaving'),
+    awaitsSuccessor: fields.has('awaitsSuccessor') ? fields.isTrue('awaitsSuccessor') : undefined,
     flushedIndex: fields.count('flushedIndex'),
     absences: fields.list('absences', (item) => readAbsence(new Fields(item, 'an absence'))),
     leader: fields.has('leader') ? readLeader(fields.within('leader')) : undefined,
+    shipping: fields.has('shipping') ? readShipping(fields.within('shipping')) : undefined,
+  }
+}
+
+function readShipping(fields: Fields): ShippingStatus {
+  return {
+    stage: shippingStages.find((stage) => stage === fields.text('stage')) ?? 'unable',
+    shippedIndex: fields.count('shippedIndex'),
+    shippedRevision: fields.count('shippedRevision'),
+    neededIndex: fields.count('neededIndex'),
   }
 }
 
