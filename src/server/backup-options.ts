@@ -2,7 +2,7 @@
 import type { BackupOptions } from '../node/index.ts'
 import { homePath } from './config-file.ts'
 import { millisecondsOf } from './durations.ts'
-import { invalid, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
+import { invalid, readBoolean, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
 import type { GivenSettings, SettingValue } from './setting-values.ts'
 
 type Schedule = Pick<BackupOptions, 'everyMs' | 'cron'>
@@ -18,6 +18,7 @@ export interface ServerBackupOptions {
   readonly backupCommand?: string | undefined
   readonly backupFetchCommand?: string | undefined
   readonly backupListCommand?: string | undefined
+  readonly backupMustExist?: boolean | undefined
   readonly backupKeyFile?: string | undefined
   readonly backupTimeoutMs?: number | undefined
 }
@@ -35,6 +36,7 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
       given.backupCommand ??
       given.backupFetchCommand ??
       given.backupListCommand ??
+      given.backupMustExist ??
       given.backupKeyFile ??
       given.backupTimeoutMs
     if (stray !== undefined) throw invalid(stray, 'scheduled backups need --backup-dir, the folder for the files')
@@ -53,6 +55,7 @@ export function readBackupOptions(given: GivenSettings): ServerBackupOptions {
     backupCommand: readText(given.backupCommand),
     backupFetchCommand: readText(given.backupFetchCommand),
     backupListCommand: readText(given.backupListCommand),
+    backupMustExist: readBoolean(given.backupMustExist),
     backupKeyFile: keyFile && homePath(keyFile),
     backupTimeoutMs: readMilliseconds(given.backupTimeoutMs, 1000, 604_800_000),
   }
@@ -67,6 +70,7 @@ export function backupOf(options: ServerBackupOptions): BackupOptions | undefine
     environment: options.backupEnvironment,
     fetchCommand: options.backupFetchCommand,
     listCommand: options.backupListCommand,
+    mustExist: options.backupMustExist,
     keyFile: options.backupKeyFile,
   }
   return { dir, ...continuous, ...options.backupSchedule, keep, encryptTo, command, timeoutMs: options.backupTimeoutMs }

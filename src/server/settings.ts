@@ -356,6 +356,11 @@ export const settings = {
     '--backup-list-command <command>',
     'shell command that prints the names of all shipped files; the fetch command then copies only those in the file "$2" (default: none)',
   ),
+  backupMustExist: setting(
+    withGroup,
+    '--backup-must-exist',
+    'empty replicas wait if the fetched archive has no backup, instead of starting without data',
+  ),
   backupKeyFile: setting(
     withGroup,
     '--backup-key-file <file>',

@@ -146,6 +146,7 @@ test('every setting can be given in each of its three ways, and reaches the opti
     backupCommand: 'cp "$1" /mnt',
     backupFetchCommand: 'cp -R /mnt/. "$1"',
     backupListCommand: 'ls archive',
+    backupMustExist: 'true',
     backupKeyFile: 'backup.key',
     backupTimeoutMs: '60000',
     etcdCompatible: 'true',
@@ -306,5 +307,6 @@ test('the schedule of backups is an interval or a cron expression, and their set
     fetchCommand: 'c',
     keyFile: 'k',
   })
+  expect(read({ backupDir: 'b', backupMustExist: true })).toEqual({ dir: 'b', mustExist: true })
   expect(() => read({ backupKeep: '3' })).toThrow('--backup-keep: scheduled backups need --backup-dir')
 })

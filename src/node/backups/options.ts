@@ -28,19 +28,22 @@ export interface BackupOptions {
   readonly environment?: string | undefined
   /**
    * Lets replicas with `discover` come back after the loss of all disks: before they found a cluster, one of them restores the
-   * archive. This shell command copies all shipped files into the folder `$1`. It must fail if it cannot, since no files mean a first start.
-   * A cluster is then founded only after a small file with its first revision is shipped, which keeps fencing tokens rising.
+   * archive. This shell command copies all shipped files into the folder `$1`. It must fail if it cannot. A cluster is then
+   * founded only after a small file with its first revision is shipped, and a second look at the archive has shown nothing else that is new.
    */
   readonly fetchCommand?: string | undefined
   /** Copies all shipped files into the folder, in place of `fetchCommand`. It must reject if it cannot. */
   readonly fetch?: ((folder: string, signal: AbortSignal, names?: readonly string[]) => Promise<unknown>) | undefined
   /**
    * A shell command that prints the names of all shipped files, one on each line. It must fail if it cannot. A restore then fetches
-   * only the files that it needs: `fetchCommand` finds their names in the file `$2`, and `fetch` gets them as `names`.
+   * only the files that it needs: `fetchCommand` finds their names in the file `$2`, and `fetch` gets them as `names`. The running
+   * cluster also lists the archive regularly, and reports a gap or another cluster's files as a failed backup.
    */
   readonly listCommand?: string | undefined
   /** Returns the names of all shipped files, in place of `listCommand`. */
   readonly list?: ((signal: AbortSignal) => Promise<readonly string[]>) | undefined
+  /** Empty replicas wait if the archive has no backup, as when its files have expired. Set it once the first backup is shipped. Default: false. */
+  readonly mustExist?: boolean | undefined
   /** The file with the private key that opens a fetched archive. */
   readonly keyFile?: string | undefined
   /** The time limit for one backup, including the command, and for one fetch. Default: one hour. */
@@ -84,6 +87,7 @@ const rules = new OptionRules<BackupOptions>(
     fetch: 'function',
     listCommand: 'string',
     list: 'function',
+    mustExist: 'boolean',
     keyFile: 'string',
     timeoutMs: 'number',
   },
@@ -115,11 +119,11 @@ export async function foundingArchiveOf(
   ports: ReplicaPorts,
   mayRestore: boolean,
 ): Promise<FoundingArchive | undefined> {
-  const { dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand } = options
+  const { dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand, mustExist } = options
   checkListing(options)
   if (fetch === undefined && fetchCommand === undefined) {
-    if (keyFile !== undefined)
-      throw invalid('keyFile has no use without fetch or fetchCommand (--backup-fetch-command)')
+    if (keyFile !== undefined || mustExist === true)
+      throw invalid(`${mustExist ? 'mustExist' : 'keyFile'} has no use without fetch or fetchCommand (--backup-fetch-command)`)
     return undefined
   }
   if (fetch !== undefined && fetchCommand !== undefined) throw invalid('give fetchCommand or fetch, not both')
@@ -133,9 +137,9 @@ export async function foundingArchiveOf(
   if (ship === undefined && command === undefined)
     ports.logger.warn({ dir }, 'backups are fetched but not shipped, so they are lost if this folder is lost')
   openArchive ??= (await loadOnDemand('archives', () => import('./archive/fetch.ts'))).fetchedArchive
-  const { environment } = continuous
+  const { environment, intervalMs } = continuous
   const access = { command, ship, fetch, fetchCommand, list, listCommand }
-  return openArchive({ ...access, dir, encryptTo, keyFile, environment, timeoutMs }, ports)
+  return openArchive({ ...access, dir, encryptTo, keyFile, mustExist, environment, intervalMs, timeoutMs }, ports)
 }
 
 function checkListing({ fetch, fetchCommand = '', list, listCommand }: BackupOptions): void {

@@ -113,10 +113,12 @@ export class Restorer {
       signal.throwIfAborted()
       this.progress = `restoring the archive: ${Math.floor(share * 100)} %`
     }
-    const { kind, firstRevision } = await this.archive.restore({ dataDir, scratch, signal, onProgress })
-    await (kind === 'empty' ? this.discard() : dataDirectory.prepareSeed(true))
+    const { kind, firstRevision, confirm } = await this.archive.restore({ dataDir, scratch, signal, onProgress })
+    if (kind === 'restored') await dataDirectory.prepareSeed(true)
     this.progress = 'shipping the record of this founding to the archive'
     await this.archive.recordFounding(firstRevision, signal)
+    if (!(await confirm({ scratch, signal, waitsFor: (why) => (this.progress = why) }))) return this.restore(signal)
+    if (kind === 'empty') await this.discard()
     this.firstRevision = firstRevision
     return kind
   }

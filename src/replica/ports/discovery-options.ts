@@ -51,7 +51,7 @@ export interface DiscoveryOptions {
 /** The continuous backup from which empty replicas found their cluster. */
 export interface FoundingArchive {
   readonly environment: string
-  /** Writes the newest point as the seed of `dataDir`. Throws unless that succeeds, or the archive is known to be empty. */
+  /** Writes the newest point as the seed of `dataDir`. Throws unless that succeeds, or the archive seems empty. */
   restore(request: ArchiveRequest): Promise<ArchiveOutcome>
   /** Resolves once every later restore is sure to begin above a cluster that is founded at this revision. */
   recordFounding(firstRevision: number, signal: AbortSignal): Promise<void>
@@ -61,6 +61,15 @@ export interface ArchiveOutcome {
   readonly kind: 'restored' | 'empty'
   /** Above the revisions of all earlier clusters of the archive. */
   readonly firstRevision: number
+  /**
+   * Lists the archive again; call it after the founding is recorded. It waits while others write to the archive, and returns false
+   * if the restore must be repeated. Throws if the listings cannot be believed.
+   */
+  readonly confirm: (request: ConfirmRequest) => Promise<boolean>
+}
+
+export interface ConfirmRequest extends Pick<ArchiveRequest, 'scratch' | 'signal'> {
+  readonly waitsFor: (why: string) => void
 }
 
 export interface ArchiveRequest {

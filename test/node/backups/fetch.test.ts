@@ -18,6 +18,7 @@ test.each([
   ['listCommand is empty', { listCommand: ' ' }, {}],
   ['needs continuousMs', { continuousMs: undefined }, {}],
   ['keyFile has no use', { fetchCommand: undefined, keyFile: 'keys/other' }, {}],
+  ['mustExist has no use', { fetchCommand: undefined, mustExist: true }, {}],
   ['must have a private key', { encryptTo }, {}],
   ['a private key for encryptTo', { encryptTo, keyFile: 'keys/other' }, {}],
   ['with discover', {}, { discover: undefined, joinSecret: undefined }],

@@ -2,69 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { NitroError, utf8 } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
-import { Bucket, continuousMs } from '../../sim/replicas/archive.ts'
-import { Replicas } from './world.ts'
-
-class Shipping extends Replicas {
-  bucket = new Bucket()
-  backup = {}
-  list = async () => [...this.bucket.stored.keys()]
-
-  override start(host: string, options = {}) {
-    const backup = { ...this.bucket.optionsFor(this.disk(host), this.time), ...this.backup }
-    return super.start(host, { backup, ...options })
-  }
-
-  async write(value: string, host = 'a') {
-    const { revision } = await this.at(host).store.put('key', value)
-    const nowMs = this.clock.wallMs()
-    await this.until(() => this.at(host).status().backup?.shipped?.timeMs > nowMs + continuousMs)
-    return revision
-  }
-
-  async read(host = 'a') {
-    await this.ready(host)
-    return (await this.at(host).store.get('key'))?.text()
-  }
-
-  /** Restarts the only replica, which begins a chain, writes, and stops it. Returns the files of the chain in the order of shipping. */
-  async again(how: 'kill' | 'wipe', value: string) {
-    await this.takeDown(how)
-    const { size } = this.bucket.stored
-    await this.run('a')
-    await this.write(value)
-    await this.kill('a')
-    return (await this.list()).slice(size).filter((name) => !name.startsWith('founding-'))
-  }
-
-  async takeDown(how: 'kill' | 'wipe') {
-    if (this.nodes.has('a')) await this.kill('a')
-    if (how === 'wipe') this.disks.delete('a')
-  }
-
-  async restored() {
-    await this.takeDown('wipe')
-    await this.start('a')
-    return this.read()
-  }
-
-  /** The host that logs this text next. */
-  async logs(text: string) {
-    const from = this.lines.length
-    const find = () => this.lines.slice(from).find((line) => line.includes(text))
-    await this.until(() => find() !== undefined)
-    return find().split(' ')[0]
-  }
-}
-
-const all = ['a', 'b', 'c']
-
-async function used(hosts = all) {
-  const world = new Shipping({ discover: hosts.map((host) => `${host}:1`), voters: hosts.length })
-  await world.run(...hosts)
-  await world.write('first')
-  return world
-}
+import { Shipping, all, used } from './shipping.ts'
 
 test('one replica restores after each loss, all know the origin, and replicas with data fetch nothing', async () => {
   const world = await used()
@@ -82,7 +20,8 @@ test('one replica restores after each loss, all know the origin, and replicas wi
   await world.kill('a', 'b')
   await world.wipe('c')
   await world.run(...all)
-  expect(world.bucket.fetches).toBe(3)
+  // Each of the three foundings looks at the archive before and after it ships its record.
+  expect(world.bucket.fetches).toBe(6)
 })
 
 const without = (pattern: RegExp) => (world: Shipping) => {

@@ -1,6 +1,7 @@
 /** Mutants (deliberate bugs) of replicas that form and heal their own cluster. */
 import type { Mutant } from './mutant.ts'
 
+const confirmation = 'src/node/backups/archive/confirmation.ts'
 const decisions = 'src/replica/discovery/decisions.ts'
 const entry = 'src/replica/discovery/entry.ts'
 const environment = 'src/replica/discovery/environment.ts'
@@ -43,10 +44,11 @@ export const replicas: readonly Mutant[] = [
     climate: 'replicas: restored archive',
     patches: [
       {
-        file: 'src/node/backups/archive/fetch.ts',
-        find: 'await download.run()',
-        replace: 'await download.run().catch(() => ({ hasBackups: false, foundings: [] }))',
+        file: 'src/node/backups/archive/download.ts',
+        find: 'throw new NitroError(\'Unavailable\', `the archive could not be fetched: ${messageOf(error)}`)',
+        replace: 'return [] as T',
       },
+      { file: confirmation, find: '(command ?? ship) === undefined', replace: 'true' },
     ],
     breaks: ['acknowledged is kept'],
   },
@@ -67,7 +69,7 @@ export const replicas: readonly Mutant[] = [
     name: 'two-restores-begin-at-one-revision',
     why: 'a restored cluster may be lost before it has shipped anything',
     climate: 'replicas: restored archive',
-    patches: [{ file: restorer, find: 'await this.archive.recordFounding(firstRevision, signal)', replace: '' }],
+    patches: [{ file: 'src/node/backups/archive/fetch.ts', find: 'foundingsIn([...listing.records])', replace: '[]' }],
     breaks: ['tokens rise across clusters'],
   },
   {

@@ -4,26 +4,29 @@ import type { ArchiveRequest, ReplicaPorts } from '../../../replica/index.ts'
 import { absolutePath, piecesOf } from '../../../storage/index.ts'
 import { pause, unlessAborted } from '../../../waiting/index.ts'
 import { runShellCommand } from '../command.ts'
-import { parseNames } from '../names.ts'
+import type { BackupName } from '../names.ts'
 import type { BackupOptions } from '../options.ts'
 import { Archive, invalid } from './archive.ts'
 import type { StoredChain } from './archive.ts'
-import { foundingsIn } from './founding.ts'
-import type { KnownRevision } from './founding.ts'
+import { listingOf } from './listing.ts'
+import type { Listing } from './listing.ts'
 import { fetchLatest } from './selection.ts'
 import type { RemoteArchive } from './selection.ts'
 
-export type FetchPlan = BackupOptions & { readonly environment: string; readonly timeoutMs: number }
+export type FetchPlan = BackupOptions & {
+  readonly environment: string
+  readonly intervalMs: number
+  readonly timeoutMs: number
+}
+
+type DownloadRequest = Pick<ArchiveRequest, 'scratch' | 'signal'>
 
 interface Downloaded {
-  readonly hasBackups: boolean
-  readonly foundings: readonly KnownRevision[]
+  readonly listing: Listing
   /** The chains that were not fetched, on purpose. */
   readonly leftOut?: readonly StoredChain[]
 }
 
-/** What an empty place may hold. */
-const ignoredName = /^(?:lost\+found\/?|\.keep|)$/
 const pageBytes = 64 << 10
 const pageNames = 1_000
 
@@ -31,9 +34,9 @@ export class Download {
   readonly folder: string
   private readonly plan: FetchPlan
   private readonly ports: ReplicaPorts
-  private readonly request: ArchiveRequest
+  private readonly request: DownloadRequest
 
-  constructor(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveRequest) {
+  constructor(plan: FetchPlan, ports: ReplicaPorts, request: DownloadRequest) {
     this.folder = `${request.scratch}/archive`
     this.plan = plan
     this.ports = ports
@@ -41,16 +44,29 @@ export class Download {
   }
 
   /** Throws `Unavailable`, `Timeout`, `SnapshotInvalid`. */
-  async run(): Promise<Downloaded> {
+  async run(onListed: (listing: Listing) => void): Promise<Downloaded> {
     const { folder } = this
     const { files, crypto } = this.ports
     await files.makeDirectory(folder)
     const pages = await this.list()
-    const contents = await contentsOf(pages?.() ?? [await this.fetch()])
-    if (pages === undefined || !contents.hasBackups) return contents
+    const listing = refusingStrays(await listingOf(pages?.() ?? [await this.fetch()]))
+    onListed(listing)
+    if (pages === undefined || !listing.hasBackups) return { listing }
     const archive = await Archive.open({ folder, keyFile: this.plan.keyFile, files, crypto })
     const leftOut = await fetchLatest({ pages, fetch: (names) => this.fetchNamed(names) }, archive, this.ports.logger)
-    return { ...contents, leftOut }
+    return { listing, leftOut }
+  }
+
+  /** Keeps no files. Without `list` or `listCommand`, it must fetch all of them to learn their names. Throws as {@link run}. */
+  async listOnly(onFile?: (file: BackupName) => void): Promise<Listing> {
+    const { files } = this.ports
+    try {
+      await files.makeDirectory(this.folder)
+      const pages = await this.list()
+      return refusingStrays(await listingOf(pages?.() ?? [await this.fetch()], onFile))
+    } finally {
+      await files.remove(this.request.scratch)
+    }
   }
 
   private async list(): Promise<RemoteArchive['pages'] | undefined> {
@@ -70,7 +86,9 @@ export class Download {
     }
     if (listCommand === undefined) return undefined
     const path = `${this.request.scratch}/listed`
-    await this.command(`exec > "$1"; ${listCommand}`, path)
+    const output = await this.command(`exec > "$1"; ${listCommand}`, path)
+    // A pipeline succeeds even if its first command fails.
+    if (output !== '') this.ports.logger.warn({ output }, 'the list command has succeeded, but has printed a message')
     return () => linesOf(piecesOf(this.ports.files, path, pageBytes))
   }
 
@@ -97,10 +115,12 @@ export class Download {
     return files.list(folder)
   }
 
-  private command(command: string, path: string, more?: readonly string[]): Promise<void> {
+  /** Returns what the command has printed. */
+  private command(command: string, path: string, more?: readonly string[]): Promise<string> {
     return this.inTime(async (signal) => {
       const { failure, output } = await runShellCommand(command, path, signal, more)
       if (failure !== undefined) throw new Error(`the command ended with ${failure}: ${output}`)
+      return output
     })
   }
 
@@ -127,16 +147,9 @@ export class Download {
 }
 
 /** Throws if there are unknown names, but none of a backup. */
-async function contentsOf(pages: ReturnType<RemoteArchive['pages']>): Promise<Downloaded> {
-  const foundings: KnownRevision[] = []
-  let hasBackups = false
-  let stray: string | undefined
-  for await (const page of pages) {
-    for (const founding of foundingsIn(page)) foundings.push(founding)
-    hasBackups ||= parseNames(page).length > 0
-    stray ??= page.find((name) => !ignoredName.test(name) && foundingsIn([name]).length === 0)
-  }
-  if (hasBackups || stray === undefined) return { hasBackups, foundings }
+function refusingStrays(listing: Listing): Listing {
+  const { hasBackups, stray } = listing
+  if (hasBackups || stray === undefined) return listing
   throw invalid(`the archive has ${stray}, but no backup: shipped files must be listed and fetched without folders`)
 }
 

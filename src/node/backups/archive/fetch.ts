@@ -4,9 +4,10 @@ import type { ArchiveOutcome, ArchiveRequest, FoundingArchive, ReplicaPorts } fr
 import { publicKeysOf } from '../../../storage/index.ts'
 import { saveSeed } from '../../restore.ts'
 import { timeText } from '../names.ts'
+import { Confirmation } from './confirmation.ts'
 import { Download } from './download.ts'
 import type { FetchPlan } from './download.ts'
-import { recordFounding, revisionAbove } from './founding.ts'
+import { foundingsIn, recordFounding, revisionAbove } from './founding.ts'
 import { merge } from './merge.ts'
 
 /** Checks the key at every start, since a mistake would otherwise show only after a loss. Throws `InvalidArgument`. */
@@ -17,12 +18,15 @@ export async function fetchedArchive(plan: FetchPlan, ports: ReplicaPorts): Prom
     const message = 'backup: to restore the archive, keyFile (--backup-key-file) must have a private key for encryptTo'
     throw new NitroError('InvalidArgument', message)
   }
+  const confirmation = new Confirmation(plan, ports)
   return {
     environment,
-    recordFounding: (revision, signal) => recordFounding(revision, plan, ports, signal),
+    async recordFounding(revision, signal) {
+      confirmation.ownRecords.push(await recordFounding(revision, plan, ports, signal))
+    },
     async restore(request) {
       try {
-        return await restore(plan, ports, request)
+        return await restore(plan, ports, confirmation, request)
       } finally {
         await ports.files.remove(request.scratch)
       }
@@ -30,16 +34,28 @@ export async function fetchedArchive(plan: FetchPlan, ports: ReplicaPorts): Prom
   }
 }
 
-async function restore(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveRequest): Promise<ArchiveOutcome> {
+async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confirmation, request: ArchiveRequest): Promise<ArchiveOutcome> {
   const { environment, keyFile } = plan
   const { clock, crypto, files, logger, random } = ports
   const { dataDir, scratch, signal, onProgress } = request
   const download = new Download(plan, ports, request)
   const { folder } = download
-  const { hasBackups, foundings, leftOut } = await download.run()
-  if (!hasBackups) {
-    logger.warn({ environment }, 'the archive is empty, so the cluster begins without data')
-    return { kind: 'empty', firstRevision: revisionAbove(foundings, clock.wallMs()) }
+  const { listing, leftOut } = await download.run((listed) => confirmation.observe(listed))
+  const foundings = foundingsIn([...listing.records])
+  if (!listing.hasBackups) {
+    if (plan.mustExist === true) {
+      const advice = 'put its files back, or start once without that setting to begin without data'
+      throw new NitroError('NotFound', `the archive has no backup, and mustExist (--backup-must-exist) is set: ${advice}`)
+    }
+    return {
+      kind: 'empty',
+      firstRevision: revisionAbove(foundings, clock.wallMs()),
+      async confirm(confirming) {
+        if (!(await confirmation.confirm(listing, undefined, confirming))) return false
+        logger.warn({ environment }, 'the archive is empty, so the cluster begins without data')
+        return true
+      },
+    }
   }
   const out = `${scratch}/merged`
   const source = { folder, keyFile, environment, files, crypto, clock, random, signal, skipsCutEnd: true }
@@ -52,6 +68,13 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, request: ArchiveReq
     true,
   )
   const { clusterId, revision, timeMs } = point
-  logger.warn({ clusterId, revision, point: timeText(timeMs), inviteAnew }, 'restored the newest point of the archive')
-  return { kind: 'restored', firstRevision: point.minRevision }
+  return {
+    kind: 'restored',
+    firstRevision: point.minRevision,
+    async confirm(confirming) {
+      if (!(await confirmation.confirm(listing, timeMs, confirming))) return false
+      logger.warn({ clusterId, revision, point: timeText(timeMs), inviteAnew }, 'restored the newest point of the archive')
+      return true
+    },
+  }
 }

@@ -45,13 +45,13 @@ export function revisionAbove(known: readonly KnownRevision[], wallMs: number): 
   return Math.min(least, minRevisionMax)
 }
 
-/** The record stays in `dir`, which is the archive of replicas that ship nothing. Throws `Unavailable`. */
+/** Returns the name of the record. It stays in `dir`, which is the archive of replicas that ship nothing. Throws `Unavailable`. */
 export async function recordFounding(
   revision: number,
   plan: Pick<BackupPlan, 'dir' | 'command' | 'ship'>,
   { clock, files, logger, random, scheduler }: ReplicaPorts,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string> {
   const name = `founding-${revision}-${clamp(clock.wallMs(), clockMsMax)}-${hex(random.bytes(4))}.txt`
   const path = `${plan.dir}/${name}`
   const failed = new AbortController()
@@ -63,6 +63,7 @@ export async function recordFounding(
   signal.throwIfAborted()
   try {
     await inTime(scheduler, shipMs, save(), signal, () => new Error(`it has taken more than ${shipMs} ms`))
+    return name
   } catch (error) {
     failed.abort(error)
     // The folder may be on a disk that hangs.

@@ -6,12 +6,13 @@ import type { Logger } from '../../../../base/index.ts'
 import { parseNames } from '../names.ts'
 import type { BackupName } from '../names.ts'
 import type { Archive, StoredChain } from './archive.ts'
+import type { NamePages } from './listing.ts'
 import { ancestorsOf, chainKey, hasChanges, withFile } from './outline.ts'
 import type { Outline } from './outline.ts'
 
 export interface RemoteArchive {
-  /** A year has millions of names, so they come in pages. It is called twice. */
-  readonly pages: () => AsyncIterable<readonly string[]> | Iterable<readonly string[]>
+  /** It is called twice. */
+  readonly pages: () => NamePages
   /** Copies these files into the folder of the archive. */
   readonly fetch: (names: readonly string[]) => Promise<void>
 }
