@@ -113,7 +113,7 @@ export const long = [
   'test/node/backups/{archive,continuous,files,paths}.test.ts',
   'test/sim/scrubbing.test.ts',
   'test/node/draws/*.test.ts',
-  'test/node/replicas/{archive,archive-listings,archive-tokens}.test.ts',
+  'test/node/replicas/{archive,archive-check,archive-listings,archive-tokens}.test.ts',
   'test/node/replicas/environments.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',

@@ -7,12 +7,14 @@ import { hex, isNitroError, messageOf, present } from '../../../base/index.ts'
 import { readOrigin } from '../../replica/index.ts'
 import type { Origin } from '../../replica/index.ts'
 import { atMost, onAbort, pause, unlessAborted } from '../../waiting/index.ts'
+import { ArchiveCheck } from './archive/check.ts'
 import { Chain } from './chain.ts'
 import { endOf } from './changes-file.ts'
 import { makeBackup } from './maker.ts'
 import { chainIdBytes, changesName } from './names.ts'
 import type { ContinuousPlan } from './options.ts'
 import { makerKey } from './record.ts'
+import type { BackupRecord } from './record.ts'
 import { BackupSchedule, claimTtlMs, pollMs } from './schedule.ts'
 import type { ScheduleParts } from './schedule.ts'
 
@@ -27,6 +29,8 @@ const closingMs = 5_000
 
 export class ContinuousSchedule extends BackupSchedule {
   private readonly settings: ContinuousPlan
+  /** Undefined unless the archive can be listed. */
+  private readonly check: ArchiveCheck | undefined
   /** The chain whose base is shipped. */
   private chain: Chain | undefined
   private ownOrigin: Promise<Origin | undefined> | undefined
@@ -38,6 +42,7 @@ export class ContinuousSchedule extends BackupSchedule {
     super(parts)
     this.settings = settings
     onAbort(this.loop.signal, () => this.chain?.abort(this.loop.signal.reason))
+    this.check = (settings.list ?? settings.listCommand) === undefined ? undefined : this.startCheck()
   }
 
   override async close(): Promise<void> {
@@ -179,6 +184,24 @@ export class ContinuousSchedule extends BackupSchedule {
     } finally {
       detach()
     }
+  }
+
+  private startCheck(): ArchiveCheck {
+    const { plan, records, replica } = this.parts
+    return new ArchiveCheck({
+      plan: { ...this.settings, dir: plan.dir, timeoutMs: plan.timeoutMs },
+      ports: replica.ports,
+      member: replica.options.name,
+      signal: this.loop.signal,
+      chain: () =>
+        this.chain?.shipped && { id: this.chain.parts.id, clusterId: records.clusterId, index: this.chain.shipped.index },
+      current: () => records.current,
+      record: (change) => this.record(change),
+    })
+  }
+
+  protected override isDue(record: BackupRecord | undefined): boolean {
+    return super.isDue(record) || (this.chain !== undefined && this.chain.parts.id === this.check?.brokenChain)
   }
 
   private newChain(timeMs: number): Chain {

@@ -59,7 +59,7 @@ export interface BackupPlan extends Pick<BackupOptions, 'dir' | 'encryptTo' | 'c
   readonly continuous?: ContinuousPlan | undefined
 }
 
-export interface ContinuousPlan {
+export interface ContinuousPlan extends Pick<BackupOptions, 'list' | 'listCommand'> {
   readonly intervalMs: number
   readonly environment: string
   readonly Schedule: typeof ContinuousSchedule
@@ -156,13 +156,15 @@ function checkListing({ fetch, fetchCommand = '', list, listCommand }: BackupOpt
 async function continuousPlanOf({
   continuousMs,
   environment = 'default',
+  list,
+  listCommand,
 }: BackupOptions): Promise<ContinuousPlan | undefined> {
   if (!/^[\w.-]{1,64}$/.test(environment))
     throw invalid('environment must have 1 to 64 letters, digits, dots, hyphens or underscores')
   if (continuousMs === undefined) return undefined
   checkWhole('continuousMs', continuousMs, 1000, hourMs)
   Schedule ??= (await loadOnDemand('continuous backup', () => import('./continuous.ts'))).ContinuousSchedule
-  return { intervalMs: continuousMs, environment, Schedule }
+  return { intervalMs: continuousMs, environment, list, listCommand, Schedule }
 }
 
 function scheduleOf({ everyMs, cron }: BackupOptions, nowMs: number): BackupPlan['next'] {

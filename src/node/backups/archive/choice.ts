@@ -12,6 +12,7 @@ import { timeText } from '../names.ts'
 import { invalid } from './archive.ts'
 import type { StoredChain } from './archive.ts'
 import { ancestorsOf, hasChanges } from './outline.ts'
+import type { Outline } from './outline.ts'
 
 /** Without `atMs` and `beforeRevision`, the target is the newest point. */
 export interface Target {
@@ -100,10 +101,10 @@ function checkEnvironment(chains: readonly StoredChain[], { environment }: Targe
   throw new NitroError('WrongCluster', `the archive has files of the environment ${found.join(' and of ')}: ${advice}`)
 }
 
-/** Returns the clusters that another has followed. `all` includes the abandoned chains. */
-function checkAncestry(
-  chains: readonly StoredChain[],
-  all: readonly StoredChain[],
+/** Returns the clusters that another has followed. `all` includes the abandoned chains. Throws `WrongCluster`. */
+export function checkAncestry(
+  chains: readonly Outline[],
+  all: readonly Outline[],
   warnings: string[],
 ): ReadonlySet<string> {
   const ancestors = ancestorsOf(chains, all)
@@ -138,7 +139,7 @@ function fork(what: string): NitroError {
 
 /** The clusters that were lost while they shipped their first base, so that their parent was restored again. */
 function overtakenClusters(
-  chains: readonly StoredChain[],
+  chains: readonly Outline[],
   origins: ReadonlyMap<string, Origin>,
   ancestors: ReadonlySet<string>,
 ): string[] {
