@@ -7,6 +7,7 @@ import { hex, isNitroError, messageOf, present } from '../../../base/index.ts'
 import { readOrigin } from '../../replica/index.ts'
 import type { Origin, ShippingStatus } from '../../replica/index.ts'
 import { atMost, onAbort, pause, unlessAborted } from '../../waiting/index.ts'
+import { ArchiveCheck } from './archive/check.ts'
 import { Chain } from './chain.ts'
 import { endOf } from './changes-file.ts'
 import type { Point } from './changes-file.ts'
@@ -16,6 +17,7 @@ import { makeBackup } from './maker.ts'
 import { chainIdBytes, changesName } from './names.ts'
 import type { ContinuousPlan } from './options.ts'
 import { makerKey } from './record.ts'
+import type { BackupRecord } from './record.ts'
 import { BackupSchedule, claimTtlMs, closingMs, pollMs } from './schedule.ts'
 import type { ScheduleParts } from './schedule.ts'
 
@@ -30,6 +32,8 @@ export class ContinuousSchedule extends BackupSchedule implements Shipper {
   shipped: Point | undefined
   private readonly settings: ContinuousPlan
   private readonly lastWrites: LastWrites
+  /** Undefined unless the archive can be listed. */
+  private readonly check: ArchiveCheck | undefined
   /** The chain whose base is shipped. */
   private chain: Chain | undefined
   /** The chain whose base is being saved or shipped. */
@@ -46,6 +50,7 @@ export class ContinuousSchedule extends BackupSchedule implements Shipper {
     this.settings = settings
     this.lastWrites = new LastWrites(parts.replica, parts.records, this)
     onAbort(this.loop.signal, () => this.chain?.abort(this.loop.signal.reason))
+    this.check = (settings.list ?? settings.listCommand) === undefined ? undefined : this.startCheck()
   }
 
   /** The chain goes on during the handover, since the other members may be stopping too. */
@@ -247,6 +252,24 @@ export class ContinuousSchedule extends BackupSchedule implements Shipper {
       detach()
       if (this.nextChain === chain) this.nextChain = undefined
     }
+  }
+
+  private startCheck(): ArchiveCheck {
+    const { plan, records, replica } = this.parts
+    return new ArchiveCheck({
+      plan: { ...this.settings, dir: plan.dir, timeoutMs: plan.timeoutMs },
+      ports: replica.ports,
+      member: replica.options.name,
+      signal: this.loop.signal,
+      chain: () =>
+        this.chain?.shipped && { id: this.chain.parts.id, clusterId: records.clusterId, index: this.chain.shipped.index },
+      current: () => records.current,
+      record: (change) => this.record(change),
+    })
+  }
+
+  protected override isDue(record: BackupRecord | undefined): boolean {
+    return super.isDue(record) || (this.chain !== undefined && this.chain.parts.id === this.check?.brokenChain)
   }
 
   private newChain(timeMs: number): Chain {
