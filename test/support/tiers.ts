@@ -117,7 +117,7 @@ export const long = [
   'test/node/replicas/environments.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/interruptions.test.ts',
-  'test/node/replicas/voters.test.ts',
+  'test/node/replicas/{stopping,voters}.test.ts',
   'test/node/replicas/{other-clusters,restoring}.test.ts',
   'test/node/directory-gone.test.ts',
   'test/examples/{recipes,replicated-service}.test.ts',

@@ -22,6 +22,7 @@ export interface DiscoverySettings {
   /**
    * What happens when most voters have lost their disks. With `wait`, the default, the others stay unready until somebody
    * recovers the cluster. With `reset`, they **discard all data** after a minute, and found a new cluster.
+   * With `backup.fetch` or `backup.fetchCommand`, that cluster is restored from the archive.
    *
    * `reset` needs a list or `bootstrapExpect`. After a reset, clients need new invites, and the former holder of a lock
    * may act as if it held the lock until its lease ends.

@@ -33,7 +33,7 @@ test.each([
   ['hangs', 'Timeout', (world) => (world.backup = { timeoutMs: 1_000, fetch: () => new Promise(() => {}) })],
   ['is of another environment', 'WrongCluster', (world) => (world.backup = { environment: 'staging' })],
   ['has a gap', 'SnapshotInvalid', without(/-00000001-/)],
-  ['has only the beginning of a chain', 'SnapshotInvalid', without(/snap|-0{7}[1-9]-/)],
+  ['has lost all but the beginning of a chain', 'SnapshotInvalid', without(/founding|snap|-0{7}[1-9]-/)],
   ['has only a full backup', 'NotFound', without(/nsc/)],
   ['has only other names', 'SnapshotInvalid', (world) => (world.bucket.stored = new Map([['all.tar', utf8('x')]]))],
   ['cannot be listed', 'Unavailable', (world) => (world.backup = { list: () => Promise.reject(new Error('no')) })],

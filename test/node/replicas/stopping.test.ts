@@ -238,6 +238,48 @@ describe('the archive has every acknowledged write', () => {
   })
 })
 
+describe.each(['whole', 'by a list'])('a replica is killed in its very first backup; the archive is fetched %s', (mode) => {
+  async function killed(fault) {
+    const world = new Shop({ discover: ['a:1'], voters: 1 })
+    const { stored } = world.bucket
+    if (mode !== 'whole') world.backup.list = async () => [...stored.keys()]
+    const base = new Promise((resolve) => (world.beforeUpload = (path) => path.endsWith('.snap') && (resolve(path), hang())))
+    await world.run('a')
+    await world.order('a')
+    const path = await base
+    const disk = world.disk('a')
+    const part = (await disk.readFile(path)).slice(0, 100)
+    if (fault !== 'missing') stored.set(path.split('/')[1] + (fault === 'cut' ? '' : '.tmp'), part)
+    await world.crash('a')
+    world.beforeUpload = () => undefined
+    return { world, disk }
+  }
+
+  test.each(['missing', 'cut', 'temporary'])('it starts empty if the base is %s, and later restores', async (fault) => {
+    const { world } = await killed(fault)
+    await world.run('a')
+    expect(world.lines).toContainEqual(expect.stringContaining('before its first backup was complete'))
+    world.acknowledged = []
+    await world.order('a')
+    await world.close(['a'])
+    await world.expectRestored(['a'])
+  })
+
+  test('it goes on if it has kept its disk', async () => {
+    const { world, disk } = await killed('missing')
+    world.disks.set('a', disk)
+    await world.expectRestored(['a'])
+    await world.close(['a'])
+    await world.expectRestored(['a'])
+  })
+
+  test('it does not start empty if the archive must exist', async () => {
+    const { world } = await killed('missing')
+    world.backup.mustExist = true
+    await expect((await world.start('a')).ready({ timeoutMs: 30_000 })).rejects.toThrow('(NotFound)')
+  })
+})
+
 describe('the last member says how much is missing', () => {
   test.each([
     ['refuses', 'at once', 7_000],
@@ -312,8 +354,9 @@ describe('a voter whose leaving would end the majority', () => {
 
   test('waits seven seconds for one to appear', async () => {
     const world = await shop()
-    await world.close([world.roles.other])
-    expect(await world.close([world.at('a') ? 'a' : 'b'])).toSatisfy((ms) => ms >= 7_000 && ms < 8_000)
+    const { leader, other } = world.roles
+    await world.close([other])
+    expect(await world.close([leader])).toSatisfy((ms) => ms >= 7_000 && ms < 8_000)
   })
 
   test.each([

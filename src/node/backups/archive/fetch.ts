@@ -7,6 +7,7 @@ import { timeText } from '../names.ts'
 import { Confirmation } from './confirmation.ts'
 import { Download } from './download.ts'
 import type { FetchPlan } from './download.ts'
+import { hasOnlyUnfinishedBackups } from './first-backup.ts'
 import { foundingsIn, recordFounding, revisionAbove } from './founding.ts'
 import { merge } from './merge.ts'
 
@@ -42,7 +43,9 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confi
   const { folder } = download
   const { listing, leftOut } = await download.run((listed) => confirmation.observe(listed))
   const foundings = foundingsIn([...listing.records])
-  if (!listing.hasBackups) {
+  const isUnfinished =
+    listing.hasBackups && (await hasOnlyUnfinishedBackups(listing, { folder, keyFile, files, crypto }, leftOut))
+  if (!listing.hasBackups || isUnfinished) {
     if (plan.mustExist === true) {
       const advice = 'put its files back, or start once without that setting to begin without data'
       throw new NitroError('NotFound', `the archive has no backup, and mustExist (--backup-must-exist) is set: ${advice}`)
@@ -51,7 +54,8 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confi
       kind: 'empty',
       firstRevision: revisionAbove(foundings, clock.wallMs()),
       async confirm(confirming) {
-        if (!(await confirmation.confirm(listing, undefined, confirming))) return false
+        if (!(await confirmation.confirm(listing, isUnfinished ? clock.wallMs() : undefined, confirming))) return false
+        if (isUnfinished) logger.warn({}, 'an earlier cluster was lost before its first backup was complete')
         logger.warn({ environment }, 'the archive is empty, so the cluster begins without data')
         return true
       },
