@@ -194,7 +194,11 @@ export class ContinuousSchedule extends BackupSchedule {
       member: replica.options.name,
       signal: this.loop.signal,
       chain: () =>
-        this.chain?.shipped && { id: this.chain.parts.id, clusterId: records.clusterId, index: this.chain.shipped.index },
+        this.chain?.shipped && {
+          id: this.chain.parts.id,
+          clusterId: records.clusterId,
+          index: this.chain.shipped.index,
+        },
       current: () => records.current,
       record: (change) => this.record(change),
     })

@@ -123,7 +123,9 @@ export async function foundingArchiveOf(
   checkListing(options)
   if (fetch === undefined && fetchCommand === undefined) {
     if (keyFile !== undefined || mustExist === true)
-      throw invalid(`${mustExist ? 'mustExist' : 'keyFile'} has no use without fetch or fetchCommand (--backup-fetch-command)`)
+      throw invalid(
+        `${mustExist ? 'mustExist' : 'keyFile'} has no use without fetch or fetchCommand (--backup-fetch-command)`,
+      )
     return undefined
   }
   if (fetch !== undefined && fetchCommand !== undefined) throw invalid('give fetchCommand or fetch, not both')

@@ -57,7 +57,8 @@ test.each(['restored from this one', 'unrelated', 'unrelated, with only a full b
     const cluster = world.at('x').status().clusterId.slice(0, 16)
     await world.kill('x')
     const prefix = kind.includes('full') ? 'backup' : ''
-    for (const [name, bytes] of other.stored) if (name.includes(`${prefix}-${cluster}`)) world.bucket.stored.set(name, bytes)
+    for (const [name, bytes] of other.stored)
+      if (name.includes(`${prefix}-${cluster}`)) world.bucket.stored.set(name, bytes)
     await world.until(() => ['a', 'b', 'c'].every((host) => failureOf(world, host)?.includes('another history')))
     expect(failures(world)[0]).toContain(cluster)
     await world.write('second')

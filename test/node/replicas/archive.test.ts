@@ -113,6 +113,8 @@ test('the others wait for a long restore, and an old member that comes back afte
   for (const host of all) await world.start(host, { onQuorumLoss: 'reset' })
   await world.pass(90_000)
   expect(all.filter((host) => world.at(host).status().waiting.includes('to restore the archive'))).toHaveLength(2)
+  // Without a list, the second listing is a whole fetch too.
+  await world.pass(world.bucket.fetchMs)
   await world.ready(...all)
   await world.kill('c')
   world.disks.set('c', disk)

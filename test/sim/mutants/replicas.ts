@@ -45,7 +45,7 @@ export const replicas: readonly Mutant[] = [
     patches: [
       {
         file: 'src/node/backups/archive/download.ts',
-        find: 'throw new NitroError(\'Unavailable\', `the archive could not be fetched: ${messageOf(error)}`)',
+        find: "throw new NitroError('Unavailable', `the archive could not be fetched: ${messageOf(error)}`)",
         replace: 'return [] as T',
       },
       { file: confirmation, find: '(command ?? ship) === undefined', replace: 'true' },

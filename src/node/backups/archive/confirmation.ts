@@ -63,7 +63,10 @@ export class Confirmation {
     const second = await this.listWithRecord(request)
     if (!this.hasRecord(second)) return this.mayGoWithoutRecord(first, second)
     if (!hasGrown(first, second, this.ownRecords)) return true
-    logger.warn({}, 'the archive has files that the first listing lacked, so it is restored again once it stops growing')
+    logger.warn(
+      {},
+      'the archive has files that the first listing lacked, so it is restored again once it stops growing',
+    )
     await this.untilQuiet(request)
     return false
   }

@@ -34,7 +34,12 @@ export async function fetchedArchive(plan: FetchPlan, ports: ReplicaPorts): Prom
   }
 }
 
-async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confirmation, request: ArchiveRequest): Promise<ArchiveOutcome> {
+async function restore(
+  plan: FetchPlan,
+  ports: ReplicaPorts,
+  confirmation: Confirmation,
+  request: ArchiveRequest,
+): Promise<ArchiveOutcome> {
   const { environment, keyFile } = plan
   const { clock, crypto, files, logger, random } = ports
   const { dataDir, scratch, signal, onProgress } = request
@@ -45,7 +50,10 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confi
   if (!listing.hasBackups) {
     if (plan.mustExist === true) {
       const advice = 'put its files back, or start once without that setting to begin without data'
-      throw new NitroError('NotFound', `the archive has no backup, and mustExist (--backup-must-exist) is set: ${advice}`)
+      throw new NitroError(
+        'NotFound',
+        `the archive has no backup, and mustExist (--backup-must-exist) is set: ${advice}`,
+      )
     }
     return {
       kind: 'empty',
@@ -73,7 +81,10 @@ async function restore(plan: FetchPlan, ports: ReplicaPorts, confirmation: Confi
     firstRevision: point.minRevision,
     async confirm(confirming) {
       if (!(await confirmation.confirm(listing, timeMs, confirming))) return false
-      logger.warn({ clusterId, revision, point: timeText(timeMs), inviteAnew }, 'restored the newest point of the archive')
+      logger.warn(
+        { clusterId, revision, point: timeText(timeMs), inviteAnew },
+        'restored the newest point of the archive',
+      )
       return true
     },
   }
