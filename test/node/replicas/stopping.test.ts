@@ -181,13 +181,14 @@ describe('the archive has every acknowledged write', () => {
     await world.expectRestored(['a'])
   })
 
-  test('when a restored cluster stops before its first backup', async () => {
-    const world = await shop()
+  test.each([[all], [['a']]])('when a restored cluster stops before its first backup: %j', async (hosts) => {
+    const world = await shop({ voters: hosts.length, bootstrapExpect: hosts.length }, hosts)
     for (let round = 0; round < 3; round++) {
-      await world.close(all)
-      await world.expectRestored()
-      await world.order('b')
+      await world.close(hosts)
+      await world.run(...hosts)
+      await world.order('a')
     }
+    await world.expectOrders('a')
   })
 
   test('when a full backup takes a minute', async () => {
@@ -217,10 +218,10 @@ describe('the archive has every acknowledged write', () => {
   test('when the replica that is left behind discards its data', async () => {
     const world = await shop({ ...listed, onQuorumLoss: 'reset' })
     const { maker, leader, other } = world.roles
-    await world.close([maker])
-    world.killed.add(other)
-    await world.order(leader)
     await world.close([other])
+    world.load()
+    // The leader acknowledges writes for as long as the maker votes, which is beyond the maker's last upload.
+    await world.close([maker])
     await Promise.all([maker, other].map((host) => world.start(host)))
     expect(await world.at(leader).stopped).toMatchObject({ code: 'QuorumLost' })
     await world.start(leader)
@@ -378,8 +379,8 @@ describe('a voter whose leaving would end the majority', () => {
     await world.pass(1_500)
     const { size } = world.bucket.stored
     await world.pass(11_000)
-    // Only the renewals of the maker's claim are new.
-    expect(world.bucket.stored.size - size).toBeLessThan(10)
+    // Only the renewals of the maker's claim are new. A new maker's chain runs beside that of the waiting voter.
+    expect(world.bucket.stored.size - size).toBeLessThan(isGone ? 20 : 10)
     await world.order(staying)
     await world.pass(1_000)
     await world.crash(waiting, staying, 'd')

@@ -38,6 +38,7 @@ import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
+import { stopping } from './stopping.ts'
 import { services } from './services.ts'
 import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
@@ -95,5 +96,6 @@ export const testedMutants: readonly TestedMutant[] = [
   ...reclaiming,
   ...restoredCredentials,
   ...backups,
+  ...stopping,
   ...wakeUps,
 ]
