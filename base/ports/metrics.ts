@@ -26,6 +26,10 @@ export const metricTable = {
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
   nitrostate_server_lag_entries: ['gauge', 'Committed entries that this member is known not to have applied yet.'],
+  nitrostate_server_lost_writes: [
+    'gauge',
+    '1 while this member refuses requests because it has acknowledged writes that its cluster has lost.',
+  ],
   nitrostate_server_state_diverged: [
     'gauge',
     '1 while this member refuses requests because its state differs from others.',
@@ -180,7 +184,10 @@ export const metricTable = {
     'gauge',
     'Age of the last good scheduled backup of the cluster; -1 if there is none.',
   ],
-  nitrostate_backup_failures_total: ['counter', 'Scheduled backups that have failed on this member.'],
+  nitrostate_backup_failures_total: [
+    'counter',
+    'Scheduled backups and checks of the archive that have failed on this member.',
+  ],
   nitrostate_backup_scheduled: ['gauge', '1 if this member has a schedule of backups, and a state to save.'],
   nitrostate_backup_overdue: ['gauge', '1 if a scheduled backup has been due for longer than its time limit.'],
   nitrostate_backup_shipped_age_seconds: [

@@ -64,6 +64,7 @@ import { asV2 } from './confchange.ts'
 import { encodeConfChange, entryTypeOf } from './confchange-codec.ts'
 import { resolveConfig } from './config.ts'
 import type { RaftConfig } from './config.ts'
+import { lostIndex } from './lost-entries.ts'
 import { applyConfChange, refusalOf } from './membership.ts'
 import { localTypes, newMessage, responseTypes } from './message.ts'
 import type { Message, MessageType } from './message.ts'
@@ -199,6 +200,11 @@ export class RawNode {
     if (localTypes.has(m.type) && !local) return 'localMessage'
     if (responseTypes.has(m.type) && !local && !this.raft.tracker.progress.has(m.from)) return 'unknownPeer'
     return this.raft.step(m)
+  }
+
+  /** A committed index at which the leader that sent `m` has another entry, or 0. Such a message must not be stepped. */
+  lostIndex(m: Message): Index {
+    return lostIndex(this.raft, m)
   }
 
   /** Asks for a safe index; false if nobody leads. `context` names the request and must be new each time. */

@@ -61,7 +61,8 @@ export type { EventBuffer, OpenWatch, Watching, WatchOutlet, WatchSpec } from '.
 export { defaultSizes } from './ports/ports.ts'
 export {
   type ArchiveOutcome,
-  type ArchiveRequest, type ConfirmRequest,
+  type ArchiveRequest,
+  type ConfirmRequest,
   type DiscoveryOptions,
   type FoundingArchive,
   type DiscoverySettings,

@@ -42,6 +42,7 @@ import type { LinkEvents, PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
 import { voteLogLocation } from './data/vote-log-files.ts'
 import { DataDirectory } from './data/data-directory.ts'
+import { lostWritesName } from './data/member-files.ts'
 import { OldFiles } from './data/old-files.ts'
 import { Discovery } from './discovery/discovery.ts'
 
@@ -81,6 +82,7 @@ export class Replica {
   private settle!: (error: NitroError | undefined) => void
   private ending: Promise<void> | undefined
   private beganWithState = false
+  private hasLostWrites = false
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
   private readonly alarmFile: AlarmFile
@@ -213,6 +215,7 @@ export class Replica {
     const { peers, join } = this.options
     if (identity.stage === 'member') {
       await this.alarmFile.load()
+      this.hasLostWrites = (await this.ports.files.list(this.options.dataDir)).includes(lostWritesName)
       await (this.discovery?.conflictFile ?? this.moveFile).load()
       if (this.options.programs.length > 0) await this.reportFile.read()
       const data = await this.dataDirectory.openMember()
@@ -296,7 +299,7 @@ export class Replica {
     const { name, incarnation } = this.dataDirectory.identity
     const directory = new AddressBook(name, incarnation, data.position)
     this.beganWithState = data.isFounded === true || (data.machine?.appliedIndex ?? 0) > 0
-    const { alarmFile, discovery, reportFile } = this
+    const { alarmFile, discovery, hasLostWrites, reportFile } = this
     this.group = new Group(data, {
       settings: this.options,
       startId: this.startId,
@@ -307,7 +310,7 @@ export class Replica {
       keys: () => this.publicKeys(),
       hasSigned: (member, message, signature) => this.hasSigned(member, message, signature),
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
-      partInputs: { alarmFile, reportFile, discovery, loadModules: this.ports.loadModules },
+      partInputs: { alarmFile, reportFile, hasLostWrites, discovery, loadModules: this.ports.loadModules },
       events: {
         configured: (copy) => {
           this.dataDirectory.membership.remember(copy)

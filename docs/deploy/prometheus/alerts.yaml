@@ -163,6 +163,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses requests, because its state differs from that of other members.'
+      - alert: NitroStateLostWrites
+        expr: nitrostate_server_lost_writes{job="nitrostate-node"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has acknowledged writes that its cluster has lost.'
       - alert: NitroStateSecondCluster
         expr: nitrostate_replicas_other_cluster{job="nitrostate-node"} > 0
         labels: { severity: critical }

@@ -114,6 +114,8 @@ export class ContinuousSchedule extends BackupSchedule {
 
   private get hasGoodState(): boolean {
     const { group } = this.parts.replica
+    // The history of a member with lost writes must not compete with the cluster's in the archive.
+    if (group?.parts.lostWrites.refusal !== undefined) return false
     return group !== undefined && group.flusher.isIntact && !group.parts.divergence.isInDoubt
   }
 

@@ -49,12 +49,16 @@ export const memberFiles = {
   secret: { atStart: 'ignores', scrub: 'skip', setAside: 'copy', recovery: false, madeBy: 'restore' },
   origin: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },
   conflict: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: false, madeBy: 'other' },
+  'lost-writes': { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   lock: { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   reserve: { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   'set-aside': { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
 } as const satisfies Record<string, MemberFile & IsCovered>
 
 export type MemberFileName = keyof typeof memberFiles
+
+/** While this file exists, the directory may have the only copy of acknowledged writes. */
+export const lostWritesName: MemberFileName = 'lost-writes'
 
 /** The names of the rows that pass a test, in the order of the table. */
 export function memberFileNames(passes: (file: MemberFile) => boolean): readonly string[] {

@@ -8,7 +8,7 @@ import { equalBytes, isNitroError, replaceFile } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
 import { readIdentity } from '../../storage/index.ts'
 import { readMembership } from '../members/membership-file.ts'
-import { memberFileNames } from './member-files.ts'
+import { lostWritesName, memberFileNames } from './member-files.ts'
 
 /** All that belongs to one member. Whatever else is in the data directory stays where it is. */
 const ownNames = memberFileNames(({ setAside }) => setAside !== 'stay')
@@ -41,6 +41,7 @@ export class OldFiles {
     const names = await files.list(dataDir)
     // A `log` or `state` without either file may be the application's own.
     if (!names.includes('identity') && !names.includes('membership')) return false
+    if (names.includes(lostWritesName)) return false
     const hasData = dataNames.some((name) => names.includes(name))
     await files.makeDirectory(`${folder}/${error.code === 'QuorumLost' || !hasData ? 'discarding' : 'moving'}`)
     await files.syncDirectory(folder)

@@ -67,7 +67,7 @@ export class Group implements MemberStatus {
   readonly data: MemberData
   readonly parts: Parts
   /** The error for all requests while another cluster may be serving in the place of this one. */
-  conflict: NitroError | undefined
+  private otherCluster: NitroError | undefined
   private readonly partList: PartList
   private readonly schedule: TickSchedule
   private readonly options: GroupOptions
@@ -155,6 +155,7 @@ export class Group implements MemberStatus {
       check: (command) => void this.intake.check(command),
       isSigned,
       isStateInDoubt: () => this.parts.divergence.isInDoubt,
+      lostWrites: () => this.parts.lostWrites,
       newestSnapshot: () => this.flusher.newestSnapshot(),
       viewHere: () => this.stored.viewHere(),
       barrier: (waiter) => this.barrier(waiter),
@@ -493,7 +494,7 @@ export class Group implements MemberStatus {
   /** A message from a linked peer. Throws `MalformedFrame`. */
   message(name: string, kind: number, payload: Uint8Array): void {
     this.parts.space.checkDisk()
-    if (!this.peers.exchanges(kind)) return
+    if (!this.peers.exchanges(kind) || this.parts.lostWrites.refusal !== undefined) return
     const from = this.peers.idOf(name)
     if (from === undefined || this.ordering.message(from, kind, payload)) return
     const handle = this.partList.handlerOf(kind)
@@ -608,16 +609,21 @@ export class Group implements MemberStatus {
     this.options.events.fatal(error)
   }
 
+  /** The error for all requests while this member's history may not be the one that goes on. */
+  get conflict(): NitroError | undefined {
+    return this.parts.lostWrites.refusal ?? this.otherCluster
+  }
+
   private get refusal(): NitroError | undefined {
     return this.parts.divergence.refusal ?? this.conflict
   }
 
   /** Refuses all requests for this reason, or with undefined serves again. The member goes on replicating and voting. */
   setConflict(reason: string | undefined): void {
-    const before = this.conflict
+    const before = this.otherCluster
     if (reason === before?.message || this.stopped) return
-    this.conflict = reason === undefined ? undefined : new NitroError('Unavailable', reason)
-    if (before === undefined && this.conflict !== undefined) this.interruptRequests(this.conflict)
+    this.otherCluster = reason === undefined ? undefined : new NitroError('Unavailable', reason)
+    if (before === undefined && this.otherCluster !== undefined) this.interruptRequests(this.otherCluster)
     this.changed()
   }
 

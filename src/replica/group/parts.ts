@@ -3,6 +3,7 @@ import { assert, memberFrames } from '../../../base/index.ts'
 import { cosigningOf } from '../cosigning/cosigning.ts'
 import type { AlarmFile } from '../divergence/alarm-file.ts'
 import { Divergence } from '../divergence/divergence.ts'
+import { LostWrites } from '../divergence/lost-writes.ts'
 import { foldsOf } from '../documents/folds.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
 import { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
@@ -22,6 +23,7 @@ import { HungApplications } from './hung-applications.ts'
 export interface PartInputs {
   readonly alarmFile: AlarmFile
   readonly reportFile: ReportFile
+  readonly hasLostWrites: boolean
   /** Set if the replica has the option `discover`. */
   readonly discovery: DiscoveryStatus | undefined
   /** Default: an `import()`. */
@@ -40,6 +42,7 @@ export interface Parts {
   readonly autopilot: Autopilot | undefined
   readonly modules: MemberModules
   readonly divergence: Divergence
+  readonly lostWrites: LostWrites
   readonly hungApplications: HungApplications
 }
 
@@ -53,13 +56,14 @@ export const independentParts: readonly ((context: MemberContext) => MemberPart)
 ]
 
 export function createParts(context: MemberContext, inputs: PartInputs): Parts {
-  const { alarmFile, discovery, loadModules, reportFile } = inputs
+  const { alarmFile, discovery, hasLostWrites, loadModules, reportFile } = inputs
   const { journal } = context.data
   const space = new MemberSpace(context)
   const interruptions = new InterruptedCalls({ ...context, file: reportFile })
   const hasAlarm = alarmFile.record.alarm !== undefined
   const replay = journal && new ReplayCheck({ ...context, journal, interruptions, hasAlarm })
   const divergence = new Divergence({ ...context, file: alarmFile, interruptions })
+  const lostWrites = new LostWrites({ ...context, hasLostWrites })
   const cosigning = cosigningOf(context, divergence)
   const folds = foldsOf(context, cosigning)
   const draws = new MemberDraws({ ...context, cosigning })
@@ -83,9 +87,10 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     autopilot,
     modules,
     divergence,
+    lostWrites,
     hungApplications,
   ]
-  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, hungApplications }
+  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, lostWrites, hungApplications }
   assert(
     Object.values(named).every((part) => all.includes(part)),
     'every part is in the list',

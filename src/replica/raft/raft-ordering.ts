@@ -15,6 +15,7 @@ import { LogWriter } from './log-writer.ts'
 import { Outbox } from './outbox.ts'
 import type { MemberData } from '../data/member-data.ts'
 import type { StateView } from '../data/state-checks.ts'
+import type { LostWrites } from '../divergence/lost-writes.ts'
 import { decodeConfiguration } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { MemberChanges } from './member-changes.ts'
@@ -47,6 +48,7 @@ export interface RaftOptions {
   readonly isSigned: (frame: SignedFrame) => boolean
   /** Whether an honest member may have another state. */
   readonly isStateInDoubt: () => boolean
+  readonly lostWrites: () => Pick<LostWrites, 'refusal' | 'found'>
   /** The newest flushed position, for peers that need a snapshot. */
   readonly newestSnapshot: () => Snapshot | 'snapshotTemporarilyUnavailable'
   /** Flushes the current state and returns a view of it. Call between two entries. */
@@ -63,7 +65,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly options: RaftOptions
   readonly core: RawNode
   readonly receive = (message: Message): void => {
-    if (this.participation.mayReceive(message)) this.driver.receive(message)
+    if (this.hasSameHistory(message) && this.participation.mayReceive(message)) this.driver.receive(message)
   }
   private readonly driver: Driver
   private readonly writer: LogWriter
@@ -261,7 +263,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   snapshotReceived(offer: Message): void {
-    this.driver.receive(offer)
+    if (this.hasSameHistory(offer)) this.driver.receive(offer)
   }
 
   change(plan: MemberPlan): Promise<void> {
@@ -282,6 +284,15 @@ export class RaftOrdering implements Ordering, InboxParts {
 
   failChanges(error: NitroError): void {
     this.members.failAll(error)
+  }
+
+  /** Raises the alarm if a leader's message contradicts a committed entry. From then on, no message counts. */
+  private hasSameHistory(message: Message): boolean {
+    const alarm = this.options.lostWrites()
+    if (alarm.refusal !== undefined) return false
+    const index = this.core.lostIndex(message)
+    if (index !== 0) alarm.found(message.from, index)
+    return index === 0
   }
 
   private statusAs(role: SoftState['role']): OrderingStatus {
