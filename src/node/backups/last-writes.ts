@@ -203,8 +203,12 @@ export class LastWrites {
   private observe(): void {
     const { latestMs, nowMs, peers, shipper } = this
     const before = this.shipped
-    const points = peers.map(({ shippedIndex, shippedRevision }) => ({ index: shippedIndex, revision: shippedRevision }))
-    for (const point of [shipper.shipped ?? before, ...points]) if (point.index > this.shipped.index) this.shipped = point
+    const points = peers.map(({ shippedIndex, shippedRevision }) => ({
+      index: shippedIndex,
+      revision: shippedRevision,
+    }))
+    for (const point of [shipper.shipped ?? before, ...points])
+      if (point.index > this.shipped.index) this.shipped = point
     // The first review of a need may come long after the one before.
     if (!this.isLacking || !this.isUrgent) latestMs.complete = latestMs.progress = nowMs
     if (this.shipped !== before) latestMs.progress = nowMs

@@ -67,13 +67,9 @@ export class Group implements MemberStatus {
   readonly data: MemberData
   readonly parts: Parts
   /** The error for all requests while another cluster may be serving in the place of this one. */
-<<<<<<< HEAD
-  conflict: NitroError | undefined
+  private otherCluster: NitroError | undefined
   /** The error for all requests once this member has answered its last one. */
   closingRefusal: NitroError | undefined
-=======
-  private otherCluster: NitroError | undefined
->>>>>>> archive
   private readonly partList: PartList
   private readonly schedule: TickSchedule
   private readonly options: GroupOptions

@@ -50,7 +50,13 @@ export type LeaderStatus = {
   readonly released: readonly number[]
 }
 
-export function encodeReplicaStatus({ awaitsSuccessor, mayVote, leader, shipping, ...rest }: ReplicaStatus): Uint8Array {
+export function encodeReplicaStatus({
+  awaitsSuccessor,
+  mayVote,
+  leader,
+  shipping,
+  ...rest
+}: ReplicaStatus): Uint8Array {
   return encodeValue({
     ...rest,
     ...(awaitsSuccessor === true && { awaitsSuccessor }),

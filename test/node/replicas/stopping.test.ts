@@ -65,7 +65,11 @@ class Shop extends Replicas {
   load() {
     for (const [host, node] of this.nodes) {
       void (async () => {
-        while (this.nodes.get(host) === node) await this.order(host).then(() => this.pass(7), () => this.pass(50))
+        while (this.nodes.get(host) === node)
+          await this.order(host).then(
+            () => this.pass(7),
+            () => this.pass(50),
+          )
       })()
     }
   }
@@ -204,7 +208,10 @@ describe('the archive has every acknowledged write', () => {
   })
 
   test.each([
-    ['fails for two seconds', (world) => ((world.bucket.isDown = true), world.pass(2_000).then(() => (world.bucket.isDown = false)))],
+    [
+      'fails for two seconds',
+      (world) => ((world.bucket.isDown = true), world.pass(2_000).then(() => (world.bucket.isDown = false))),
+    ],
     ['hangs only for the maker', (world, maker) => void (world.beforeUpload = (_, host) => host === maker && hang())],
     ['takes eight seconds for a file', (world) => void (world.uploadMs = 8_000)],
   ])('when the archive %s', async (_, spoil) => {
@@ -239,47 +246,55 @@ describe('the archive has every acknowledged write', () => {
   })
 })
 
-describe.each(['whole', 'by a list'])('a replica is killed in its very first backup; the archive is fetched %s', (mode) => {
-  async function killed(fault) {
-    const world = new Shop({ discover: ['a:1'], voters: 1 })
-    const { stored } = world.bucket
-    if (mode !== 'whole') world.backup.list = async () => [...stored.keys()]
-    const base = new Promise((resolve) => (world.beforeUpload = (path) => path.endsWith('.snap') && (resolve(path), hang())))
-    await world.run('a')
-    await world.order('a')
-    const path = await base
-    const disk = world.disk('a')
-    const part = (await disk.readFile(path)).slice(0, 100)
-    if (fault !== 'missing') stored.set(path.split('/')[1] + (fault === 'cut' ? '' : '.tmp'), part)
-    await world.crash('a')
-    world.beforeUpload = () => undefined
-    return { world, disk }
-  }
+describe.each(['whole', 'by a list'])(
+  'a replica is killed in its very first backup; the archive is fetched %s',
+  (mode) => {
+    async function killed(fault) {
+      const world = new Shop({ discover: ['a:1'], voters: 1 })
+      const { stored } = world.bucket
+      if (mode !== 'whole') world.backup.list = async () => [...stored.keys()]
+      const base = new Promise(
+        (resolve) => (world.beforeUpload = (path) => path.endsWith('.snap') && (resolve(path), hang())),
+      )
+      await world.run('a')
+      await world.order('a')
+      const path = await base
+      const disk = world.disk('a')
+      const part = (await disk.readFile(path)).slice(0, 100)
+      if (fault !== 'missing') stored.set(path.split('/')[1] + (fault === 'cut' ? '' : '.tmp'), part)
+      await world.crash('a')
+      world.beforeUpload = () => undefined
+      return { world, disk }
+    }
 
-  test.each(['missing', 'cut', 'temporary'])('it starts empty if the base is %s, and later restores', async (fault) => {
-    const { world } = await killed(fault)
-    await world.run('a')
-    expect(world.lines).toContainEqual(expect.stringContaining('before its first backup was complete'))
-    world.acknowledged = []
-    await world.order('a')
-    await world.close(['a'])
-    await world.expectRestored(['a'])
-  })
+    test.each(['missing', 'cut', 'temporary'])(
+      'it starts empty if the base is %s, and later restores',
+      async (fault) => {
+        const { world } = await killed(fault)
+        await world.run('a')
+        expect(world.lines).toContainEqual(expect.stringContaining('before its first backup was complete'))
+        world.acknowledged = []
+        await world.order('a')
+        await world.close(['a'])
+        await world.expectRestored(['a'])
+      },
+    )
 
-  test('it goes on if it has kept its disk', async () => {
-    const { world, disk } = await killed('missing')
-    world.disks.set('a', disk)
-    await world.expectRestored(['a'])
-    await world.close(['a'])
-    await world.expectRestored(['a'])
-  })
+    test('it goes on if it has kept its disk', async () => {
+      const { world, disk } = await killed('missing')
+      world.disks.set('a', disk)
+      await world.expectRestored(['a'])
+      await world.close(['a'])
+      await world.expectRestored(['a'])
+    })
 
-  test('it does not start empty if the archive must exist', async () => {
-    const { world } = await killed('missing')
-    world.backup.mustExist = true
-    await expect((await world.start('a')).ready({ timeoutMs: 30_000 })).rejects.toThrow('(NotFound)')
-  })
-})
+    test('it does not start empty if the archive must exist', async () => {
+      const { world } = await killed('missing')
+      world.backup.mustExist = true
+      await expect((await world.start('a')).ready({ timeoutMs: 30_000 })).rejects.toThrow('(NotFound)')
+    })
+  },
+)
 
 describe('the last member says how much is missing', () => {
   test.each([
