@@ -67,11 +67,11 @@ export class ContinuousSchedule extends BackupSchedule implements Shipper {
 
   override async close(): Promise<void> {
     const { group, ports } = this.parts.replica
-    const writing = [this.work, this.chain?.diskWork]
+    const writing = Promise.all([this.work, this.chain?.diskWork])
     this.lastWrites.stop()
     const closing = super.close()
     // A member that takes no more writes cannot release its claim.
-    await (group?.closingRefusal === undefined ? closing : atMost(ports.scheduler, closingMs, Promise.all(writing)))
+    await (group?.closingRefusal === undefined ? closing : atMost(ports.scheduler, closingMs, writing))
   }
 
   get stage(): ShippingStatus['stage'] {

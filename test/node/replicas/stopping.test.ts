@@ -92,16 +92,17 @@ class Shop extends Replicas {
     await this.close(hosts, { transfer: false })
   }
 
-  async expectOrders(host) {
+  /** The acknowledged orders that a replica lacks. */
+  async lostAt(host) {
+    if (this.acknowledged.length === 0) throw new Error('no order was acknowledged')
     await this.ready(host)
     const found = await Promise.all(this.acknowledged.map((key) => this.at(host).store.get(key)))
-    expect(this.acknowledged.length).toBeGreaterThan(0)
-    expect(this.acknowledged.filter((_, at) => found[at] === undefined)).toEqual([])
+    return this.acknowledged.filter((_, at) => found[at] === undefined)
   }
 
-  async expectRestored(hosts = all) {
+  async lostAfterRestore(hosts = all) {
     await this.run(...hosts)
-    await this.expectOrders(hosts[0])
+    return this.lostAt(hosts[0])
   }
 
   /** Starts a replica that joins, but cannot store the state until the returned function is called. */
@@ -151,7 +152,7 @@ describe('the archive has every acknowledged write', () => {
       const delays = [100, 100 + firstMs, 100 + firstMs + secondMs]
       await Promise.all(order.map((role, at) => world.pass(delays[at]).then(() => world.close([roles[role]]))))
       expect(world.errors).toEqual([])
-      await world.expectRestored()
+      expect(await world.lostAfterRestore()).toEqual([])
     },
   )
 
@@ -162,7 +163,7 @@ describe('the archive has every acknowledged write', () => {
     await world.pass(500)
     expect(await world.close([...world.nodes.keys()])).toBeLessThan(800)
     expect([world.bases, world.errors]).toEqual([1, []])
-    await world.expectRestored()
+    expect(await world.lostAfterRestore()).toEqual([])
   })
 
   test('when the maker has crashed, and only one of the others makes a full backup', async () => {
@@ -173,7 +174,7 @@ describe('the archive has every acknowledged write', () => {
     await world.order(leader)
     await world.close([...world.nodes.keys()])
     expect(world.bases).toBe(2)
-    await world.expectRestored()
+    expect(await world.lostAfterRestore()).toEqual([])
   })
 
   test.each([0, 600, 900])('when a sole replica stops %i ms after its first start (litestream#436)', async (ms) => {
@@ -182,7 +183,7 @@ describe('the archive has every acknowledged write', () => {
     await world.order('a')
     await world.pass(ms)
     await world.close(['a'])
-    await world.expectRestored(['a'])
+    expect(await world.lostAfterRestore(['a'])).toEqual([])
   })
 
   test.each([[all], [['a']]])('when a restored cluster stops before its first backup: %j', async (hosts) => {
@@ -192,7 +193,7 @@ describe('the archive has every acknowledged write', () => {
       await world.run(...hosts)
       await world.order('a')
     }
-    await world.expectOrders('a')
+    expect(await world.lostAt('a')).toEqual([])
   })
 
   test('when a full backup takes a minute', async () => {
@@ -204,7 +205,7 @@ describe('the archive has every acknowledged write', () => {
     expect(await world.close([leader, other])).toBeGreaterThan(59_000)
     expect(world.errors).toEqual([])
     world.beforeUpload = () => undefined
-    await world.expectRestored()
+    expect(await world.lostAfterRestore()).toEqual([])
   })
 
   test.each([
@@ -219,7 +220,7 @@ describe('the archive has every acknowledged write', () => {
     void spoil(world, world.roles.maker)
     await world.close(all)
     Object.assign(world, { beforeUpload: () => undefined, uploadMs: 300 })
-    await world.expectRestored()
+    expect(await world.lostAfterRestore()).toEqual([])
   })
 
   test('when the replica that is left behind discards its data', async () => {
@@ -232,7 +233,7 @@ describe('the archive has every acknowledged write', () => {
     await Promise.all([maker, other].map((host) => world.start(host)))
     expect(await world.at(leader).stopped).toMatchObject({ code: 'QuorumLost' })
     await world.start(leader)
-    await world.expectOrders(leader)
+    expect(await world.lostAt(leader)).toEqual([])
   })
 
   test('when empty replicas start while the last ones still ship', async () => {
@@ -242,7 +243,7 @@ describe('the archive has every acknowledged write', () => {
     await world.pass(100)
     await Promise.all(['d', 'e', 'f'].map((host) => world.start(host)))
     await closing
-    await world.expectOrders('d')
+    expect(await world.lostAt('d')).toEqual([])
   })
 })
 
@@ -276,16 +277,16 @@ describe.each(['whole', 'by a list'])(
         world.acknowledged = []
         await world.order('a')
         await world.close(['a'])
-        await world.expectRestored(['a'])
+        expect(await world.lostAfterRestore(['a'])).toEqual([])
       },
     )
 
     test('it goes on if it has kept its disk', async () => {
       const { world, disk } = await killed('missing')
       world.disks.set('a', disk)
-      await world.expectRestored(['a'])
+      expect(await world.lostAfterRestore(['a'])).toEqual([])
       await world.close(['a'])
-      await world.expectRestored(['a'])
+      expect(await world.lostAfterRestore(['a'])).toEqual([])
     })
 
     test('it does not start empty if the archive must exist', async () => {
@@ -332,7 +333,7 @@ describe('a voter whose leaving would end the majority', () => {
     const releases = await Promise.all(['d', 'e', 'f'].map((host) => world.loading(host)))
     for (const [at, release] of releases.entries()) void world.pass(40_000 + 10_000 * at).then(release)
     expect(await world.close(all)).toBeGreaterThan(50_000)
-    await world.expectOrders('d')
+    expect(await world.lostAt('d')).toEqual([])
   })
 
   test('gives up after 110 s, while one that the majority can spare gives up after seven', async () => {
@@ -350,7 +351,7 @@ describe('a voter whose leaving would end the majority', () => {
     await world.pass(4_000)
     await world.run('d', 'e')
     await closing
-    await world.expectOrders(stays)
+    expect(await world.lostAt(stays)).toEqual([])
   })
 
   test('waits for a replica that was admitted just before all voters stop', async () => {
@@ -365,7 +366,7 @@ describe('a voter whose leaving would end the majority', () => {
     await world.run('e', 'f')
     await closing
     await node.ready({ timeoutMs: 30_000 })
-    await world.expectOrders('d')
+    expect(await world.lostAt('d')).toEqual([])
   })
 
   test('waits seven seconds for one to appear', async () => {
@@ -399,7 +400,7 @@ describe('a voter whose leaving would end the majority', () => {
     await world.order(staying)
     await world.pass(1_000)
     await world.crash(waiting, staying, 'd')
-    await world.expectRestored()
+    expect(await world.lostAfterRestore()).toEqual([])
   })
 
   test('never waits with transfer: false, and then says what is missing', async () => {
