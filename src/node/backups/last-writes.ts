@@ -65,7 +65,7 @@ export class LastWrites {
     this.records = records
     this.shipper = shipper
     this.wakeup = new Wakeup(scheduler)
-    this.backoff = new Backoff(random, retryMs.first, retryMs.max)
+    this.backoff = new Backoff(retryMs.first, retryMs.max, random)
     this.loop = new TaskLoop(scheduler, {
       firstWait: { ms: 0 },
       step: () => {
@@ -265,8 +265,10 @@ function isShipping(stage: ShippingStatus['stage']): boolean {
 }
 
 /** A member that has never caught up may be of a cluster that was replaced long ago, and has acknowledged nothing since its start. */
-function hasServed({ catchUp, conflict, isLeader }: Group): boolean {
-  return conflict === undefined && (catchUp.wasDone || isLeader)
+function hasServed({ applier, catchUp, conflict, isLeader, machine }: Group): boolean {
+  // The backup of a cluster that has only just been founded would make the next one a restored cluster, for nothing.
+  const isUnused = applier.commands === 0 && machine?.activation.active.flags.length === 0
+  return !isUnused && conflict === undefined && (catchUp.wasDone || isLeader)
 }
 
 /** The first commands of an entry are acknowledged before the whole entry is applied. */
