@@ -35,6 +35,7 @@ import { moduleCallersOf } from './workloads/modules/knobs.ts'
 import { ModuleWorkload } from './workloads/modules/workload.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from '../runtime/random.ts'
+import { exemptIn } from '../coverage-table/coverage.ts'
 import type { CoverageList } from '../coverage-table/coverage.ts'
 import { spaceFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
@@ -52,6 +53,7 @@ import type { Trace } from '../runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
 import { DocumentWorkload } from './workloads/documents/workload.ts'
+import { queueAppsOf, suitsQueue } from './workloads/queues/knobs.ts'
 import { QueueWorkload } from './workloads/queues/workload.ts'
 import { RunnerWorkload } from './workloads/runners/workload.ts'
 import { ServiceWorkload } from './workloads/services/workload.ts'
@@ -103,8 +105,6 @@ export interface Simulation {
 const progressMs = 10_000
 /** How often within that time a watch is asked for its progress. */
 const progressRequests = 10
-/** Time limit for the replacement of a lost member, which needs a snapshot and a promotion. */
-const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
 /** The fraction of the fault phase during which members can start with an older release. */
@@ -124,9 +124,13 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // Knobs that simplify a run must not give it passwords.
   knobs.access = given.access ?? (hasAccess(knobs) && (knobs.tls === 'on' || hasAccess(drawn)))
+  // They must not give it a queue either, and neither does a run that was shortened get one.
+  if (given.faultsMs === undefined && suitsQueue(knobs) && suitsQueue({ ...knobs, skew: drawn.skew }))
+    knobs.queueApps ??= queueAppsOf(seed)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, devices: 0 } : knobs
+  if (!hasActivator(knobs)) return knobs
+  return { ...knobs, tls: 'off', access: false, drawers: 0, streamApps: 0, queueApps: 0, devices: 0 }
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
@@ -148,7 +152,11 @@ function withMilderBehaviours(knobs: Knobs): Knobs {
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
-  const drawn = knobsOf(seed, { ...options.knobs, ...(lacks(options.older, flagNumbers.access) && { access: false }) })
+  const drawn = knobsOf(seed, {
+    ...options.knobs,
+    ...(lacks(options.older, flagNumbers.access) && { access: false }),
+    ...(lacks(options.older, flagNumbers.queues) && { queueApps: 0 }),
+  })
   const mild = lacks(options.older, flagNumbers.signedBatches) ? withMilderBehaviours(drawn) : drawn
   const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
@@ -259,12 +267,15 @@ class Run {
     const unwatch = watchRejections((reason) =>
       world.violations.add('run', `nobody handled the rejection ${textOf(reason)}`),
     )
+    const exempt = exemptIn(world.coverage)
     let finals: Finals | undefined
     try {
       await this.safetyPhase()
-      if (!this.safetyOnly) finals = await this.livenessPhase()
+      if (this.safetyOnly) exempt('run: only safety is checked, since damage may be anywhere')
+      else finals = await this.livenessPhase()
       world.checkers.finished({ history, finals })
       if (this.endsWithRepair) await checkScrubbing(world)
+      else if (this.knobs.scrubIntervalMs > 0) exempt('run: the last repair is left out')
       if (!this.safetyOnly && this.operator.saved !== undefined) await this.restore()
       if (this.knobs.jobDeploys > 0) await checkJobs(`${this.seed}/jobs`, this.knobs.jobDeploys, world)
     } catch (error) {
@@ -371,7 +382,7 @@ class Run {
     world.note('all', 'healed')
     this.faults.end()
     const healedMs = world.time.nowMs
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.awaitRoom()
     await this.progress()
     await this.syncWork.settle()
@@ -405,21 +416,8 @@ class Run {
     if (knobs.lastingFaults.length === 0 || world.violations.all.length > 0) return
     // Damage that a member has not noticed yet could become a second fault.
     await new GrayPhase(world, knobs, faults).run(damageBudget.spare - damageBudget.broken().length)
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.convergence(' after the gray phase')
-  }
-
-  /** Waits until the operator's task is done and every lost member is replaced, even if a loss shows only when the member starts. */
-  private async awaitOperator(): Promise<void> {
-    const { world, operator } = this
-    await world.until(
-      () => world.names.every((name) => world.node(name) !== undefined || world.ruined.has(name)),
-      progressMs,
-    )
-    void operator.replaceLostMembers()
-    if (await world.until(() => operator.idle, replacementMs)) return
-    const { doing, lastError } = operator
-    world.violations.add('progress', `the operator gets stuck, ${doing}: ${lastError}; ${describeNodes(world)}`)
   }
 
   /** A bare majority of nodes that can go on alone; undefined while members are being changed or a node is lost. */
@@ -506,7 +504,7 @@ class Run {
       )
     }
     // Damage to a file that is read only at a start shows now.
-    await this.awaitOperator()
+    await this.operator.settle()
     await this.convergence(' after a loss of power')
   }
 

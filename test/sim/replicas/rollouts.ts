@@ -12,8 +12,15 @@ async function retire(platform: Orchestrator, pods: readonly Pod[]): Promise<voi
   await platform.stop(pods)
   const voter = platform.voters.find((pod) => pods.includes(pod))
   platform.delete(pods)
-  if (voter !== undefined && platform.pods.filter((pod) => pod.mayVote).length >= world.settings.voters)
-    world.reportOf('rollouts keep quorum and key')(`${voter.name} has left as a voter, although it had a successor`)
+  if (voter === undefined) return
+  if (platform.pods.filter((pod) => pod.mayVote).length < world.settings.voters)
+    world.exempt('rollouts keep quorum and key: a voter left without a successor')
+  else world.reportOf('rollouts keep quorum and key')(`${voter.name} has left as a voter, although it had a successor`)
+}
+
+/** Nothing happens but the application's requests. */
+export async function steadyTraffic({ world }: Orchestrator): Promise<void> {
+  await world.pass(30_000)
 }
 
 /** Scales up, and then stops many replicas at once. */
@@ -64,11 +71,17 @@ export async function successorLeaves(platform: Orchestrator): Promise<void> {
   const { world } = platform
   await platform.ready(platform.growTo(world.settings.voters + 2))
   const { voters } = platform
+  // A successor that first had to leave the scheduled job would close its node too late for that moment.
+  let haveLeftJob = false
+  const learners = platform.pods.filter((pod) => !voters.includes(pod))
+  void Promise.all(learners.map(async ({ app }) => app?.report.stop())).then(() => (haveLeftJob = true))
+  await world.until(() => haveLeftJob, graceMs)
   const successors = (): Pod[] => platform.voters.filter((pod) => !voters.includes(pod))
   const leaving = world.random.pick(voters)
   leaving.stop()
   await world.until(() => successors().length > 0, graceMs)
   await retire(platform, [...successors(), leaving])
+  for (const { app } of learners) if (app !== undefined) app.report = app.scheduleReport()
 }
 
 /** Followers store the end of a swap late. Once the old voter has left, all lose power, and the leader its disk. */
