@@ -8,6 +8,7 @@ const environment = 'src/replica/discovery/environment.ts'
 const overlap = 'src/replica/discovery/overlap.ts'
 const restorer = 'src/replica/discovery/restorer.ts'
 const search = 'src/replica/discovery/peer-search.ts'
+const lastWrites = 'src/node/backups/last-writes.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const planner = 'src/replica/voters/planner.ts'
 
@@ -71,6 +72,53 @@ export const replicas: readonly Mutant[] = [
     climate: 'replicas: restored archive',
     patches: [{ file: 'src/node/backups/archive/fetch.ts', find: 'foundingsIn([...listing.records])', replace: '[]' }],
     breaks: ['tokens rise across clusters'],
+  },
+  {
+    name: 'empty-listing-is-believed',
+    why: 'a listing can fail without an error',
+    climate: 'replicas: orderly stops',
+    patches: [
+      {
+        file: restorer,
+        find: 'if (!(await confirm(',
+        replace: "if (kind !== 'empty' && !(await confirm(",
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'cut-listing-is-believed',
+    why: 'a listing that is cut off shows an older point, which can be restored',
+    climate: 'replicas: orderly stops',
+    patches: [
+      {
+        file: confirmation,
+        find: 'if (!hasGrown(first, second, this.ownRecords)) return true',
+        replace: 'if (first.hasBackups) return true',
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'only-the-maker-ships-at-a-stop',
+    why: 'the maker may stop first, while the others still acknowledge writes',
+    climate: 'replicas: orderly stops',
+    patches: [{ file: lastWrites, find: 'void this.begin()', replace: 'this.hasFailed = true' }],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'last-members-do-not-wait-for-the-archive',
+    why: 'the last changes are still on their way when the disks vanish',
+    climate: 'replicas: orderly stops',
+    patches: [{ file: lastWrites, find: 'await this.awaitArchive(group, this.last.index)', replace: '' }],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'majority-leaves-before-its-successors-appear',
+    why: 'the remaining voter can neither go on nor let the archive be restored',
+    climate: 'replicas: majority replaced',
+    patches: [{ file: planner, find: 'status?.awaitsSuccessor === true', replace: 'false' }],
+    breaks: ['members converge'],
   },
   {
     name: 'secret-alone-makes-an-environment',

@@ -24,6 +24,7 @@ import {
 } from './rollouts.ts'
 import { drawSettings } from './settings.ts'
 import type { Settings } from './settings.ts'
+import { majorityReplaced, orderlyStops } from './stops.ts'
 import { RunEnded, World } from './world.ts'
 
 interface Episode {
@@ -40,6 +41,7 @@ const dns = { listed: 0 }
 /** A dealing would make a leaving voter wait for the disks of the others anyway. */
 const noDraws = { ...dns, hasDraws: false }
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
+const archive = { hasArchive: true, keepsExpect: true, hasDraws: false } as const
 
 const table = {
   'calm founding': { play: calmFounding, weight: 5, isFounding: true },
@@ -67,11 +69,9 @@ const table = {
   'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
   'steady traffic': { play: steadyTraffic, weight: 0, isOrderly: true },
   'cloned environment': { play: clonedEnvironment, weight: 0 },
-  'restored archive': {
-    play: restoredArchive,
-    weight: 0,
-    needs: { hasArchive: true, keepsExpect: true, hasDraws: false },
-  },
+  'restored archive': { play: restoredArchive, weight: 0, needs: archive },
+  'orderly stops': { play: orderlyStops, weight: 0, needs: archive },
+  'majority replaced': { play: majorityReplaced, weight: 0, needs: { ...archive, ...dns, onQuorumLoss: 'wait' } },
 } satisfies Readonly<Record<string, Episode>>
 
 export type EpisodeName = keyof typeof table
@@ -122,7 +122,11 @@ function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly E
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
   const plan = [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
   if (random.chance(0.25)) return [...plan, 'cloned environment']
-  return random.chance(0.1) ? ['calm founding', 'restored archive'] : plan
+  if (random.chance(0.1)) return ['calm founding', 'restored archive']
+  if (!random.chance(0.25)) return plan
+  return random.chance(0.3)
+    ? ['calm founding', 'majority replaced', 'orderly stops']
+    : ['calm founding', 'orderly stops']
 }
 
 async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promise<void> {

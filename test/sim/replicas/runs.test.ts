@@ -3,15 +3,19 @@ import { simulateReplicas } from './run.ts'
 
 const timeout = 120_000
 
-test.each(['scaling', 'lost disk', 'new addresses', 'lost quorum', 'cloned environment'] as const)(
-  'replicas are one whole cluster after the episode "%s"',
-  { timeout },
-  async (episode) => {
-    const { violations, situations } = await simulateReplicas(1, { episode })
-    expect(violations).toEqual([])
-    expect(situations).toContain(`episode: ${episode}`)
-  },
-)
+test.each([
+  'scaling',
+  'lost disk',
+  'new addresses',
+  'lost quorum',
+  'cloned environment',
+  'orderly stops',
+  'majority replaced',
+] as const)('replicas are one whole cluster after the episode "%s"', { timeout }, async (episode) => {
+  const { violations, situations } = await simulateReplicas(1, { episode })
+  expect(violations).toEqual([])
+  expect(situations).toContain(`episode: ${episode}`)
+})
 
 test(
   'under reset, a survivor that restarts does not make the others wait for another minute',
