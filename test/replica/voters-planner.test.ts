@@ -112,6 +112,14 @@ describe('leaving', () => {
     expect(plan([well, well, leaving], [unlisted, leaving, absent(0)])).toEqual({ kind: 'release', ids: [3, 5] })
   })
 
+  test('a voter that awaits a successor is released only if a majority stays without it', () => {
+    const awaiting = says({ isLeaving: true, awaitsSuccessor: true })
+    expect(plan([well, well, awaiting])).toEqual({ kind: 'release', ids: [3] })
+    expect(plan([well, awaiting, awaiting])).toBeUndefined()
+    expect(plan([well, left, awaiting])).toBeUndefined()
+    expect(plan([well, left, leaving])).toEqual({ kind: 'release', ids: [3] })
+  })
+
   test('a demoted member waits for the flushes of the voters and for the dealing', () => {
     expect(plan([well, well, { hasFlushed: false }], [leaving])).toBeUndefined()
     expect(plan([well, well, well], [leaving], { isDealing: true })).toBeUndefined()
@@ -192,7 +200,9 @@ test('from any state the steps come to an end, and keep the target, the leader a
 
 test('a status survives encoding, and an incomplete one is refused', () => {
   const leader = { configuredIndex: 7, waitingFor: 'r3', released: [2] }
-  for (const status of [usual, { ...usual, mayVote: undefined, absences: [{ id: 3, lastIndex: 9 }], leader }])
+  const shipping = { stage: 'base', shippedIndex: 5, shippedRevision: 1.8e15, neededIndex: 8 }
+  const full = { ...usual, awaitsSuccessor: true, absences: [{ id: 3, lastIndex: 9 }], leader, shipping }
+  for (const status of [usual, { ...full, mayVote: undefined }])
     expect(decodeReplicaStatus(encodeReplicaStatus(status))).toEqual(status)
   expect(() => decodeReplicaStatus(encodeValue({ zone: 'a' }))).toThrow(
     expect.objectContaining({ code: 'MalformedFrame' }),

@@ -39,6 +39,7 @@ import { restoredCredentials } from './restored-credentials.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { scrubbing } from './scrubbing.ts'
+import { stopping } from './stopping.ts'
 import { services } from './services.ts'
 import { signedCommands } from './signed-commands.ts'
 import { stateTransfer } from './state-transfer.ts'
@@ -97,5 +98,6 @@ export const testedMutants: readonly TestedMutant[] = [
   ...reclaiming,
   ...restoredCredentials,
   ...backups,
+  ...stopping,
   ...wakeUps,
 ]

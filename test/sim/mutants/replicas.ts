@@ -1,12 +1,14 @@
 /** Mutants (deliberate bugs) of replicas that form and heal their own cluster. */
 import type { Mutant } from './mutant.ts'
 
+const confirmation = 'src/node/backups/archive/confirmation.ts'
 const decisions = 'src/replica/discovery/decisions.ts'
 const entry = 'src/replica/discovery/entry.ts'
 const environment = 'src/replica/discovery/environment.ts'
 const overlap = 'src/replica/discovery/overlap.ts'
 const restorer = 'src/replica/discovery/restorer.ts'
 const search = 'src/replica/discovery/peer-search.ts'
+const lastWrites = 'src/node/backups/last-writes.ts'
 const autopilot = 'src/replica/voters/autopilot.ts'
 const planner = 'src/replica/voters/planner.ts'
 
@@ -43,10 +45,11 @@ export const replicas: readonly Mutant[] = [
     climate: 'replicas: restored archive',
     patches: [
       {
-        file: 'src/node/backups/archive/fetch.ts',
-        find: 'await download.run()',
-        replace: 'await download.run().catch(() => ({ hasBackups: false, foundings: [] }))',
+        file: 'src/node/backups/archive/download.ts',
+        find: "throw new NitroError('Unavailable', `the archive could not be fetched: ${messageOf(error)}`)",
+        replace: 'return [] as T',
       },
+      { file: confirmation, find: '(command ?? ship) === undefined', replace: 'true' },
     ],
     breaks: ['acknowledged is kept'],
   },
@@ -67,8 +70,55 @@ export const replicas: readonly Mutant[] = [
     name: 'two-restores-begin-at-one-revision',
     why: 'a restored cluster may be lost before it has shipped anything',
     climate: 'replicas: restored archive',
-    patches: [{ file: restorer, find: 'await this.archive.recordFounding(firstRevision, signal)', replace: '' }],
+    patches: [{ file: 'src/node/backups/archive/fetch.ts', find: 'foundingsIn([...listing.records])', replace: '[]' }],
     breaks: ['tokens rise across clusters'],
+  },
+  {
+    name: 'empty-listing-is-believed',
+    why: 'a listing can fail without an error',
+    climate: 'replicas: orderly stops',
+    patches: [
+      {
+        file: restorer,
+        find: 'if (!(await confirm(',
+        replace: "if (kind !== 'empty' && !(await confirm(",
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'cut-listing-is-believed',
+    why: 'a listing that is cut off shows an older point, which can be restored',
+    climate: 'replicas: orderly stops',
+    patches: [
+      {
+        file: confirmation,
+        find: 'if (!hasGrown(first, second, this.ownRecords)) return true',
+        replace: 'if (first.hasBackups) return true',
+      },
+    ],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'only-the-maker-ships-at-a-stop',
+    why: 'the maker may stop first, while the others still acknowledge writes',
+    climate: 'replicas: orderly stops',
+    patches: [{ file: lastWrites, find: 'void this.begin()', replace: 'this.hasFailed = true' }],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'last-members-do-not-wait-for-the-archive',
+    why: 'the last changes are still on their way when the disks vanish',
+    climate: 'replicas: orderly stops',
+    patches: [{ file: lastWrites, find: 'await this.awaitArchive(group, this.last.index)', replace: '' }],
+    breaks: ['acknowledged is kept'],
+  },
+  {
+    name: 'majority-leaves-before-its-successors-appear',
+    why: 'the remaining voter can neither go on nor let the archive be restored',
+    climate: 'replicas: majority replaced',
+    patches: [{ file: planner, find: 'status?.awaitsSuccessor === true', replace: 'false' }],
+    breaks: ['members converge'],
   },
   {
     name: 'secret-alone-makes-an-environment',
