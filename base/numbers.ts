@@ -93,6 +93,7 @@ export const memberFrames = {
   keyProof: 51,
   receipts: 52,
   hungApplication: 53,
+  upgrade: 54,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -174,6 +175,7 @@ export const capabilities = {
   announcesAddress: 12,
   signedFrames: 13,
   hungApplications: 14,
+  deferredFlags: 15,
 } as const
 
 /**

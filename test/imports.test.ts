@@ -170,7 +170,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   execution:
     'format fuel keys leases sessions signed sync documents streams space queues draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning raft simplex watch documents draws modules space voters group discovery recovery',
+    'ports members data commands health snapshots methods part replay scrub divergence interruptions cosigning raft simplex watch documents draws modules space voters upgrade group discovery recovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services streams queues records overview frame',
   'src/platform/gateway/http': 'catalog limits sites dashboard',

@@ -4,8 +4,9 @@
  *
  * A release that changes an answer keeps the old behaviour next to the new one, lists the flag's number from
  * `base/numbers.ts` here and in `docs/reference/flags.md`, and checks `flagOn(number)` of the machine's `Activation`. A
- * log entry activates the flag once every member supports it. Numbers are never reused. A flag is removed only when no
- * log or state that started without it can still exist.
+ * log entry activates the flag once every member supports it; after an update, the flags from 24 on also wait until they
+ * are needed (ADR 0088). Numbers are never reused. A flag is removed only when no log or state that started without it
+ * can still exist.
  */
 import { flagNumbers } from '../../base/index.ts'
 

@@ -100,6 +100,14 @@ export class MachineGate extends Gate implements LeaseRights {
       meter.charge(prices.visit + prices.sort * (auth.roles.get(role)?.permissions.length ?? 0))
   }
 
+  /** Throws unless the signer of a built-in command, or else its caller, has the permission now. It may be asked between commands. */
+  permission(command: Uint8Array, header: CommandHeader, signer?: string): void {
+    const { isOwner, name } = signer === undefined ? callerOf(command, header) : { isOwner: false, name: signer }
+    if (!this.auth.enabled || isOwner) return
+    const caller = { isOwner, name, authRevision: this.auth.revision }
+    builtinCommand(header).permission(this, caller, argsOf(command, header))
+  }
+
   /** Throws unless a member may propose a built-in command for this caller. */
   proposal(by: Caller, row: CommandRow, args: ByteReader): void {
     if (this.auth.enabled && by !== 'owner') row.proposalPermission?.(this, knownCaller(by), args)

@@ -50,7 +50,7 @@ import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.ts'
 import { advanceRounds } from '../programs/draws.ts'
 import { withOwnBuffer } from '../programs/kv.ts'
-import { readActivateArgs } from '../programs/system.ts'
+import { isNewCluster, readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
 import { guardRecords } from './downgrade-guard.ts'
@@ -281,6 +281,11 @@ export class Machine {
   /** Call it at once after a step or a query was interrupted. */
   recover(): void {
     this.programs.inCode.recover()
+  }
+
+  /** Whether the cluster has just been founded, and still waits for its first flags. */
+  get isNewCluster(): boolean {
+    return isNewCluster(this.activation, this.state)
   }
 
   /** The revision of the last change. */

@@ -37,6 +37,12 @@ const newRevisionsMax = 1000
 /** Discovered replicas take their first revision from the clock. No cluster gets this far by writing. */
 const clockRevisionMin = 2 ** 45
 
+/** Whether the cluster has just been founded, and still waits for its first flags. */
+export function isNewCluster({ active }: Activation, state: State): boolean {
+  const firstRevision = state.revision < clockRevisionMin ? 0 : state.history.compactRevision
+  return active.flags.length === 0 && state.revision - firstRevision <= newRevisionsMax
+}
+
 /** The arguments of `activate`. Throws `MalformedFrame`. */
 export function readActivateArgs(bytes: Uint8Array, at: number, end: number): ProgramSet {
   const reader = new ByteReader(bytes, at, end)
@@ -49,8 +55,7 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
 export function activate(context: SystemContext, { bytes, at, end }: ByteReader): Uint8Array {
   const { activation, buckets, leases, settings, state, sync } = context
   const changes = readActivateArgs(bytes, at, end)
-  const firstRevision = state.revision < clockRevisionMin ? 0 : state.history.compactRevision
-  const isNew = activation.active.flags.length === 0 && state.revision - firstRevision <= newRevisionsMax
+  const isNew = isNewCluster(activation, state)
   // A BFT cluster that is upgraded has flags already.
   if (activation.active.flags.length === 0 && changes.flags.includes(signedBatchesFlag)) buckets.limitsAll = true
   if (changes.flags.includes(accessFlag) && !activation.flagOn(accessFlag) && looksRestored(leases)) {

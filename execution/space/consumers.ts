@@ -36,8 +36,9 @@ export function describeConsumers(space: Space, { state, leases }: MeasuredParts
     leases: kinds.leases[measure] - orphanedLeases,
     orphanedLeases,
   }
+  const advice = orphanedLeases === 0 ? '' : ' (leases of deleted keys count until "nitrostate member finish-upgrade")'
   if (resource !== 'disk')
-    return `The quota counts ${listed(amounts, measure === 'count' ? String : sizeText)}${queues}`
+    return `The quota counts ${listed(amounts, measure === 'count' ? String : sizeText)}${queues}${advice}`
   const onDisk = listed({ ...amounts, history: space.historyBytes }, sizeText)
   return `Beside the log and any other files on that disk, the state takes ${onDisk}${queues}`
 }

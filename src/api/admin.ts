@@ -180,6 +180,14 @@ export interface Admin extends Deployments, SettingsAdmin {
    * Throws `NotFound` if the answering node does not wait at that call, and `Unavailable` if no quorum does.
    */
   skipCall(index: number, position: number, options?: RequestOptions): Promise<boolean>
+  /**
+   * Switches the flags (feature gates) of a new release on now, instead of three days after the update. Afterwards the members cannot go back to
+   * the old release. Resolves when the answering node has the flags on, and at once if none is off. Requires root.
+   *
+   * Throws `UnsupportedVersion` if a member runs an older release or has `flagsUpTo`, and `Unavailable` if one is away.
+   * Older releases throw `UnknownMethod`.
+   */
+  finishUpgrade(options?: RequestOptions): Promise<void>
   /** Returns the hash of the answering node's state, with the log index that it belongs to. */
   hash(options?: RequestOptions): Promise<HashInfo>
   /**

@@ -133,6 +133,12 @@ export interface NodeStatus {
    * version 0.1.0.
    */
   readonly heldBack?: readonly string[]
+  /**
+   * After an update: when the flags of the new release come on at the latest, in milliseconds since 1970. Until then the members can go back to
+   * a release without them, unless a request or `admin.finishUpgrade` needs them sooner. The time moves on while a member is
+   * away. Undefined if no flag waits, or if a member does not offer it.
+   */
+  readonly rollbackUntilMs?: number
   /** Hash of the whole state at `appliedIndex`, 32 hexadecimal digits; empty while an entry is only partly applied. */
   readonly stateHash: string
   /** Bytes of log kept in memory and on disk. */
@@ -208,6 +214,7 @@ export function checkedStatus(status: NodeStatus): NodeStatus {
     active: list(name),
     offered: list(name),
     heldBack: optional(list(name)),
+    rollbackUntilMs: optional(number),
     stateHash: name,
     logBytes: number,
     lateMs: number,

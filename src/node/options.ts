@@ -120,9 +120,9 @@ export interface NodeOptions<
    */
   readonly initialSettings?: SettingChanges | undefined
   /**
-   * Offer no flag (feature gate) above this number. A flag becomes active when all members offer it, and after that no
+   * Offer no flag (feature gate) above this number. A flag becomes active only if all members offer it, and after that no
    * member can be downgraded to a release that lacks it. Setting this on one member therefore keeps a downgrade
-   * possible. Default: all flags that this release knows.
+   * possible for as long as you want. Default: all flags that this release knows.
    */
   readonly flagsUpTo?: number | undefined
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */

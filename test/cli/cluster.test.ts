@@ -72,6 +72,21 @@ test('status names many flags in few words, and says how an upgrade ends', async
   })
 })
 
+test('status says until when an update can be rolled back, by the earliest time of any member', async () => {
+  const times = [Date.UTC(2030, 0, 31, 12, 5, 59), Date.UTC(2030, 1, 1)]
+  const status = async () => nodeStatus({ rollbackUntilMs: times.pop() })
+  const { err } = await runInHarness(['status', ...endpoints], { admin: { status } })
+  expect(err).toMatch(/^The update can be rolled back until 2030-01-31T12:05Z, .*\n.*member finish-upgrade/)
+})
+
+test('member finish-upgrade switches the flags on, and explains the answer of an older release', async () => {
+  const run = (finishUpgrade) => runInHarness(['member', 'finish-upgrade', ...endpoints], { admin: { finishUpgrade } })
+  const { out, err } = await run(async () => {})
+  expect(out + err).toContain('The upgrade is finished')
+  const refused = await run(() => Promise.reject(new NitroError('UnknownMethod', 'there is no call finishUpgrade')))
+  expect(refused.err).toContain('upgrade all members first')
+})
+
 test('status advises to finish an upgrade only when it has seen that all members are upgraded', async () => {
   const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2', 'flag 3'] })
   const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]

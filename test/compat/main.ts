@@ -43,6 +43,7 @@ import { calls } from './platform/calls.ts'
 import { runner } from './platform/runner.ts'
 import { trust } from './platform/trust.ts'
 import { programs } from './programs.ts'
+import { rollback } from './rollback.ts'
 import { routes } from './routes.ts'
 import { servers } from './servers.ts'
 import { stored } from './stored.ts'
@@ -59,6 +60,7 @@ interface Part {
 /** Parts start in this order, so the longest comes first. */
 const parts: Readonly<Record<string, Part>> = {
   servers: { run: servers },
+  rollback: { run: rollback, since: '0.4.0', isShort: true },
   library: { run: library, isShort: true },
   'broken-library': { run: brokenLibrary },
   commands: { run: commands },

@@ -161,6 +161,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       newDrawKey: [],
       chooseState: ['n9'],
       skipCall: [1, 0],
+      finishUpgrade: [],
       hash: [],
       watches: [],
       snapshot: [],

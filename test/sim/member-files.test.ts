@@ -6,6 +6,7 @@ import { defineProgram } from '../../execution/index.ts'
 import { AlarmFile } from '../../src/replica/divergence/alarm-file.ts'
 import { memberFileNames, memberFiles, smallFilesIn } from '../../src/replica/index.ts'
 import { MoveFile } from '../../src/replica/members/move-file.ts'
+import { encodeSaved } from '../../src/replica/upgrade/progress.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
 import { cluster } from '../../src/testing/index.ts'
@@ -61,6 +62,7 @@ const makers = {
     new MoveFile(moves, silentLogger).save({ settledAt: 'n1:7400', replaced: new Map() })
     return moves.idle()
   }),
+  upgrade: planted((files) => replaceFile(files, 'data', 'upgrade', encodeSaved({ flag: 0, ranMs: 0, savedAtMs: 0 }))),
   evidence: ofRelease,
   secret: ofRelease,
   // Only a replica with a list reads it: see `../node/replicas/other-clusters.test.ts`.

@@ -1,4 +1,4 @@
-/** `nitrostate member list|add|promote|update|remove|replace|choose-state|recover`: shows and changes the cluster's membership. */
+/** `nitrostate member list|add|promote|update|remove|replace|choose-state|finish-upgrade|recover`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { runsBft } from '../../api/codec.ts'
@@ -11,7 +11,7 @@ import { escapeText } from '../bytes-text.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
-import { printRecord, printRows } from '../output.ts'
+import { printDone, printRecord, printRows } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
 import {
   changeMembers,
@@ -37,6 +37,7 @@ Examples:
   nitrostate member remove n4                  # take n4 out of the cluster
   nitrostate member replace n2                 # n2 has lost its data: let an empty node replace it
   nitrostate member choose-state n1            # the states differ: keep that of n1
+  nitrostate member finish-upgrade             # after an update: switch the new flags on now
   nitrostate member recover old/n1             # a majority is lost for good: see what is left
 
 With BFT, start the new node first, and give the operator's key:
@@ -56,6 +57,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
     .addCommand(chooseStateCommand(context))
+    .addCommand(finishUpgradeCommand(context))
     .addCommand(recoverCommand(context))
     .addCommand(fuelCommand(context))
 }
@@ -307,6 +309,20 @@ function chooseStateCommand(context: CliContext): Command {
         return isBft && operatorKey === undefined
           ? `This choice holds for ${asked} only. Repeat it for each member that reports a difference, ${name} included.`
           : `The members that differ now take the state of ${name}. See when they are ready: ${context.invocation} status --cluster`
+      }),
+    )
+}
+
+function finishUpgradeCommand(context: CliContext): Command {
+  return addSharedOptions(declareCommand('finish-upgrade', 'changes'))
+    .description('after an update: switch the new flags on now, which ends the way back to the old release')
+    .action((_options: unknown, command: Command) =>
+      withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
+        await admin.finishUpgrade({ timeoutMs }).catch((error: unknown) => {
+          if (!isNitroError(error, 'UnknownMethod')) throw error
+          throw withHint(error, 'the member that was asked runs an older release; upgrade all members first')
+        })
+        await printDone(context, output, { finished: true }, 'The upgrade is finished: the new flags are on.')
       }),
     )
 }

@@ -139,6 +139,18 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
   return `${when}, restart the members one by one without --flags-up-to.`
 }
 
+/** Any member may end the way back, so the earliest time counts. */
+function rollbackNotes(statuses: readonly NodeStatus[]): readonly string[] {
+  const untilMs = Math.min(...statuses.map(({ rollbackUntilMs = Infinity }) => rollbackUntilMs))
+  // This is null if no member gives a time, or a Byzantine one gives an invalid time.
+  const until: string | null = new Date(untilMs).toJSON()
+  if (until === null) return []
+  return [
+    `The update can be rolled back until ${until.slice(0, -8)}Z, when the offered flags come on, unless a request needs one sooner.`,
+    'To switch them on now, run "nitrostate member finish-upgrade".',
+  ]
+}
+
 function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly string[] {
   const answers = probes.map(({ answer }) => answer)
   const statuses = bft?.statuses ?? answers.filter((answer) => answer !== undefined)
@@ -149,6 +161,7 @@ function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly s
     ...(bft !== undefined && isTable && statuses.length > 0
       ? [quorumNote(bft), ...operatorNotes(bft).map(escapeText)]
       : []),
+    ...(isTable ? rollbackNotes(statuses) : []),
     ...resourceNotes(statuses),
     ...backupNotes(statuses).map(escapeText),
     ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),
@@ -161,8 +174,8 @@ function programsOf(names: readonly string[]): readonly string[] {
 }
 
 /**
- * Flags activate automatically once all members offer them. The column shows only the flags that are not active yet;
- * the JSON output has all of them. Servers of an older release do not report `heldBack`.
+ * The column shows only the flags that are not active yet; the JSON output has all of them.
+ * Servers of an older release do not report `heldBack`.
  */
 function flagsOf({ active, offered, heldBack = [] }: Pick<NodeStatus, 'active' | 'offered' | 'heldBack'>): string {
   const waiting = offered.filter((name) => name.startsWith('flag ') && !active.includes(name))

@@ -35,6 +35,7 @@ export const memberFiles = {
   divergence: { atStart: 'ignores', scrub: 'rewrite', setAside: 'move', recovery: true, madeBy: 'other' },
   calls: { atStart: 'ignores', scrub: 'skip', setAside: 'move', recovery: true, madeBy: 'other' },
   'interrupted-calls': { atStart: 'fails', scrub: 'rewrite', setAside: 'move', recovery: true, madeBy: 'other' },
+  upgrade: { atStart: 'ignores', scrub: 'rewrite', setAside: 'move', recovery: false, madeBy: 'other' },
   // The new member must not run these calls either. A recovery reads the file by itself.
   'saved-calls': { atStart: 'ignores', scrub: 'skip', setAside: 'stay', recovery: false, madeBy: 'other' },
   // A replica with `discover` writes none of the next four.

@@ -340,6 +340,10 @@ export class Group implements MemberStatus {
     return this.parts.autopilot
   }
 
+  get deferredFlags(): Parts['deferredFlags'] {
+    return this.parts.deferredFlags
+  }
+
   /** The fields that the parts add to the status of the node. */
   partStatus(): PartStatus {
     return this.partList.status()

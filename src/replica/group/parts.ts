@@ -14,6 +14,7 @@ import { ReplayCheck } from '../replay/replay-check.ts'
 import { DirectoryWatch } from '../scrub/directory-watch.ts'
 import { Scrubber } from '../scrub/scrubber.ts'
 import { MemberSpace } from '../space/member-space.ts'
+import { DeferredFlags } from '../upgrade/deferred-flags.ts'
 import { Autopilot } from '../voters/autopilot.ts'
 import type { DiscoveryStatus } from '../voters/options.ts'
 import { HungApplications } from './hung-applications.ts'
@@ -41,6 +42,7 @@ export interface Parts {
   readonly modules: MemberModules
   readonly divergence: Divergence
   readonly hungApplications: HungApplications
+  readonly deferredFlags: DeferredFlags
 }
 
 /** A member that lacks the part for one of these frames drops it without a warning. */
@@ -67,6 +69,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
   const hungApplications = new HungApplications(context)
+  const deferredFlags = new DeferredFlags(context)
   // Every event takes this order. It matters in these places:
   // - space is first, so that no part starts work on a disk that has just become full;
   // - replay refuses a changed call before interruptions and divergence record it;
@@ -84,8 +87,9 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     modules,
     divergence,
     hungApplications,
+    deferredFlags,
   ]
-  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, hungApplications }
+  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, hungApplications, deferredFlags }
   assert(
     Object.values(named).every((part) => all.includes(part)),
     'every part is in the list',

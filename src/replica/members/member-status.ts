@@ -2,7 +2,7 @@
  * A member's current status: its identity, the leader, and its state machine. Components that need no more of the
  * `Group` depend on this interface.
  */
-import type { Machine } from '../../../execution/index.ts'
+import type { Machine, ProgramSet } from '../../../execution/index.ts'
 
 export interface MemberStatus {
   readonly selfName: string
@@ -17,6 +17,17 @@ export interface MemberStatus {
   readonly machine: Machine | undefined
   /** Undefined without the option `discover`. */
   readonly autopilot?: AutopilotStatus | undefined
+  readonly deferredFlags: FlagDeferral
+}
+
+/** What other components must know about the flags that stay off after an update. */
+export interface FlagDeferral {
+  /** Whether a request waits for these flags, and this member should propose them. */
+  readonly isNeeded: boolean
+  /** The part of an activation that may be proposed now; undefined if there is none. */
+  due(changes: ProgramSet | undefined): ProgramSet | undefined
+  /** Says that a request cannot do without this flag. It has no effect unless every member supports the flag. */
+  need(flag: number): void
 }
 
 /** What other components must know about a cluster whose leader assigns the votes by itself. */

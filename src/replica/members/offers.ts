@@ -15,6 +15,11 @@ import type { Peers } from './peers.ts'
 import type { MemberStatus } from './member-status.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 
+/** Whether a flag stays off after an update until it is needed, although every member offers it. */
+export function isDeferred(flag: number): boolean {
+  return flag >= flagNumbers.reclaiming
+}
+
 /** Caches decoded offers, because the leader compares them every turn while an activation is pending. */
 const offerCache = new WeakMap<Hello, ProgramSet>()
 

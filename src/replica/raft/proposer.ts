@@ -136,13 +136,13 @@ export class Proposer {
     }
   }
 
-  /** Proposes the programs and flags that every member offers and that are not in force yet. Waits for members that can't be asked. */
+  /** Proposes the programs and flags that every member offers and that are due. Waits for members that can't be asked. */
   private proposeActivation(): void {
     const { offers, memberStatus } = this.options
     const { machine } = memberStatus
     if (machine?.activation.offersMore !== true || this.activationEntry > machine.appliedIndex) return
     const known = offers()
-    const changes = known === undefined ? undefined : nextActivation(machine.activation.active, known)
+    const changes = known && memberStatus.deferredFlags.due(nextActivation(machine.activation.active, known))
     if (changes === undefined) return
     this.activationEntry = this.proposeOwn('system', 'activate', encodeOffer(changes)) ?? this.activationEntry
   }

@@ -3,7 +3,7 @@
  * proposes the activation and the others validate it. The proposer rotates, because any one member may be Byzantine.
  *
  * Voters may reject an activation, so it goes into a batch without client commands, and that batch is never
- * resubmitted.
+ * resubmitted. They do not ask whether a deferred flag is due, since any member could claim that a request needs it.
  */
 import { ByteWriter, isNitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
@@ -51,7 +51,7 @@ export class Activations {
   tick(): void {
     const { clock, peers, memberStatus, submit } = this.options
     const configuration = this.options.configuration()
-    const { machine, selfId } = memberStatus
+    const { deferredFlags, machine, selfId } = memberStatus
     const nowMs = clock.monotonicMs()
     if (machine?.activation.offersMore !== true) {
       this.sinceMs = undefined
@@ -61,8 +61,9 @@ export class Activations {
     if (nowMs - this.proposedAtMs < everyMs) return
     const linked = configuration.confState.voters.filter((id) => id === selfId || peers.connected(id))
     const proposerAt = Math.floor((nowMs - this.sinceMs) / everyMs) % linked.length
-    const offers = linked[proposerAt] === selfId ? offersOf(configuration, memberStatus, peers) : undefined
-    const changes = offers && nextActivation(machine.activation.active, offers)
+    const isProposer = linked[proposerAt] === selfId || deferredFlags.isNeeded
+    const offers = isProposer ? offersOf(configuration, memberStatus, peers) : undefined
+    const changes = offers && deferredFlags.due(nextActivation(machine.activation.active, offers))
     if (changes === undefined) return
     this.proposedAtMs = nowMs
     const writer = new ByteWriter(256)

@@ -8,6 +8,7 @@ import type { MachineLimits, Program } from '../../../execution/index.ts'
 import type { MemoryNetwork } from '../../../net/index.ts'
 import { openNode } from '../../node/index.ts'
 import type { BackupOptions, Node } from '../../node/index.ts'
+import { isDeferred } from '../../replica/index.ts'
 import type { ReplicaObserver, ReplicaSizes } from '../../replica/index.ts'
 import { nodeCrypto, nodeSignatures } from '../../storage/index.ts'
 import type { SentFrame } from '../checkers/trust/frames.ts'
@@ -95,6 +96,7 @@ export const dataDir = 'data'
 
 const afterDiskFailureMs = 700
 const afterRefusalMs = 700
+const upgradeCheckMs = 500
 const wallOffsetMaxMs = 5_000
 const foundingSecret = 'what the founders of a simulated cluster share'
 
@@ -144,6 +146,8 @@ export class Member {
   private startAfterStop = false
   /** Whether this life lacks flags of the newest release. */
   private isHeldBack = false
+  /** Whether the node has seen flags on, after which its cluster no longer counts as new. */
+  private hasSeenFlags = false
 
   constructor(name: string, world: MemberContext, random: SeededRandom, entry: MemberEntry) {
     this.name = name
@@ -241,6 +245,7 @@ export class Member {
         if (number !== this.lives || !this.running) return
         this.node = node
         this.openedIn = number
+        if (open === openNode) this.followUpgrade(node, life)
         void node.stopped.then((reason) => {
           if (this.node === node) this.endedBy(reason === undefined ? 'closed' : codeOf(reason))
         })
@@ -281,7 +286,21 @@ export class Member {
     if (older === undefined || !this.isHeldBack) return { open: openNode, flags: {} }
     const isOlder = this.random.split(`release ${life}`).chance(0.5)
     this.trace(isOlder ? 'the older release' : 'this release')
-    return isOlder ? { open: older.openNode, flags: {} } : { open: openNode, flags: { flagsUpTo: older.flagsUpTo } }
+    if (isOlder) return { open: older.openNode, flags: {} }
+    const needsNoOption = this.hasSeenFlags && isDeferred(older.flagsUpTo + 1)
+    return { open: openNode, flags: needsNoOption ? {} : { flagsUpTo: older.flagsUpTo } }
+  }
+
+  /** In a run with an older release, an operator finishes the upgrade once no member goes back to it any more. */
+  private followUpgrade(node: Node, life: Life): void {
+    const { older, time } = this.world
+    if (older === undefined || this.node !== node) return
+    const { active, rollbackUntilMs } = node.status()
+    this.hasSeenFlags ||= active.some((name) => name.startsWith('flag '))
+    const isDue = time.nowMs >= older.untilMs && rollbackUntilMs !== undefined
+    const again = (): void => void life.scheduler.after(upgradeCheckMs, () => this.followUpgrade(node, life))
+    if (isDue) node.admin.finishUpgrade().then(again, again)
+    else again()
   }
 
   /** Runs a function on the disk of a node that is down, as an operator at its console would. */

@@ -192,4 +192,14 @@ export const adminCalls: MethodRows<ClusterAdmin> = {
     request: (index, position, options) => [{ index, position }, options],
     result: (value) => value === true,
   },
+  finishUpgrade: {
+    kind: 'change',
+    privilege: 'root',
+    checkedBy: 'cluster',
+    pages: 'writable',
+    audit: [],
+    onLeader: false,
+    request: noParams,
+    result: noResult,
+  },
 }

@@ -11,6 +11,7 @@ const names = ['n1', 'n2', 'n3']
 export async function upgrade(day: Day): Promise<void> {
   const running = day.read('docs/operating/running.md#One machine')
   const steps = day.read('docs/operating/upgrading.md#Upgrading')
+  const twoRestarts = day.read('docs/operating/upgrading.md#From 0.3.0 or earlier')
   const endpoints = names.map((_, at) => day.places.here(`127.0.0.1:740${at + 1}`))
   const terminal = day.machine('veteran', { PATH: day.path('earlier'), NITROSTATE_ENDPOINTS: endpoints.join(',') })
   const lineOf = (name: string): Line =>
@@ -37,9 +38,11 @@ export async function upgrade(day: Day): Promise<void> {
     const status = steps.line('nitrostate status')
     await terminal.type(steps.line('snapshot save'))
     terminal.environment['PATH'] = day.path('global')
-    await restartAll(steps.line('--flags-up-to ').text)
-    await terminal.repeat(status, (printed) => printed.includes(steps.line('held back').text))
+    await restartAll(twoRestarts.line('--flags-up-to ').text)
+    await terminal.repeat(status, (printed) => printed.includes(twoRestarts.line('held back').text))
     await restartAll('')
+    await terminal.repeat(status, (printed) => printed.includes(steps.line('rolled back until').text))
+    await terminal.type(steps.line('finish-upgrade'))
     await terminal.repeat(status, (printed) => !printed.includes('flag'))
     await terminal.type(day.read('docs/coding/documents.md#On the command line').line('doc list'))
   })

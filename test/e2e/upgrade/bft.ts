@@ -4,10 +4,10 @@
  */
 import { join } from 'node:path'
 import type { Builds } from '../../compat/builds.ts'
-import { lastFlagOf } from '../../compat/flags.ts'
 import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { switchToTls } from './bft-tls.ts'
+import { finishUpgrade, wayBackOptions } from './finish.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
 import { upgradedSettings } from './settings.ts'
@@ -24,7 +24,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
   const rounds: readonly (readonly [string, Replacement])[] = [
     [
       'this build with its flags held back',
-      { build: builds.current, args: [...bft, '--flags-up-to', String(lastFlagOf(builds))] },
+      { build: builds.current, args: [...bft, ...wayBackOptions(builds)] },
     ],
     ['the old release again', old],
     ['this build', { build: builds.current, args: bft }],
@@ -57,6 +57,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
         }
       })
     }
+    await finishUpgrade(report, builds, cluster, names)
     await report.check('every member has each acknowledged write once, and the same state', async () => {
       await load.stop()
       for (const name of names) promises.verify(name, await cluster.contents(name, 'linearizable'))

@@ -12,6 +12,7 @@ import { ClientGroup } from './client-group.ts'
 import { Documents } from './documents.ts'
 import { EtcdClients } from './etcd.ts'
 import { Features } from './features.ts'
+import { finishUpgrade, wayBackOptions } from './finish.ts'
 import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
 import { RollingUpgrade } from './rolling.ts'
@@ -41,7 +42,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
   // The first flag that the release lacks, as `status` names it. There may be none.
   const [newFlag] = Object.values(flagNumbers).flatMap((flag) => (flag > lastFlag ? [`flag ${flag}`] : []))
   const hasFeatures = isSince('0.2.0', builds)
-  const held: Replacement = { build: current, args: ['--flags-up-to', String(lastFlag)] }
+  const held: Replacement = { build: current, args: wayBackOptions(builds) }
   const old: Replacement = { build: released, args: [] }
   const whole: Replacement = { build: current, args: [] }
 
@@ -85,12 +86,13 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     }
     const startMs = performance.now()
 
-    const rounds: readonly (readonly [string, Replacement])[] = [
-      [`this build with --flags-up-to ${lastFlag}`, held],
+    const thisBuild = `this build with ${held.args.join(' ') || 'no option'}`
+    const rounds: (readonly [string, Replacement])[] = [
+      [thisBuild, held],
       ['the old release again', old],
-      [`this build with --flags-up-to ${lastFlag} once more`, held],
-      ['this build without that option', whole],
+      [`${thisBuild} once more`, held],
     ]
+    if (held.args.length > 0) rounds.push(['this build without that option', whole])
     const slotMs = (Math.max(0, seconds - endSeconds) * 1000) / (rounds.length * names.length)
     for (const [what, by] of rounds) {
       report.section(`members are replaced by ${what}`)
@@ -113,6 +115,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
         if (!hasFeatures) await report.check('so are documents, and the error says why', () => documents.refused())
       }
     }
+    await finishUpgrade(report, builds, cluster, names)
     if (newFlag !== undefined) {
       await report.check(`${newFlag} comes into force on all members`, async () => {
         await until('it is active', async () => (await activeOn(cluster)).every((active) => active.includes(newFlag)))

@@ -24,6 +24,7 @@ export const methodSamples = {
   newDrawKey: [],
   chooseState: ['a'],
   skipCall: [1, 0],
+  finishUpgrade: [],
   'auth.enable': [],
   'auth.status': [],
   'auth.userAdd': ['bob', { noPassword: true }],

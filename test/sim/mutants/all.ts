@@ -31,6 +31,7 @@ import { receipts } from './receipts.ts'
 import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
+import { deferredFlags } from './deferred-flags.ts'
 import { reclaiming } from './reclaiming.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
 import { backups } from './backups.ts'
@@ -93,6 +94,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...clientChecks,
   ...reservedAndUnsigned,
   ...reclaiming,
+  ...deferredFlags,
   ...restoredCredentials,
   ...backups,
   ...wakeUps,

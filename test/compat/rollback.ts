@@ -1,0 +1,83 @@
+/** Checks that three replicas of a release can be updated to this build and rolled back under load, without an option or a failed request. */
+import { join } from 'node:path'
+import { build } from 'esbuild'
+import { flagsUpTo } from '../../execution/index.ts'
+import { TestProcess, expect, freePorts, root, sleep } from '../e2e/harness/index.ts'
+import type { Report } from '../e2e/harness/index.ts'
+import type { Build, Builds } from './builds.ts'
+import { lastFlagOf } from './flags.ts'
+import type { LifeReport } from './rollback/replica.ts'
+
+const places = [0, 1, 2]
+/** Flags that are not deferred come on well within this time. */
+const updatedMs = 5_000
+const threeDaysMs = 3 * 86_400_000
+
+const programOf = ({ project }: Build): string => join(project, 'rollback-replica.mjs')
+
+export async function rollback(report: Report, builds: Builds, directory: string): Promise<void> {
+  report.section('three replicas with sessions, caches, expiring keys, queues and locks')
+  const { released, current } = builds
+  const entryPoints = [join(root, 'test/compat/rollback/replica.ts')]
+  for (const outfile of [released, current].map(programOf)) await build({ entryPoints, outfile, format: 'esm' })
+  const addresses = (await freePorts(places.length)).map((port) => `127.0.0.1:${port}`)
+  const running: TestProcess[] = []
+  const reports: LifeReport[] = []
+  const incarnations: string[] = []
+  let lives = 0
+
+  const start = (by: Build, at: number, ...more: string[]): TestProcess => {
+    const dataDir = join(directory, String(at))
+    const args = [programOf(by), dataDir, addresses[at], addresses.join(), String(lives++), ...more]
+    running[at] = new TestProcess(process.execPath, args, { logPath: `${dataDir}.log` })
+    return running[at]
+  }
+  const work = async (by: Build, at: number): Promise<void> => {
+    const said = await start(by, at).wrote(/^(?:is at work|has failed)\..*/m)
+    expect(said === 'is at work.', said)
+  }
+  const stop = async (at: number): Promise<LifeReport> => {
+    const replica = running[at]
+    replica.signal('SIGTERM')
+    const { code } = await replica.end()
+    expect(code === 0, () => `replica ${at} ended with ${code}:\n${replica.tail()}`)
+    const last: LifeReport = JSON.parse(replica.out)
+    reports.push(last)
+    expect(last.failures.length === 0, last.failures.join('\n'))
+    // A replica that cannot read its directory sets it aside and joins anew, which would hide a change of the stored form.
+    incarnations[at] ??= last.status.incarnation
+    expect(last.status.incarnation === incarnations[at], `replica ${at} has become a new member`)
+    return last
+  }
+  const deploy = async (by: Build): Promise<void> => {
+    for (const at of places) await stop(at).then(() => work(by, at))
+  }
+
+  const steps: Readonly<Record<string, () => Promise<string | void>>> = {
+    'they run on the release': async () => void (await Promise.all(places.map((at) => work(released, at)))),
+    'they are updated one by one, and no request fails': () => deploy(current).then(() => sleep(updatedMs)),
+    'they are rolled back one by one, and no request fails': () => deploy(released),
+    'no flag came on, and the status said until when the way back was open'() {
+      const actives = new Set(reports.map(({ status }) => status.active.join()))
+      expect(actives.size === 1, `in force were ${[...actives].join(' and ')}`)
+      if (flagsUpTo().every((flag) => flag <= lastFlagOf(builds))) return Promise.resolve('this build has no new flag')
+      const leftMs = (reports[places.length].status.rollbackUntilMs ?? 0) - Date.now()
+      expect(Math.abs(leftMs - threeDaysMs) < 3_600_000, `${leftMs} ms were left`)
+      return Promise.resolve()
+    },
+    async 'after a restart of all, the release has the result of every request'() {
+      // The last requests of each replica need a majority.
+      for (const replica of running) replica.signal('SIGUSR2')
+      await Promise.all(running.map((replica) => replica.wrote(/^is idle\./m)))
+      await Promise.all(places.map(stop))
+      const earlier = JSON.stringify(reports.map(({ life, done }) => ({ life, done })))
+      await Promise.all(places.map((at) => start(released, at, earlier).wrote(/^has found everything\./m)))
+      return `${reports.flatMap(({ done }) => Object.values(done)).reduce((sum, count) => sum + count)} requests`
+    },
+  }
+  try {
+    for (const [name, step] of Object.entries(steps)) if (!(await report.check(name, step))) return
+  } finally {
+    await Promise.all(running.map((replica) => replica.kill()))
+  }
+}

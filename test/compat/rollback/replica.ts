@@ -1,0 +1,141 @@
+/**
+ * One replica of an application that keeps itself busy: `replica.mjs DIRECTORY OWN_ADDRESS ADDRESS,... LIFE [REPORTS]`. It is the same
+ * program for both releases, and has no option for upgrades. At SIGUSR2 it ends its requests. At SIGTERM it also closes, and prints a {@link LifeReport}.
+ * Given the reports of the earlier lives, it makes no requests of its own, and checks that all their results are there.
+ */
+import { deepStrictEqual, ok } from 'node:assert'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { openNode, put } from 'nitrostate'
+import { createApp } from 'nitrostate/service'
+import { keyvStore, rateLimitStore, sessionStore } from 'nitrostate/stores'
+
+export interface LifeReport {
+  readonly life: string
+  /** How many requests of each kind have succeeded. They are numbered from 0. */
+  readonly done: Readonly<Record<string, number>>
+  readonly failures: readonly string[]
+  readonly status: { incarnation: string; active: readonly string[]; rollbackUntilMs?: number }
+}
+
+const [dataDir, listen, discover, life, reports] = process.argv.slice(2)
+const hourMs = 3_600_000
+// A busy machine must not fail a request, so only the time limit differs from the defaults.
+const timeoutMs = 60_000
+const log = (fields: object, message: string): void => console.error(message, JSON.stringify(fields))
+const logger = { debug() {}, info: log, warn: log, error: log }
+
+const stopped = new Promise((resolve) => process.once('SIGTERM', resolve))
+const node = await openNode({ dataDir, listen, discover, joinSecret: '0123456789abcdef'.repeat(4), timeoutMs, logger })
+await node.ready()
+const { store, sync } = node
+const app = createApp({ name: 'shop', cluster: node, timeoutMs })
+const mails = app.queue<string>('mails')
+const cache = keyvStore(store)
+const limiter = rateLimitStore(store)
+limiter.init({ windowMs: hourMs })
+const sessions = sessionStore(store, { ttlMs: hourMs })
+const getSession = promisify(sessions.get.bind(sessions))
+const setSession = promisify(sessions.set.bind(sessions))
+const destroySession = promisify(sessions.destroy.bind(sessions))
+const countOf = async (key: string): Promise<number> => Number((await store.get(key))?.text() ?? 0)
+
+interface Kind {
+  request(id: string): Promise<void>
+  /** Throws unless the result of a request that has succeeded is there. */
+  check?(id: string): Promise<void>
+}
+
+/** All replicas write the entries named `shared`, so each release reads and replaces what the other has stored. */
+const kinds: Readonly<Record<string, Kind>> = {
+  sessions: {
+    async request(id) {
+      for (const name of [id, `${id} ended`, 'shared']) await setSession(name, { cookie: {}, user: id })
+      await destroySession(`${id} ended`)
+      ok(await getSession('shared'))
+    },
+    async check(id) {
+      deepStrictEqual([await getSession(id), await getSession(`${id} ended`)], [{ cookie: {}, user: id }, null])
+    },
+  },
+  caches: {
+    async request(id) {
+      for (const name of [id, 'shared']) await cache.set(name, id, hourMs)
+      await cache.set(`${id} brief`, id, 1_000)
+      ok(await cache.get('shared'))
+      await limiter.increment('shared')
+    },
+    check: async (id) => deepStrictEqual(await cache.get(id), id),
+  },
+  'expiring keys': {
+    async request(id) {
+      await store.put(`kept/${id}`, id, { ttlMs: hourMs })
+      await store.put(`brief/${id}`, id, { ttlMs: 1_000 })
+      // The lease of a deleted key stays until its deadline.
+      await store.put(`deleted/${id}`, id, { ttlMs: 5_000 })
+      await store.delete(`deleted/${id}`)
+    },
+    check: async (id) => deepStrictEqual((await store.get(`kept/${id}`))?.text(), id),
+  },
+  jobs: {
+    request: async (id) => void (await mails.add(id)),
+    check: async (id) => deepStrictEqual((await store.get(`default/sent/${id}`))?.version, 1),
+  },
+  locks: {
+    request: () =>
+      sync.withLock('tickets', async (lock) => {
+        const next = put('tickets', String((await countOf('tickets')) + 1))
+        ok((await store.txn().if(lock.guard()).then(next).commit()).succeeded, 'the lock was lost')
+      }),
+  },
+}
+
+const done = Object.fromEntries(Object.keys(kinds).map((name) => [name, 0]))
+const failures: string[] = []
+let isStopping = false
+
+async function keepBusy(name: string): Promise<void> {
+  try {
+    for (; !isStopping; await sleep(20)) {
+      await kinds[name].request(`${life}-${done[name]}`)
+      done[name]++
+      if (done[name] === 5 && Object.values(done).every((count) => count >= 5)) console.error('is at work.')
+    }
+  } catch (error) {
+    failures.push(`${name} in life ${life}: ${(error as Error).stack}`)
+    console.error(`has failed. ${failures.at(-1)}`)
+  }
+}
+
+async function checkAll(earlier: readonly LifeReport[]): Promise<void> {
+  while (await mails.status().then(({ waiting, running, delayed }) => waiting + running + delayed > 0)) await sleep(100)
+  for (const report of earlier) {
+    for (const [name, { check }] of Object.entries(kinds))
+      await Promise.all(Array.from({ length: report.done[name] }, async (_, at) => check?.(`${report.life}-${at}`)))
+  }
+  const total = (name: string): number => earlier.reduce((sum, report) => sum + report.done[name], 0)
+  deepStrictEqual([await countOf('tickets'), (await limiter.get('shared'))?.totalHits], [total('locks'), total('caches')])
+  while ((await store.range({ prefix: 'brief/', countOnly: true })).count > 0) await sleep(100)
+  console.error('has found everything.')
+}
+
+const worker = mails.work(
+  async ({ data }, context) => {
+    await context
+      .txn()
+      .then(put(`default/sent/${data}`, ''))
+      .commit()
+  },
+  { concurrency: 8 },
+)
+const work = reports === undefined ? Promise.all(Object.keys(kinds).map(keepBusy)) : checkAll(JSON.parse(reports))
+await Promise.race([stopped, new Promise((resolve) => process.once('SIGUSR2', resolve))])
+const { incarnation, active, rollbackUntilMs } = node.status()
+isStopping = true
+await work
+await worker.close()
+await app.close()
+console.error('is idle.')
+await stopped
+await node.close()
+console.log(JSON.stringify({ life, done, failures, status: { incarnation, active, rollbackUntilMs } }))
