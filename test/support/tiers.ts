@@ -40,6 +40,7 @@ export const slow = [
   'test/node/thread/interface.test.ts',
   'test/node/trust/{bft,devices,expiry,foreign-certificates,gateway,members,rotation}.test.ts',
   'test/node/trust/{rotation-files,trust}.test.ts',
+  'test/node/upgrade/cluster.test.ts',
   'test/options/behaviour.test.ts',
   'test/proofs/{epochs,operators}.test.ts',
   'test/replica/{lease-bound,snapshots,state-digest}.test.ts',

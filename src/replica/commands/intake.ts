@@ -355,7 +355,13 @@ export class Intake {
     this.answerNow(program, method, args, owner, tag, caller)
   }
 
-  private deferralOfQuery(row: BuiltinMethod, program: string, method: string, args: Uint8Array, caller: Caller): NitroError | undefined {
+  private deferralOfQuery(
+    row: BuiltinMethod,
+    program: string,
+    method: string,
+    args: Uint8Array,
+    caller: Caller,
+  ): NitroError | undefined {
     try {
       const flag = this.missingFlag(row, args, 0)
       if (flag === noFlag) return undefined

@@ -115,7 +115,8 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
       this.requireSupport(flag)
       this.need(flag)
     }
-    const message = 'the new flags are not on yet, which takes every member: "nitrostate status --cluster" shows who is away'
+    const message =
+      'the new flags are not on yet, which takes every member: "nitrostate status --cluster" shows who is away'
     throw new NitroError('Unavailable', message, { executed: 'maybe' })
   }
 
@@ -188,7 +189,8 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
   private endDeferralFor(flag: number): void {
     const { ordering, ports } = this.options
     if (!this.isWaiting(flag) || (this.supportedFlag ?? 0) < flag) return
-    if (!this.isNeeded) ports.logger.info({ flag }, 'a request or an operator needs a new flag, so the way back ends now')
+    if (!this.isNeeded)
+      ports.logger.info({ flag }, 'a request or an operator needs a new flag, so the way back ends now')
     this.neededUntilMs = this.nowMs + needLastsMs
     ordering.wake()
   }

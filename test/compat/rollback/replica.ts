@@ -114,7 +114,10 @@ async function checkAll(earlier: readonly LifeReport[]): Promise<void> {
       await Promise.all(Array.from({ length: report.done[name] }, async (_, at) => check?.(`${report.life}-${at}`)))
   }
   const total = (name: string): number => earlier.reduce((sum, report) => sum + report.done[name], 0)
-  deepStrictEqual([await countOf('tickets'), (await limiter.get('shared'))?.totalHits], [total('locks'), total('caches')])
+  deepStrictEqual(
+    [await countOf('tickets'), (await limiter.get('shared'))?.totalHits],
+    [total('locks'), total('caches')],
+  )
   while ((await store.range({ prefix: 'brief/', countOnly: true })).count > 0) await sleep(100)
   console.error('has found everything.')
 }

@@ -22,10 +22,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
   const bft = ['--consensus', 'bft', '--programs', writeCounterProgram(join(directory, 'counter.mjs'))]
   const old: Replacement = { build: builds.released, args: bft }
   const rounds: readonly (readonly [string, Replacement])[] = [
-    [
-      'this build with its flags held back',
-      { build: builds.current, args: [...bft, ...wayBackOptions(builds)] },
-    ],
+    ['this build with its flags held back', { build: builds.current, args: [...bft, ...wayBackOptions(builds)] }],
     ['the old release again', old],
     ['this build', { build: builds.current, args: bft }],
   ]
