@@ -67,7 +67,7 @@ export const adminHandlers: Handlers<typeof adminCalls> = {
       index: wholeNumber(params, 'index'),
       position: wholeNumber(params, 'position'),
     }),
-  finishUpgrade: ({ options }, { admin: { group } }) => group.deferredFlags.finish(options.timeoutMs),
+  finishUpgrade: ({ options }, { admin: { group } }) => group.deferredFlags.finish(options),
 }
 
 function signedOf({ signed }: CallParams): Uint8Array | undefined {

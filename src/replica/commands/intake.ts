@@ -2,14 +2,13 @@
  * The entry point for commands and queries on a member. Commands are validated and queued for the next turn of the
  * event loop. Linearizable queries wait for their read barrier.
  */
-import { ByteReader, NitroError, isNitroError, latin1, utf8 } from '../../../base/index.ts'
+import { NitroError, isNitroError, latin1, utf8 } from '../../../base/index.ts'
 import {
   authFlag,
   bftOnlyFlags,
   builtinCommand,
   builtins,
   checkCommand,
-  decodeFrameCommand,
   documentMethods,
   datedOpen,
   featureName,
@@ -21,13 +20,13 @@ import {
   notOnBftMessage,
   streamsFlag,
 } from '../../../execution/index.ts'
-import type { Builtin, BuiltinMethod, Caller, CommandHeader, Machine, SignedFrame } from '../../../execution/index.ts'
+import type { Builtin, BuiltinMethod, Caller, CommandHeader, SignedFrame } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
-import { isDeferred } from '../members/offers.ts'
 import { Interruption } from '../ports/interrupter.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { DeferredRequests } from './deferred-requests.ts'
 import { FrameIntake, forEachSigned } from './frame-intake.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
@@ -105,9 +104,14 @@ class WaitingQuery implements BarrierWaiter {
 export class Intake {
   private readonly options: IntakeOptions
   private readonly frames: FrameIntake
+  private readonly deferred: DeferredRequests
 
   constructor(options: IntakeOptions) {
     this.options = options
+    this.deferred = new DeferredRequests({
+      ...options,
+      flagOffError: (flag, program) => this.flagOffError(flag, program),
+    })
     this.frames = new FrameIntake({
       ...options,
       check: (frame) => this.checkFrame(frame),
@@ -128,25 +132,11 @@ export class Intake {
   }
 
   private checkFrame(frame: Uint8Array): void {
-    this.requireDeferredInFrame(frame)
+    this.deferred.checkFrame(frame)
     this.check(frame)
     forEachSigned(frame, (command) => {
       const header = checkCommand(command)
       if (header.program === 0) this.requireActive(latin1(command, header.nameAt, header.nameEnd))
-    })
-  }
-
-  private requireDeferredInFrame(bytes: Uint8Array): void {
-    forEachSigned(bytes, (command) => {
-      const header = checkCommand(command)
-      const flag = header.program === 0 ? noFlag : this.missingFlag(builtinCommand(header), command, header.argsAt)
-      if (flag === noFlag) return
-      const frame = decodeFrameCommand(bytes)
-      const user = latin1(utf8(frame.user))
-      throw this.deferredError(flag, builtinCommand(header).program, ({ gate, trust }) => {
-        gate.permission(command, header, user)
-        return trust.isKeyOf(user, frame.publicKey) && this.options.isSigned(frame)
-      })
     })
   }
 
@@ -196,7 +186,7 @@ export class Intake {
   check(command: Uint8Array, isRequest = false): CommandHeader {
     const header = checkCommand(command)
     const row = header.program === 0 ? undefined : builtinCommand(header)
-    if (row !== undefined && isRequest) this.requireDeferred(row, command, header)
+    if (row !== undefined && isRequest) this.deferred.checkCommand(row, command, header)
     if (row !== undefined) this.requireAvailable(row)
     // A command that names its caller has a format of its own.
     if (header.callerAt >= 0) this.requireFlag(authFlag, 'auth')
@@ -206,33 +196,6 @@ export class Intake {
     forEachSigned(command, (inner) => this.checkSigned(inner))
     // The header object is shared, and has been overwritten.
     return checkCommand(command)
-  }
-
-  private requireDeferred(row: BuiltinMethod, command: Uint8Array, header: CommandHeader): void {
-    const flag = this.missingFlag(row, command, header.argsAt)
-    if (flag !== noFlag) throw this.deferredError(flag, row.program, ({ gate }) => gate.permission(command, header))
-  }
-
-  /** The deferred flag that a request cannot do without and that is off; otherwise `noFlag`. Throws `MalformedFrame`. */
-  private missingFlag({ bft, flag, flagOfArgs }: BuiltinMethod, bytes: Uint8Array, argsAt: number): number {
-    const needed = flagOfArgs === undefined ? flag : Math.max(flag, flagOfArgs(new ByteReader(bytes, argsAt)))
-    if (!isDeferred(needed) || (this.options.isBft ? !bft : bftOnlyFlags.includes(needed))) return noFlag
-    return this.options.memberStatus.machine?.activation.flagOn(needed) === true ? noFlag : needed
-  }
-
-  /**
-   * Has a deferred flag switched on, and returns the error after which the request is repeated. That step cannot be undone, so
-   * it is not taken if `authorize` throws or returns false.
-   */
-  private deferredError(flag: number, program: string, authorize: (machine: Machine) => boolean | void): NitroError {
-    const { deferredFlags, machine } = this.options.memberStatus
-    if (machine === undefined) return repairing()
-    try {
-      if (authorize(machine) !== false) deferredFlags.need(flag)
-    } catch (error) {
-      if (!isNitroError(error)) throw error
-    }
-    return this.flagOffError(flag, program)
   }
 
   /** The machine refuses what else has no place in a frame, such as a member's statement, and gives a receipt for that. */
@@ -331,8 +294,12 @@ export class Intake {
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
-      const deferral = this.deferralOfQuery(row, program, method, args, caller)
-      if (deferral !== undefined) return owner.failed(tag, deferral)
+      try {
+        this.deferred.checkQuery(row, program, method, args, caller)
+      } catch (error) {
+        if (!isNitroError(error)) throw error
+        return owner.failed(tag, error)
+      }
       if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false && this.checksFlagOfQuery(row.flag)) {
         return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }
@@ -353,23 +320,6 @@ export class Intake {
       )
     }
     this.answerNow(program, method, args, owner, tag, caller)
-  }
-
-  private deferralOfQuery(
-    row: BuiltinMethod,
-    program: string,
-    method: string,
-    args: Uint8Array,
-    caller: Caller,
-  ): NitroError | undefined {
-    try {
-      const flag = this.missingFlag(row, args, 0)
-      if (flag === noFlag) return undefined
-      return this.deferredError(flag, row.program, ({ gate }) => gate.query(caller, program, method, args))
-    } catch (error) {
-      if (!isNitroError(error)) throw error
-      return error
-    }
   }
 
   /** Handles a query that has ended without a result, and returns the error for its caller. */

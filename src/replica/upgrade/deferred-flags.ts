@@ -8,6 +8,7 @@
 import { NitroError, capabilities, memberFrames, messageOf } from '../../../base/index.ts'
 import { flagsUpTo, nextActivation } from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
+import type { RequestOptions } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { FlagDeferral } from '../members/member-status.ts'
 import { isDeferred, isLacking, offerOf, offersOf } from '../members/offers.ts'
@@ -101,12 +102,13 @@ export class DeferredFlags implements MemberPart, FlagDeferral {
   }
 
   /** Resolves once all flags that this member offers are on. Throws `UnsupportedVersion`, `Unavailable`. */
-  async finish(timeoutMs: number = finishWithinMs): Promise<void> {
+  async finish({ signal, timeoutMs = finishWithinMs }: RequestOptions): Promise<void> {
     const { memberStatus, ports, settings } = this.options
     const known = flagsUpTo(Infinity, settings.consensus).filter(isDeferred)
     // The caller should get the reason before its own timeout.
     const untilMs = this.nowMs + 0.9 * timeoutMs
     for (; this.nowMs < untilMs && !memberStatus.halted; await pause(ports.scheduler, finishPauseMs)) {
+      if (signal?.aborted === true) throw signal.reason
       const activation = memberStatus.machine?.activation
       if (activation === undefined) continue
       const off = known.filter((flag) => !activation.flagOn(flag))

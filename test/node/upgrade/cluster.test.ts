@@ -14,8 +14,8 @@ function declare(row, columns) {
   onTestFinished(() => void Object.assign(row, before))
 }
 
-const declarePut = () =>
-  declare(findBuiltinCommand('kv', 'put'), { flagOfArgs: (args) => (latin1(args.rest()).includes('novel') ? 24 : 0) })
+const flagOfArgs = (args) => (latin1(args.rest()).includes('novel') ? 24 : 0)
+const declarePut = () => declare(findBuiltinCommand('kv', 'put'), { flagOfArgs })
 
 describe.each(['raft', 'bft'])('on %s', (consensus) => {
   test('a new cluster has all flags at once', async () => {
@@ -118,8 +118,12 @@ test('a request without the permission switches no flag on', async () => {
   expect(cluster.flags).toBe('on')
 })
 
-test('a signed command that needs a flag waits for it, unless its signature is wrong', async () => {
+test.each([
+  ['command', ({ store }) => store.put('k', 'novel')],
+  ['read', ({ store }) => store.get('novel')],
+])('a signed %s that needs a flag waits for it, unless its signature is wrong', async (_, request) => {
   declarePut()
+  declare(findBuiltinQuery('kv', 'get'), { flagOfArgs })
   const cluster = new VerifiedCluster(new World(50))
   onTestFinished(() => cluster.stop())
   await cluster.form(old)
@@ -133,9 +137,9 @@ test('a signed command that needs a flag waits for it, unless its signature is w
   signer.sign = async (message) => (isForging ? new Uint8Array(64) : cluster.signer.sign(message))
   await using forger = await cluster.connect({ signer })
   isForging = true
-  await expect(forger.store.put('k', 'novel')).rejects.toThrow()
+  await expect(request(forger)).rejects.toThrow()
   expect(cluster.nodes.some(isOn)).toBe(false)
   await using client = await cluster.connect()
-  await client.store.put('k', 'novel')
+  await request(client)
   expect(cluster.nodes.some(isOn)).toBe(true)
 })

@@ -2,7 +2,7 @@
 import type { TestedMutant } from './mutant.ts'
 
 const part = 'src/replica/upgrade/deferred-flags.ts'
-const intake = 'src/replica/commands/intake.ts'
+const requests = 'src/replica/commands/deferred-requests.ts'
 const tests = (only: string) => ({ file: 'test/node/upgrade/cluster.test.ts', only })
 const singleNodeTests = (only: string) => ({ file: 'test/node/upgrade/single-node.test.ts', only })
 
@@ -54,7 +54,7 @@ export const deferredFlags: readonly TestedMutant[] = [
   {
     name: 'anybody-switches-flags-on',
     why: 'a user without any permission ends the way back',
-    patches: [{ file: intake, find: 'if (authorize(machine) !== false) ', replace: '' }],
+    patches: [{ file: requests, find: 'authorize(machine) !== false', replace: 'true' }],
     tests: tests('without the permission'),
   },
 ]
