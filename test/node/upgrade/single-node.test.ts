@@ -71,6 +71,7 @@ describe('a single node', () => {
     const { admin, store } = cluster.follower
     // The first change makes the audit stream, which counts too.
     await admin.configure({ quotaKeys: 100 })
+    await cluster.world.pass(2_000)
     await admin.configure({ quotaKeys: (await admin.usage()).keys + 2 })
     await store.put('a', '', { ttlMs: 3_600_000 })
     await store.delete('a')
