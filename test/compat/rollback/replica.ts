@@ -22,7 +22,8 @@ const [dataDir, listen, discover, life, reports] = process.argv.slice(2)
 const hourMs = 3_600_000
 // A busy machine must not fail a request, so only the time limit differs from the defaults.
 const timeoutMs = 60_000
-const log = (fields: object, message: string): void => console.error(message, JSON.stringify(fields))
+const say = (line: string): void => void process.stderr.write(`${line}\n`)
+const log = (fields: object, message: string): void => say(`${message} ${JSON.stringify(fields)}`)
 const logger = { debug() {}, info: log, warn: log, error: log }
 
 const stopped = new Promise((resolve) => process.once('SIGTERM', resolve))
@@ -99,11 +100,11 @@ async function keepBusy(name: string): Promise<void> {
     for (; !isStopping; await sleep(20)) {
       await kinds[name].request(`${life}-${done[name]}`)
       done[name]++
-      if (done[name] === 5 && Object.values(done).every((count) => count >= 5)) console.error('is at work.')
+      if (done[name] === 5 && Object.values(done).every((count) => count >= 5)) say('is at work.')
     }
   } catch (error) {
     failures.push(`${name} in life ${life}: ${(error as Error).stack}`)
-    console.error(`has failed. ${failures.at(-1)}`)
+    say(`has failed. ${failures.at(-1)}`)
   }
 }
 
@@ -119,7 +120,7 @@ async function checkAll(earlier: readonly LifeReport[]): Promise<void> {
     [total('locks'), total('caches')],
   )
   while ((await store.range({ prefix: 'brief/', countOnly: true })).count > 0) await sleep(100)
-  console.error('has found everything.')
+  say('has found everything.')
 }
 
 const worker = mails.work(
@@ -138,7 +139,7 @@ isStopping = true
 await work
 await worker.close()
 await app.close()
-console.error('is idle.')
+say('is idle.')
 await stopped
 await node.close()
-console.log(JSON.stringify({ life, done, failures, status: { incarnation, active, rollbackUntilMs } }))
+process.stdout.write(JSON.stringify({ life, done, failures, status: { incarnation, active, rollbackUntilMs } }))

@@ -14,6 +14,7 @@ function declare(row, columns) {
   onTestFinished(() => void Object.assign(row, before))
 }
 
+const timedOut = { code: expect.stringMatching(/Timeout|Unavailable/) }
 const flagOfArgs = (args) => (latin1(args.rest()).includes('novel') ? 24 : 0)
 const declarePut = () => declare(findBuiltinCommand('kv', 'put'), { flagOfArgs })
 
@@ -110,7 +111,7 @@ test('a request without the permission switches no flag on', async () => {
   await cluster.deploy()
   const as = (user) => connect({ endpoints: ['a:1'], user, password: user, ports: cluster.world.clientPorts })
   await using eve = await as('eve')
-  await expect(eve.store.put('k', 'novel')).rejects.toThrow()
+  await expect(eve.store.put('k', 'novel')).rejects.toMatchObject(timedOut)
   await expect(eve.admin.finishUpgrade()).rejects.toMatchObject({ code: 'PermissionDenied' })
   expect(cluster.flags).toBe('off')
   await using root = await as('root')
@@ -137,7 +138,7 @@ test.each([
   signer.sign = async (message) => (isForging ? new Uint8Array(64) : cluster.signer.sign(message))
   await using forger = await cluster.connect({ signer })
   isForging = true
-  await expect(request(forger)).rejects.toThrow()
+  await expect(request(forger)).rejects.toMatchObject(timedOut)
   expect(cluster.nodes.some(isOn)).toBe(false)
   await using client = await cluster.connect()
   await request(client)

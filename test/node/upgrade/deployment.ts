@@ -46,7 +46,7 @@ export class Deployment {
     await this.world.pass(2_000)
   }
 
-  async deploy(options = updated, whileDown = undefined) {
+  async deploy(options = updated, whileDown?) {
     for (const at of this.nodes.keys()) await this.restart(at, options, whileDown)
   }
 
