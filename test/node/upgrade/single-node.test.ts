@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { replaceFile } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
+import { DeferredFlags } from '../../../src/replica/upgrade/deferred-flags.ts'
 import { saveBackup } from '../../../src/storage/index.ts'
 import { Deployment, old, updated } from './deployment.ts'
 
@@ -80,4 +81,11 @@ describe('a single node', () => {
     await admin.finishUpgrade()
     await store.put('b', '', { ttlMs: 3_600_000 })
   })
+})
+
+test('a member whose state looks new proposes the flags only when it has caught up', () => {
+  const changes = { programs: [], flags: [23, 24] }
+  const memberStatus = { machine: { isNewCluster: true } }
+  const due = (isDone) => new DeferredFlags({ memberStatus, catchUp: { isDone } } as never).due(changes)
+  expect([due(false), due(true)]).toEqual([undefined, changes])
 })

@@ -23,7 +23,7 @@ export const deferredFlags: readonly TestedMutant[] = [
     name: 'replaying-member-looks-new',
     why: 'a member that has not applied its log yet switches all flags on',
     patches: [{ file: part, find: 'catchUp.isDone ? changes : undefined', replace: 'changes' }],
-    tests: singleNodeTests('is not taken for new'),
+    tests: singleNodeTests('only when it has caught up'),
   },
   {
     name: 'upgrade-time-not-shared',
