@@ -26,6 +26,7 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { Interruption } from '../ports/interrupter.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { DeferredRequests } from './deferred-requests.ts'
 import { FrameIntake, forEachSigned } from './frame-intake.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
@@ -103,9 +104,14 @@ class WaitingQuery implements BarrierWaiter {
 export class Intake {
   private readonly options: IntakeOptions
   private readonly frames: FrameIntake
+  private readonly deferred: DeferredRequests
 
   constructor(options: IntakeOptions) {
     this.options = options
+    this.deferred = new DeferredRequests({
+      ...options,
+      flagOffError: (flag, program) => this.flagOffError(flag, program),
+    })
     this.frames = new FrameIntake({
       ...options,
       check: (frame) => this.checkFrame(frame),
@@ -126,6 +132,7 @@ export class Intake {
   }
 
   private checkFrame(frame: Uint8Array): void {
+    this.deferred.checkFrame(frame)
     this.check(frame)
     forEachSigned(frame, (command) => {
       const header = checkCommand(command)
@@ -157,7 +164,7 @@ export class Intake {
     try {
       const refusal = this.options.refusal()
       if (refusal !== undefined) throw refusal
-      const header = this.check(command)
+      const header = this.check(command, true)
       if (header.program === 0) return this.admitNamed(command, header, owner, tag)
       // Voters accept it in the batch of a member, so `check` lets it pass.
       if (header.program === builtins.documents && header.method === documentMethods.foldPart)
@@ -174,11 +181,12 @@ export class Intake {
 
   /**
    * The validation of {@link admit} alone, for a command admitted by another member, whose state may be newer. Throws
-   * if the command may not enter the log.
+   * if the command may not enter the log. With `isRequest`, the command comes from a client, and may ask for a deferred flag.
    */
-  check(command: Uint8Array): CommandHeader {
+  check(command: Uint8Array, isRequest = false): CommandHeader {
     const header = checkCommand(command)
     const row = header.program === 0 ? undefined : builtinCommand(header)
+    if (row !== undefined && isRequest) this.deferred.checkCommand(row, command, header)
     if (row !== undefined) this.requireAvailable(row)
     // A command that names its caller has a format of its own.
     if (header.callerAt >= 0) this.requireFlag(authFlag, 'auth')
@@ -286,6 +294,12 @@ export class Intake {
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
+      try {
+        this.deferred.checkQuery(row, program, method, args, caller)
+      } catch (error) {
+        if (!isNitroError(error)) throw error
+        return owner.failed(tag, error)
+      }
       if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false && this.checksFlagOfQuery(row.flag)) {
         return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }

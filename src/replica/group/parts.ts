@@ -15,6 +15,7 @@ import { ReplayCheck } from '../replay/replay-check.ts'
 import { DirectoryWatch } from '../scrub/directory-watch.ts'
 import { Scrubber } from '../scrub/scrubber.ts'
 import { MemberSpace } from '../space/member-space.ts'
+import { DeferredFlags } from '../upgrade/deferred-flags.ts'
 import { Autopilot } from '../voters/autopilot.ts'
 import type { DiscoveryStatus } from '../voters/options.ts'
 import { HungApplications } from './hung-applications.ts'
@@ -44,6 +45,7 @@ export interface Parts {
   readonly divergence: Divergence
   readonly lostWrites: LostWrites
   readonly hungApplications: HungApplications
+  readonly deferredFlags: DeferredFlags
 }
 
 /** A member that lacks the part for one of these frames drops it without a warning. */
@@ -71,6 +73,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const autopilot = discovery && new Autopilot({ ...context, discovery, draws })
   const modules = modulesOf(context, loadModules)
   const hungApplications = new HungApplications(context)
+  const deferredFlags = new DeferredFlags(context)
   // Every event takes this order. It matters in these places:
   // - space is first, so that no part starts work on a disk that has just become full;
   // - replay refuses a changed call before interruptions and divergence record it;
@@ -89,8 +92,20 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
     divergence,
     lostWrites,
     hungApplications,
+    deferredFlags,
   ]
-  const named = { space, replay, interruptions, draws, autopilot, modules, divergence, lostWrites, hungApplications }
+  const named = {
+    space,
+    replay,
+    interruptions,
+    draws,
+    autopilot,
+    modules,
+    divergence,
+    lostWrites,
+    hungApplications,
+    deferredFlags,
+  }
   assert(
     Object.values(named).every((part) => all.includes(part)),
     'every part is in the list',
