@@ -94,7 +94,7 @@ export const replicas: readonly Mutant[] = [
       {
         file: confirmation,
         find: 'if (!hasGrown(first, second, this.ownRecords)) return true',
-        replace: 'if (first.hasBackups) return true',
+        replace: 'if (first.hasBackups || !hasGrown(first, second, this.ownRecords)) return true',
       },
     ],
     breaks: ['acknowledged is kept'],
