@@ -1,6 +1,6 @@
 /** A Fastify service whose identical replicas share a job, a lock and a cache, without an outside server. */
 import Fastify from 'fastify'
-import { isNitroError, openNode, put } from 'nitrostate'
+import { handleShutdown, openNode, put } from 'nitrostate'
 import { monitoringHandler, prometheusMetrics } from 'nitrostate/monitoring'
 
 const { DISCOVER, JOIN_SECRET, BOOTSTRAP_EXPECT, PEER_LISTEN, ZONE } = process.env
@@ -21,26 +21,9 @@ const node = await openNode({
 })
 const { store, sync } = node
 
-// A node that has failed heals at its next start, so the process ends with it.
-void node.stopped.then((reason) => {
-  if (reason !== undefined) app.log.fatal(reason)
-  process.exit(reason === undefined ? 0 : 1)
-})
-
-// Requests finish first. Then the node hands over its job and its vote.
-for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void app.close().then(() => node.close()))
-// A connection that stayed open after its last answer would delay the handover by Fastify's 72 seconds of keep-alive.
-app.addHook('onSend', async (_request, reply) => {
-  if (!app.server.listening) reply.header('connection', 'close')
-})
-
-/** Leaves the exit to the handler above if the node has ended. Other errors crash the process. */
-async function unlessClosed(error: unknown): Promise<never> {
-  if (isNitroError(error, 'Closed')) await node.stopped
-  throw error
-}
-
-await node.ready().catch(unlessClosed)
+// At a signal, requests finish first, and the node then hands over its job and its vote. A failed node ends the process.
+handleShutdown(node, { server: app.server, logger: app.log })
+await node.ready()
 const { name } = node.status()
 
 // The job: the replicas elect one of them to run it.
@@ -61,7 +44,7 @@ app.post('/tickets', () =>
 
 // The cache: every replica answers from its memory.
 const prices = store.collection<string>('prices/')
-const cache = await prices.mirror().catch(unlessClosed)
+const cache = await prices.mirror()
 app.get('/prices', () => Object.fromEntries(cache))
 app.put<{ Params: { item: string; price: string } }>('/prices/:item/:price', ({ params }) =>
   prices.put(params.item, params.price),

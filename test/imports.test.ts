@@ -44,7 +44,9 @@ const allowed: Readonly<Record<string, string>> = {
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
-    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
+    'net/gossip types:node:http node:worker_threads node:module node:url ' +
+    // A shutdown closes the application's server.
+    'node:net types:node:http2 ' +
     // The adapter of the port that interrupts methods.
     'node:inspector ' +
     // The passwords of users who came from etcd.

@@ -85,7 +85,7 @@ test('a copy exits when its member is removed, and rejoins at its next start', a
   await using owner = await connect({ endpoints: peers.slice(0, 1), owner: await ownerOf(dataOf(0)) })
   await owner.admin.removeMember(String((await ask(2, '/'))['name']))
   expect(await copies[2]?.ended()).toMatchObject({ code: 1 })
-  expect(copies[2]?.log).toMatch(/"level":60.*Removed/)
+  expect(copies[2]?.log).toMatch(/"level":50.*the node has stopped with Removed/)
   await start(2)
   expect(await ask(2, '/tickets', 'POST')).toEqual({ ticket: 7 })
 })

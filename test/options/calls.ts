@@ -224,6 +224,7 @@ export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Str
       keys: [],
       plainSync: [],
       openNode: [],
+      handleShutdown: [node],
       restoreSnapshot: [],
       saveSnapshot: [node, 'no-such-folder/backup.snap'],
       recoverCluster: [],

@@ -28,6 +28,7 @@ export const slow = [
   'test/node/ownership/node-and-client.test.ts',
   'test/node/recovery/survivors.test.ts',
   'test/node/replicas/clients.test.ts',
+  'test/node/shutdown/process.test.ts',
   'test/node/trust/{bft,expiry,foreign-certificates,gateway,members,rotation,rotation-files,trust}.test.ts',
   'test/node/upgrade/cluster.test.ts',
   'test/replica/{idle,lease-bound,parts,snapshots,state-digest}.test.ts',

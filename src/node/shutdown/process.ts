@@ -1,0 +1,44 @@
+/** The port through which a shutdown reaches its process, and the adapter for the real one. */
+import { NitroError, silentLogger, systemScheduler } from '../../../base/index.ts'
+import type { LogFields, Logger, Scheduler } from '../../../base/index.ts'
+
+const signals = ['SIGTERM', 'SIGINT'] as const
+export type StopSignal = (typeof signals)[number]
+
+export interface ProcessPort {
+  readonly scheduler: Scheduler
+  /** The default logger. It must have written a line when it returns, because the process may exit next. */
+  readonly logger: Logger
+  /** Returns a function that stops listening. */
+  onSignal(listener: (signal: StopSignal) => void): () => void
+  /** From now on, an uncaught error goes to the listener, and does not end the process. */
+  onUncaught(listener: (error: unknown) => void): void
+  exit(code: number): void
+}
+
+function write({ reason, stack = reason }: LogFields, message: string): void {
+  process.stderr.write(`nitrostate: ${message}${typeof stack === 'string' ? `: ${stack}` : ''}\n`)
+}
+
+let isListening = false
+
+export const systemProcess: ProcessPort = {
+  scheduler: systemScheduler,
+  logger: { ...silentLogger, warn: write, error: write },
+  onSignal(listener) {
+    // The first of two shutdowns to finish would end the process in the middle of the other.
+    if (isListening) {
+      const message =
+        'handleShutdown was already called in this process; close further nodes and servers in beforeClose'
+      throw new NitroError('InvalidArgument', message)
+    }
+    isListening = true
+    for (const signal of signals) process.on(signal, listener)
+    return () => {
+      isListening = false
+      for (const signal of signals) process.off(signal, listener)
+    }
+  },
+  onUncaught: (listener) => void process.on('uncaughtException', listener),
+  exit: (code) => process.exit(code),
+}

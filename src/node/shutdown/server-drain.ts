@@ -1,0 +1,104 @@
+/** Follows the requests of an application's HTTP server, so that the server can stop without cutting one off. */
+import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http'
+import type { Http2Session, Http2Stream } from 'node:http2'
+import { Server } from 'node:net'
+import type { Socket } from 'node:net'
+import type { Scheduler } from '../../../base/index.ts'
+
+export class ServerDrain {
+  private readonly server: Server & Partial<Pick<HttpServer, 'closeIdleConnections'>>
+  private readonly scheduler: Scheduler
+  private readonly sockets = new Set<Socket>()
+  private readonly sessions = new Set<Http2Session>()
+  private readonly streams = new Set<Http2Stream>()
+  /** The last unfinished response of each HTTP/1 connection. An upgraded connection has none. */
+  private readonly responses = new Map<Socket, ServerResponse>()
+  private isDraining = false
+  private onIdle: (() => void) | undefined
+
+  constructor(server: Server, scheduler: Scheduler) {
+    this.server = server
+    this.scheduler = scheduler
+    for (const event of ['connection', 'secureConnection'])
+      server.on(event, (socket: Socket) => this.follow(this.sockets, socket, () => this.responses.delete(socket)))
+    server.prependListener('stream', (stream: Http2Stream) => this.follow(this.streams, stream))
+    server.on('session', (session: Http2Session) => {
+      this.follow(this.sessions, session)
+      if (this.isDraining) session.close()
+    })
+    // The first listener for requests would switch an HTTP/2 server to its compatibility API.
+    if (!('updateSettings' in server) || server.listenerCount('request') > 0)
+      server.prependListener('request', this.followRequest)
+    // A listener for this event takes such requests away from `request`.
+    if (server.listenerCount('checkContinue') > 0) server.prependListener('checkContinue', this.followRequest)
+  }
+
+  get openRequests(): number {
+    return this.responses.size + this.streams.size
+  }
+
+  /** Closes the port, and tells clients to send no more requests on their connections. */
+  begin(): void {
+    this.isDraining = true
+    // The `close` of an HTTP server would also destroy connections whose response has ended but is still being sent.
+    const closePort = (): void => void Server.prototype.close.call(this.server)
+    if (this.server.listening) closePort()
+    // An application that is still starting may listen later. Its own listeners expect to find an address.
+    this.server.on('listening', () => this.scheduler.endOfTurn(closePort))
+    for (const response of this.responses.values()) endKeepAlive(response)
+    for (const session of this.sessions) session.close()
+    this.review()
+  }
+
+  /** Resolves when no request is open. Only the latest call resolves. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      this.onIdle = resolve
+      this.review()
+    })
+  }
+
+  /** Cuts off the open requests, and the connections that have sent nothing, which browsers open in advance. */
+  cutRequests(): void {
+    for (const open of [...this.responses.keys(), ...this.streams]) open.destroy()
+    for (const socket of this.sockets) if (socket.bytesRead === 0) socket.destroy()
+  }
+
+  cutConnections(): void {
+    for (const socket of this.sockets) socket.destroy()
+  }
+
+  private readonly followRequest = ({ socket, httpVersionMajor }: IncomingMessage, response: ServerResponse): void => {
+    if (httpVersionMajor === 2) return
+    this.responses.set(socket, response)
+    if (this.isDraining) endKeepAlive(response)
+    response.once('close', () => {
+      if (this.responses.get(socket) === response) this.responses.delete(socket)
+      this.review()
+    })
+  }
+
+  private follow<Item extends Socket | Http2Session | Http2Stream>(
+    open: Set<Item>,
+    item: Item,
+    closed?: () => void,
+  ): void {
+    open.add(item)
+    ;(item as NodeJS.EventEmitter).once('close', () => {
+      open.delete(item)
+      closed?.()
+      if (this.openRequests === 0) this.onIdle?.()
+    })
+  }
+
+  private review(): void {
+    if (!this.isDraining) return
+    // Node counts a connection as idle while the end of its response is still being sent.
+    if (![...this.responses.values()].some((response) => response.writableEnded)) this.server.closeIdleConnections?.()
+    if (this.openRequests === 0) this.onIdle?.()
+  }
+}
+
+function endKeepAlive(response: ServerResponse): void {
+  if (!response.headersSent) response.setHeader('connection', 'close')
+}
