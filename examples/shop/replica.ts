@@ -26,12 +26,13 @@ export const node = await openNode({
 })
 const server = createServer()
 const mailer = openMailer(node, log)
-let report: OnceJob | undefined
+const jobs: OnceJob[] = []
 
-handleShutdown(node, { server, logger, beforeClose: () => Promise.all([report?.stop(), mailer.close()]) })
+const beforeClose = () => Promise.all([...jobs.map((job) => job.stop()), mailer.close()])
+handleShutdown(node, { server, beforeClose, logger })
 
 await node.ready()
-report = scheduleReport(node, log)
+jobs.push(scheduleReport(node, log))
 const app = await createApp(node, mailer.start(), log)
 const monitoring = monitoringHandler(node)
 server.on('request', (request, response) => monitoring(request, response, () => app(request, response)))

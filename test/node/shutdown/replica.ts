@@ -4,12 +4,13 @@ import { createServer } from 'node:http'
 import { handleShutdown, openNode } from '../../../src/index.ts'
 
 const node = await openNode({ thread: true })
-const server = createServer(async (_request, response) => {
+async function answer(response) {
   const signalled = once(process, 'SIGTERM')
   process.stdout.write('request\n')
   await signalled
   response.end(String((await node.store.put('key', 'value')).revision))
-})
+}
+const server = createServer((_request, response) => void answer(response))
 handleShutdown(node, {
   server,
   beforeClose: async () => void process.stdout.write(`${(await node.store.get('key')).text()}\n`),
