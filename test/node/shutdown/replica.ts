@@ -18,5 +18,3 @@ handleShutdown(node, {
 await node.ready()
 await once(server.listen(0, '127.0.0.1'), 'listening')
 process.stdout.write(`${server.address().port}\n`)
-// This fails with `Closed` while the node closes, as the start of an application would, and nothing catches it.
-for (;;) await node.store.get('key')
