@@ -153,8 +153,8 @@ async function restoring(release: Release, etcdctl: Etcdctl) {
   const file = join(release.plane.directory, 'backup.yaml')
   writeFileSync(file, values.replace('age1v0k...', s3.publicKey))
   release.pods.secrets.set('nitrostate-backup', { 'backup.key': readFileSync(s3.keyFile, 'utf8') })
-  const [fetchCommand] = /backup\.fetchCommand=[^']+/.exec(manual)
-  const more = `--set=backup.continuous=2s,backup.keySecretName=nitrostate-backup,${fetchCommand}`
+  const commands = manual.match(/backup\.(?:list|fetch)Command=[^']+/g)
+  const more = `--set=backup.continuous=2s,backup.keySecretName=nitrostate-backup,${commands.join(',')}`
   await release.helm('upgrade', ...defaults, '--reset-then-reuse-values', '-f', file, more)
   await release.rollOut()
   await s3.shipped(release.all[0])

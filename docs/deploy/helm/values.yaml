@@ -36,9 +36,9 @@ backup:
   continuous: ''
   # Public keys from `nitrostate snapshot key`, separated by commas.
   encryptTo: ''
-  # Copies all shipped files into the folder "$1", from which empty pods restore the cluster. It needs `continuous`.
+  # Copies the shipped files into the folder "$1", from which empty pods restore the cluster. It needs `continuous`.
   fetchCommand: ''
-  # Prints the names of the shipped files, so that fetchCommand need copy only those in the file "$2".
+  # Prints the names of the shipped files, so that fetchCommand need copy only those in the file "$2". Without it, the whole archive must fit the volume.
   listCommand: ''
   # A Secret with the key `backup.key`: the private key that opens the fetched files.
   keySecretName: ''
