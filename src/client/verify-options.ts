@@ -86,11 +86,11 @@ export function checkVerify(options: Given): VerifySettings | undefined {
     throw invalid('verify.signer.user must be the name of the user who has the key')
   if (signer !== undefined && !(isBytes(signer.publicKey) && signer.publicKey.length === 64))
     throw invalid('verify.signer.publicKey must be 64 bytes, x and y; of a raw P-256 key, leave out the first byte')
-  if (clusterId !== undefined && !/^[\da-f]{64}$/i.test(clusterId))
+  if (clusterId !== undefined && !/^\s*[\da-f]{64}\s*$/i.test(clusterId))
     throw invalid('verify.clusterId must have 64 hexadecimal digits, as "nitrostate status -o json" shows them')
   if (minEpoch !== undefined && !(Number.isSafeInteger(minEpoch) && minEpoch >= 0))
     throw invalid(`verify.minEpoch is ${minEpoch}; it must be a whole number from 0 on`)
-  const id = clusterId === undefined ? undefined : fromHex(clusterId.toLowerCase())
+  const id = clusterId === undefined ? undefined : fromHex(clusterId.trim().toLowerCase())
   return { clusterId: id, minEpoch, signer, onReceipt }
 }
 

@@ -77,7 +77,7 @@ function checked(
 ): { clusterId: Uint8Array; minEpoch: number; allowRefusal: boolean } {
   rules.check(options, 'verifyReceipt')
   const { allowRefusal, clusterId: digits, minEpoch } = { ...options }
-  const clusterId = fromHex(digits?.toLowerCase() ?? '')
+  const clusterId = fromHex(digits?.trim().toLowerCase() ?? '')
   if (clusterId?.length !== 32)
     throw badArgument('clusterId must be the 64 hexadecimal digits of the id of the cluster')
   if (!Number.isSafeInteger(minEpoch ?? 0) || (minEpoch ?? 0) < 0) throw badArgument('minEpoch must be a whole number')

@@ -82,3 +82,7 @@ test('the receipt of a refusal is accepted only if the caller asks for those', (
   expect(verdictOn(refusal)).toMatch(/^ReceiptInvalid: .*PermissionDenied/)
   expect(verdictOn(refusal, { allowRefusal: true })).toBe('signed by n1,n5')
 })
+
+test('the id of the cluster may have a line end', () => {
+  expect(verdictOn(bytes, { clusterId: `${hex(epochs.clusterId)}\n` })).toBe('signed by n1,n5')
+})

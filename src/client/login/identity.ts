@@ -429,7 +429,7 @@ function detailsOf(refused: CertificateInfo | undefined): Readonly<Record<string
 
 /** Returns the TLS configuration for a client that pins the authority with this id. Throws `InvalidArgument`. */
 export function encryptionByName(trust: string, certificates: Certificates): Encryption {
-  if (/^[0-9a-f]{32}$/.test(trust)) return encryptionFor(trust, certificates)
+  if (/^\s*[0-9a-f]{32}\s*$/.test(trust)) return encryptionFor(trust.trim(), certificates)
   const message = `"${trust}" is no id of an authority: "nitrostate trust status" shows it, 32 digits and letters a to f`
   throw new NitroError('InvalidArgument', message)
 }

@@ -98,7 +98,8 @@ const rules = new OptionRules<BackupOptions>(
 export async function backupPlanOf(options: BackupOptions, nowMs: number): Promise<BackupPlan> {
   checkObject(options, 'backup', "{ dir: 'backups' }")
   rules.check(options, 'backup')
-  const { dir, encryptTo, command, ship, keep = 24, timeoutMs = hourMs } = options
+  const { dir, command, ship, keep = 24, timeoutMs = hourMs } = options
+  let { encryptTo } = options
   if (!dir) throw invalid('dir is missing, the folder for the files')
   if (command?.trim() === '') throw invalid('command is empty; leave it out to keep the files only in dir')
   if (command !== undefined && ship !== undefined) throw invalid('give command or ship, not both')
@@ -106,7 +107,7 @@ export async function backupPlanOf(options: BackupOptions, nowMs: number): Promi
   checkWhole('timeoutMs', timeoutMs, 1000, backupTimeoutMsMax)
   if (encryptTo !== undefined) {
     checkList(encryptTo, 'backup.encryptTo', "['age1...']")
-    await checkPublicKeys(encryptTo, 'backup.encryptTo (--backup-encrypt-to)')
+    encryptTo = await checkPublicKeys(encryptTo, 'backup.encryptTo (--backup-encrypt-to)')
   }
   const next = scheduleOf(options, nowMs)
   return { dir, encryptTo, command, ship, keep, timeoutMs, next, continuous: await continuousPlanOf(options) }
@@ -115,11 +116,11 @@ export async function backupPlanOf(options: BackupOptions, nowMs: number): Promi
 /** The archive that empty replicas restore, if they do. `mayRestore`: the node has `discover` and `dataDir`. Throws `InvalidArgument`. */
 export async function foundingArchiveOf(
   options: BackupOptions,
-  { command, continuous, ship, timeoutMs }: BackupPlan,
+  { command, continuous, encryptTo, ship, timeoutMs }: BackupPlan,
   ports: ReplicaPorts,
   mayRestore: boolean,
 ): Promise<FoundingArchive | undefined> {
-  const { dir, encryptTo, fetch, fetchCommand, keyFile, list, listCommand, mustExist } = options
+  const { dir, fetch, fetchCommand, keyFile, list, listCommand, mustExist } = options
   checkListing(options)
   if (fetch === undefined && fetchCommand === undefined) {
     if (keyFile !== undefined || mustExist === true)

@@ -50,10 +50,11 @@ export async function saveSnapshot(
   if (source?.admin === undefined || typeof file !== 'string')
     throw new NitroError('InvalidArgument', "give a node or client and a path, as in saveSnapshot(node, 'backup.snap')")
   rules.check(options, 'saveSnapshot')
-  const { encryptTo, secret = true, onProgress, timeoutMs, signal } = options
+  const { secret = true, onProgress, timeoutMs, signal } = options
+  let { encryptTo } = options
   if (encryptTo !== undefined) {
     checkList(encryptTo, 'encryptTo', "['age1...']")
-    await checkPublicKeys(encryptTo, 'encryptTo')
+    encryptTo = await checkPublicKeys(encryptTo, 'encryptTo')
   }
   const latest = await latestRevision(source.store, { timeoutMs: Math.min(timeoutMs ?? Infinity, freshnessMs), signal })
   async function* chunks(): AsyncIterable<Uint8Array> {

@@ -17,9 +17,8 @@ export async function allowSecret(
   if (!Array.isArray(secretFor) || !secretFor.every((key) => typeof key === 'string')) {
     throw new NitroError('InvalidArgument', "secretFor must be a list of public keys, such as ['age1...']")
   }
-  const keys: readonly string[] = secretFor
   // Only valid keys are audited, because a caller may give a private key by mistake.
-  await checkPublicKeys(keys, 'secretFor')
+  const keys = await checkPublicKeys(secretFor, 'secretFor')
   await runAudited({ act: 'snapshot.secret', object: keys.join(' ') }, async () => checkCaller?.())
   return keys
 }

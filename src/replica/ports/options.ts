@@ -122,7 +122,7 @@ function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8
     return undefined
   }
   if (consensus !== 'bft') bad('operator', 'only a BFT cluster has an operator whose key changes the members')
-  const key = /^[0-9a-f]{64}$/i.test(operator) ? fromHex(operator) : undefined
+  const key = /^\s*[0-9a-f]{64}\s*$/i.test(operator) ? fromHex(operator.trim()) : undefined
   return key ?? bad('operator', 'must be the 64 hexadecimal digits that "nitrostate trust operator-key" prints')
 }
 

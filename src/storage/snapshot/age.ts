@@ -31,8 +31,12 @@ export async function generateBackupKey(): Promise<{ readonly privateKey: string
   return { privateKey, publicKey: await age.identityToRecipient(privateKey) }
 }
 
-/** Checks the public keys that `origin` names. Throws `InvalidArgument`, whose message never repeats a private key. */
-export async function checkPublicKeys(keys: readonly string[], origin: string): Promise<void> {
+/**
+ * Checks the public keys that `origin` names, and returns them without the white space around them, such as a file's line
+ * end. Throws `InvalidArgument`, whose message never repeats a private key.
+ */
+export async function checkPublicKeys(given: readonly string[], origin: string): Promise<readonly string[]> {
+  const keys = given.map((key) => (typeof key === 'string' ? key.trim() : key))
   const refusal = (why: string): NitroError => new NitroError('InvalidArgument', `${origin}: ${why}`)
   if (keys.length === 0 || keys.length > publicKeysMax) throw refusal(`give 1 to ${publicKeysMax} public keys`)
   const { Encrypter } = await import('age-encryption')
@@ -45,6 +49,7 @@ export async function checkPublicKeys(keys: readonly string[], origin: string): 
       throw refusal(`${JSON.stringify(key.slice(0, 80))} is not a public key of age: ${why}`)
     }
   }
+  return keys
 }
 
 /** Reads a key file as `age-keygen` writes it. Throws `InvalidArgument`, whose message never repeats a line of the file. */
