@@ -14,7 +14,15 @@ import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
-import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
+import {
+  MemoryFiles,
+  MemoryKvFactory,
+  levelFactory,
+  nodeCrypto,
+  nodeFiles,
+  otherOwnerOf,
+  readIdentity,
+} from '../storage/index.ts'
 import { guardedLogger } from '../waiting/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter, withOutputRepair } from './containment/index.ts'
@@ -177,5 +185,15 @@ function isFounded(files: ReplicaPorts['files'], dataDir: string): Promise<boole
   return readIdentity(files, dataDir).then(
     (identity) => identity?.stage === 'member',
     () => true,
+  )
+}
+
+/** A node makes files for as long as it runs, and those of root would keep the directory's owner from starting it later. */
+export async function warnOfRoot({ dataDir }: NodeOptions, logger: ReplicaPorts['logger']): Promise<void> {
+  const owner = dataDir === undefined ? undefined : await otherOwnerOf(dataDir)
+  if (owner === undefined) return
+  logger.warn(
+    { dataDir, uid: owner.uid },
+    'this node runs as root in the directory of another user; before that user starts it, give the files back with "chown -R"',
   )
 }

@@ -61,7 +61,15 @@ import type { SharedParts } from './interfaces.ts'
 import { measureJobs } from './job-gauges.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './containment/index.ts'
-import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
+import {
+  checkFounding,
+  encryptionOf,
+  flagsOf,
+  operatorOf,
+  portsOf,
+  warnOfMissingOperator,
+  warnOfRoot,
+} from './node-ports.ts'
 import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { OpenSyncs } from './open-syncs.ts'
@@ -167,6 +175,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
   const archive =
     options.backup && backupPlan && (await foundingArchiveOf(options.backup, backupPlan, ports, mayRestore))
   await checkFounding(options, encryption, ports.files)
+  if (ports.files === nodeFiles) await warnOfRoot(options, ports.logger)
   if (options.consensus === 'bft') {
     checkJoiningBft(options, ports.logger)
     await warnOfMissingOperator(options, ports)

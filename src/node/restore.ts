@@ -3,11 +3,20 @@ import { NitroError, OptionRules, checkObject, hex, systemRandom } from '../../b
 import type { Crypto, Files, Random } from '../../base/index.ts'
 import { holdsDrawKey, wallTimeIn } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
-import { foundingBytes, minRevisionName, recoveryName, saveMinRevision, seedName } from '../replica/index.ts'
+import {
+  foundingBytes,
+  memberFileNames,
+  minRevisionName,
+  recoveryName,
+  saveMinRevision,
+  seedName,
+} from '../replica/index.ts'
 import {
   decryptSecret,
+  giveToOwnerOf,
   isEtcdSnapshot,
   lockName,
+  makeDirectoryForOwner,
   nodeCrypto,
   nodeFiles,
   readBackup,
@@ -99,6 +108,11 @@ export interface RestoreResult {
 type Seed = Omit<RestoreResult, 'clusterId'>
 type Ports = { readonly files: Files; readonly crypto: Crypto }
 
+/** The files of a restore. The identity makes them valid, so it is the first row, and is removed first. */
+export const restoredNames: readonly string[] = memberFileNames(({ madeBy }) => madeBy === 'restore').flatMap(
+  (name) => [name, `${name}.tmp`],
+)
+
 const incarnationBytes = 16
 /** Leaves room for 10^15 further revisions below the greatest safe integer. */
 export const minRevisionMax = 8e15
@@ -139,6 +153,11 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
     bootstrap: undefined,
     stage: 'new',
   })
+  if (files === nodeFiles)
+    await giveToOwnerOf(
+      dataDir,
+      restoredNames.map((one) => `${dataDir}/${one}`),
+    )
   const alone = listen !== undefined && Object.keys(peers ?? {}).length <= 1
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   return { clusterId, ...seed }
@@ -188,7 +207,7 @@ export async function saveSeed(options: RestoreOptions, { files, crypto }: Ports
   if (keys !== undefined) secret = await secretOf(trust, keys, files)
   else if (encryptedSecret && keyFile !== undefined && !trial)
     secret = await decryptSecret(files, encryptedSecret, keyFile)
-  await files.makeDirectory(dataDir)
+  await makeDataDirectory(files, dataDir)
   const least = minRevision === undefined ? options.minRevision : Math.max(minRevision, options.minRevision ?? 0)
   await saveMinRevision(files, dataDir, least, { revision, lastWriteMs })
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
@@ -206,12 +225,16 @@ async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports)
   if (keys !== undefined) throw new NitroError('InvalidArgument', 'keys: a snapshot of etcd needs no keys of a member')
   await checkEmpty(files, dataDir)
   return withEtcdSnapshot(file, { files, crypto, skipHashCheck, onProgress }, async ({ info, chunks }) => {
-    await files.makeDirectory(dataDir)
+    await makeDataDirectory(files, dataDir)
     await saveMinRevision(files, dataDir, options.minRevision)
     const { revision, records } = await saveSnapshotFile(files, `${dataDir}/${seedName}`, chunks, crypto)
     onProgress?.(1)
     return { revision, records, inviteAnew: [], hadDrawKey: false, etcd: info }
   })
+}
+
+function makeDataDirectory(files: Files, dataDir: string): Promise<void> {
+  return files === nodeFiles ? makeDirectoryForOwner(dataDir) : files.makeDirectory(dataDir)
 }
 
 async function checkEmpty(files: Files, dataDir: string): Promise<void> {

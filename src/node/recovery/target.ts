@@ -4,14 +4,11 @@
  */
 import { basename, dirname } from 'node:path'
 import type { Kv } from '../../../base/index.ts'
-import { memberFileNames, recoveryName } from '../../replica/index.ts'
-import { levelFactory, lockDirectory, lockName, nodeFiles } from '../../storage/index.ts'
-import { checkRestoreTarget } from '../restore.ts'
+import { recoveryName } from '../../replica/index.ts'
+import { levelFactory, lockDirectory, lockName, makeDirectoryForOwner, nodeFiles } from '../../storage/index.ts'
+import { checkRestoreTarget, restoredNames } from '../restore.ts'
 import type { RecoverOptions } from './options.ts'
 import { removeCopies } from './scratch.ts'
-
-/** The files of a restore. The identity makes them valid, so it is the first row, and is removed first. */
-const restoredNames = memberFileNames(({ madeBy }) => madeBy === 'restore').flatMap((name) => [name, `${name}.tmp`])
 
 export class Target {
   /** Holds the copies. */
@@ -42,6 +39,7 @@ export class Target {
 
   /** Throws `DirectoryLocked` if another recovery writes to this directory. */
   async open(): Promise<void> {
+    await makeDirectoryForOwner(this.dataDir)
     await nodeFiles.makeDirectory(this.scratch)
     this.lock = await lockDirectory(nodeFiles, levelFactory, this.scratch)
     await this.removeRestored()
