@@ -55,7 +55,12 @@ export async function bind(
   // Without this, all workers of node:cluster that ask for a free port would get the same one.
   const exclusive = options.exclusive === true || ('port' in target && target.port === 0)
   if ('host' in target) {
-    await listen(server, target, address, exclusive)
+    await listen(server, target, address, exclusive).catch((error: NitroError) => {
+      // `[::]` stands for the addresses of both families, so on a system without IPv6 it stands for those of IPv4.
+      if (target.host !== '::' || (error.cause as NodeJS.ErrnoException | undefined)?.code !== 'EAFNOSUPPORT')
+        throw error
+      return listen(server, { ...target, host: '0.0.0.0' }, address, exclusive)
+    })
     return formatAddress(target.host, (server.address() as AddressInfo).port)
   }
   const { path } = target

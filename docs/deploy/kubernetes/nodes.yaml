@@ -76,8 +76,9 @@ spec:
                   fieldPath: metadata.namespace
             - name: DOMAIN
               value: nitrostate.$(NAMESPACE).svc
+            # Both IPv4 and IPv6, since a pod may have either.
             - name: NITROSTATE_LISTEN
-              value: 0.0.0.0:7401
+              value: '[::]:7401'
             - name: NITROSTATE_ADVERTISE
               value: $(NITROSTATE_NAME).$(DOMAIN):7401
             # These three pods vote, and further pods join as learners. Do not change the list when you scale.

@@ -57,8 +57,8 @@ export class Pods {
 
   /** Replaces pod ports in the text with their local ports. Fails on an address that belongs to no pod. */
   rewired(text: string, own: Pod): string {
-    return text.replaceAll(/([\w.-]+):(\d{4,5})\b/g, (address, host: string, port: string) => {
-      const isOwn = host === '0.0.0.0' || host === '127.0.0.1'
+    return text.replaceAll(/([\w.-]+|\[::\]):(\d{4,5})\b/g, (address, host: string, port: string) => {
+      const isOwn = ['0.0.0.0', '[::]', '127.0.0.1'].includes(host)
       const other = (isOwn ? own : this.all.find((pod) => pod.host === host))?.ports.get(Number(port))
       expect(other !== undefined, `no pod has the address ${address}`)
       return `${isOwn ? '127.0.0.1' : host}:${other}`

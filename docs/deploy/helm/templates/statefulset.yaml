@@ -86,7 +86,8 @@ spec:
           {{- end }}
           env:
             - { name: NITROSTATE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: NITROSTATE_LISTEN, value: "0.0.0.0:7401" }
+            # Both IPv4 and IPv6, since a pod may have either.
+            - { name: NITROSTATE_LISTEN, value: "[::]:7401" }
             - { name: NITROSTATE_ADVERTISE, value: "$(NITROSTATE_NAME).{{ $domain }}:7401" }
             - { name: NITROSTATE_DISCOVER, value: {{ join "," $voters | quote }} }
             - { name: NITROSTATE_VOTERS, value: {{ .Values.voters | quote }} }
