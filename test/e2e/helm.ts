@@ -19,6 +19,7 @@ import type { Report } from './harness/index.ts'
 import { asRoot, etcdctlOf } from './helm/etcdctl.ts'
 import { defineOperatorKinds, monitoring } from './helm/monitoring.ts'
 import { Release, chart, namespace, startPlane } from './helm/release.ts'
+import { refusesRiskyUpgrades } from './helm/rollout.ts'
 import { needPrograms } from './kubernetes/programs.ts'
 
 needPrograms(
@@ -110,6 +111,7 @@ async function upgrading(report: Report, release: Release, etcdctl: Etcdctl) {
     assert.deepEqual(await secrets(), before)
     await expectValue(etcdctl, 'mode', 'blue')
   })
+  await report.check('an upgrade is refused while it would cost the majority', () => refusesRiskyUpgrades(release))
   await report.check('files that were rendered without the cluster cannot replace the Secrets', async () => {
     const file = join(release.plane.directory, 'rendered.yaml')
     writeFileSync(file, await release.helm('template', ...defaults, '--show-only=templates/secrets.yaml'))

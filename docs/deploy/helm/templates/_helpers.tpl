@@ -42,6 +42,39 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 {{- end -}}
 
+{{/*
+Refuses an upgrade that would cost the majority. Kubernetes replaces the pods from the last to the first, and does not look at
+those whose turn has not come. So it stops a ready voter even while an earlier one is down.
+*/}}
+{{- define "nitrostate.checkRollout" -}}
+{{- $name := include "nitrostate.name" . -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $rolls := eq (dig "spec" "updateStrategy" "type" "" $installed) "RollingUpdate" -}}
+{{- if and $rolls (not .Values.maintenance) (gt (int .Values.replicas) 0) -}}
+{{- $voters := int (dig "metadata" "annotations" "nitrostate/voters" .Values.voters $installed) -}}
+{{- $ready := 0 -}}
+{{- $down := list -}}
+{{- $passedOver := list -}}
+{{- range until $voters -}}
+{{- $podName := printf "%s-%d" $name . -}}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName -}}
+{{- $isReady := false -}}
+{{- range dig "status" "conditions" list $pod -}}
+{{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
+{{- end -}}
+{{- if and $isReady (not (dig "metadata" "deletionTimestamp" "" $pod)) -}}
+{{- $ready = add1 $ready -}}
+{{- $passedOver = $down -}}
+{{- else -}}
+{{- $down = append $down $podName -}}
+{{- end -}}
+{{- end -}}
+{{- if and $passedOver (eq (int $ready) (int (add1 (div $voters 2)))) -}}
+{{- fail (printf "not ready: %s. To replace a further voter now would stop the cluster. Wait, or see \"When a pod is not ready\" in the chart's README" (join ", " $passedOver)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Refuses values that Kubernetes would accept, but with which no pod starts. */}}
 {{- define "nitrostate.checkValues" -}}
 {{- if regexMatch ":[^/]*$" (.Values.image.repository | default "") -}}

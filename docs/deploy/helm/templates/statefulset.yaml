@@ -1,4 +1,5 @@
 {{- include "nitrostate.checkReplicas" . }}
+{{- include "nitrostate.checkRollout" . }}
 {{- include "nitrostate.checkValues" . }}
 {{- $keySecret := and .Values.backup.enabled .Values.backup.fetchCommand .Values.backup.keySecretName }}
 {{- $name := include "nitrostate.name" . }}
