@@ -1,4 +1,5 @@
 {{- include "nitrostate.checkReplicas" . }}
+{{- include "nitrostate.checkRollout" . }}
 {{- include "nitrostate.checkValues" . }}
 {{- $keySecret := and .Values.backup.enabled .Values.backup.fetchCommand .Values.backup.keySecretName }}
 {{- $name := include "nitrostate.name" . }}
@@ -86,7 +87,8 @@ spec:
           {{- end }}
           env:
             - { name: NITROSTATE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: NITROSTATE_LISTEN, value: "0.0.0.0:7401" }
+            # Both IPv4 and IPv6, since a pod may have either.
+            - { name: NITROSTATE_LISTEN, value: "[::]:7401" }
             - { name: NITROSTATE_ADVERTISE, value: "$(NITROSTATE_NAME).{{ $domain }}:7401" }
             - { name: NITROSTATE_DISCOVER, value: {{ join "," $voters | quote }} }
             - { name: NITROSTATE_VOTERS, value: {{ .Values.voters | quote }} }
