@@ -69,12 +69,6 @@ export function loadOnDemand<Code>(what: string, load: () => Promise<Code>): Pro
   })
 }
 
-/** Calls `run` after the delay, if the process still runs then. The timer does not keep it running. */
-export function ifStillRunningAfter(delayMs: number, run: () => void): void {
-  const timer = untraced(() => setTimeout(run, delayMs)) as { unref?(): void }
-  timer.unref?.()
-}
-
 /** More than the files that one such import reads at a time. */
 const descriptorsForImport = 16
 

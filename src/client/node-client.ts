@@ -3,7 +3,7 @@ import { systemRandom } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
-import { loadDocuments, loadStoreAhead } from '../store/index.ts'
+import { loadDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { Agreement } from './agree/agree.ts'
 import { connectOn, startClient } from './client.ts'
@@ -38,7 +38,6 @@ export const nodePlatform: Platform = {
 export async function connect<const List extends readonly Program[] = readonly []>(
   options: ConnectOptions<List, BasicLogger>,
 ): Promise<Client<List>> {
-  loadStoreAhead()
   const { identity, followLeader, agree, verify = false } = Object(options) as ConnectOptions<List>
   if (identity === undefined || followLeader === false || agree === true || verify !== false)
     return connectOn(nodePlatform, options)

@@ -2,7 +2,7 @@
 import type { Logger } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
-import { LazyDocuments, createInterfaces, holderMs, loadDocuments, loadStoreAhead } from '../store/index.ts'
+import { LazyDocuments, createInterfaces, holderMs, loadDocuments } from '../store/index.ts'
 import type { DocumentsPorts, EngineInterfaces, InterfaceParts } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import type { RequestsOptions } from '../wire/index.ts'
@@ -21,7 +21,6 @@ export function nodeInterfaces<List extends readonly Program[]>(
   lines: NonNullable<DocumentsPorts['lines']>,
   { timing, logger, ...shared }: SharedParts<List>,
 ): EngineInterfaces<List> {
-  loadStoreAhead()
   const documents = new LazyDocuments(engine, { ...timing, logger, lines }, loadDocuments)
   return createInterfaces({ ...shared, engine, documents, ports: { ...timing, logger, holderMs, cronOf } })
 }

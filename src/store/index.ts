@@ -5,7 +5,7 @@
 export { EngineAuth } from './auth.ts'
 export type { CredentialMaker } from './auth.ts'
 export { key, keys, unchanged } from './conditions.ts'
-export { createStore, loadDocuments, loadStoreAhead, preloadDocuments } from './create-store.ts'
+export { createStore, loadDocuments, preloadDocuments } from './create-store.ts'
 export { deleteInSteps } from './delete-steps.ts'
 export { LazyDocuments } from './documents.ts'
 export type { DocumentsPorts, LoadDocuments } from './documents.ts'

@@ -44,15 +44,4 @@ export async function checkFailedLoads({ report, directory }: ScenarioContext): 
     const outcomes = outcomesOf(copy, "fs.renameSync('dist', 'gone')", "fs.renameSync('gone', 'dist')")
     expectRecovery(outcomes, /^Unavailable .*restart the process/)
   })
-  await report.check('a process that has run for some seconds opens its first document without the package', () => {
-    const harm = `const session = new (await import('node:inspector')).Session()
-      session.connect()
-      await new Promise((loaded) => {
-        session.on('Debugger.scriptParsed', ({ params }) => params.url.includes('/chunks/updates-') && loaded())
-        session.post('Debugger.enable')
-      })
-      fs.renameSync('dist', 'gone')`
-    const [document] = outcomesOf(join(directory, 'package'), harm, "fs.renameSync('gone', 'dist')")
-    expect(document === 'ok', document)
-  })
 }
