@@ -41,7 +41,11 @@ export async function lyingPatches(directory: string): Promise<Patch[]> {
       'submit(command: Uint8Array, owner: CommandOwner, tag: number): void {',
       'if (lies.takes(command, owner, tag, this.unchecked)) return;',
     ),
-    after(intake, 'check(command: Uint8Array): CommandHeader {', 'lies.sees(command, this.unchecked);'),
+    after(
+      intake,
+      'check(command: Uint8Array, isRequest = false): CommandHeader {',
+      'lies.sees(command, this.unchecked);',
+    ),
     before(
       intake,
       'const { hooks, isBft, ports, reads, memberStatus, wake } = this.options',
