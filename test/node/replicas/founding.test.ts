@@ -72,6 +72,17 @@ describe('empty replicas', () => {
     },
   )
 
+  it('are ready only with their first flags, which wait for a founder that has died', async () => {
+    const world = new Replicas()
+    const hosts = ['a', 'b', 'c', 'd']
+    world.dns = () => hosts
+    for (const host of hosts) await world.start(host)
+    await world.until(() => hosts.every((host) => world.at(host).status().clusterId !== ''))
+    await world.wipe('d')
+    await world.ready('a')
+    expect(world.at('a').status().active).toContain('flag 20')
+  })
+
   it('name a wrong secret, and accept any secret that they share', async () => {
     const world = new Replicas()
     const next = 'x'.repeat(32)
