@@ -142,6 +142,7 @@ const furtherEntries = new Set([
   'src/platform/gateway/etcd/copy/copy.ts',
   'src/platform/gateway/http/listening.ts',
   'src/platform/gateway/yjs/values.ts',
+  'src/node/shutdown/shutdown.ts',
   'src/node/task-thread.ts',
   'src/node/trust/operator-certificates.ts',
   'src/node/version.ts',
