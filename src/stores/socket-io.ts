@@ -22,12 +22,23 @@ export interface SocketIoAdapterOptions<Adapter> {
   readonly heartbeatTimeout?: number | undefined
 }
 
+/** The sockets that a call is meant for. */
+interface Audience {
+  readonly rooms: Iterable<unknown>
+  readonly except?: Iterable<unknown> | undefined
+  readonly flags?: { readonly local?: boolean | undefined } | undefined
+}
+
 interface ClusterAdapter {
   readonly uid: string
   readonly nsp: { readonly name: string }
   init(): void
   close(): unknown
-  broadcast(packet: unknown, options: unknown): Promise<void>
+  broadcast(packet: unknown, audience: Audience): Promise<void>
+  addSockets(audience: Audience, rooms: unknown): Promise<void>
+  delSockets(audience: Audience, rooms: unknown): Promise<void>
+  disconnectSockets(audience: Audience, close: boolean): Promise<void>
+  publishAndReturnOffset(message: { readonly type: number; readonly data: object }): Promise<string>
   serverCount(): Promise<number>
   serverSideEmit(packet: unknown[]): Promise<unknown>
   onMessage(message: unknown, offset: string): void
@@ -44,7 +55,8 @@ const rules = new OptionRules<SocketIoAdapterOptions<unknown>>(
   },
   { critical: true, strict: true },
 )
-const initialHeartbeat = 1
+/** The numbers that `socket.io-adapter` gives to the messages between servers. */
+const messageTypes = { initialHeartbeat: 1, broadcast: 3, join: 4, leave: 5, disconnect: 6 }
 /** How long the other servers have to answer the first heartbeat of a namespace. */
 const introductionMs = 250
 const lost = 'messages of Socket.IO do not reach the other servers'
@@ -115,7 +127,7 @@ export function socketIoAdapter<Adapter>(
 
     doPublish(message: { readonly type: number }): Promise<string> {
       // At the latest, the next heartbeat restores subscriptions that have failed.
-      if (message.type !== initialHeartbeat) this.init()
+      if (message.type !== messageTypes.initialHeartbeat) this.init()
       return this.#send(`all${this.nsp.name}`, message)
     }
 
@@ -124,9 +136,21 @@ export function socketIoAdapter<Adapter>(
     }
 
     /** Socket.IO ignores the promise, so a value that it cannot encode, such as a BigInt, would end the process. */
-    override broadcast(packet: unknown, options: unknown): Promise<void> {
+    override broadcast(packet: unknown, audience: Audience): Promise<void> {
       const failed = (error: unknown): void => this.#reporter.error(error, 'a broadcast of Socket.IO has failed')
-      return super.broadcast(packet, options).catch(failed)
+      return super.broadcast(packet, this.#tellOthers(messageTypes.broadcast, audience, { packet })).catch(failed)
+    }
+
+    override addSockets(audience: Audience, rooms: unknown): Promise<void> {
+      return super.addSockets(this.#tellOthers(messageTypes.join, audience, { rooms }), rooms)
+    }
+
+    override delSockets(audience: Audience, rooms: unknown): Promise<void> {
+      return super.delSockets(this.#tellOthers(messageTypes.leave, audience, { rooms }), rooms)
+    }
+
+    override disconnectSockets(audience: Audience, close: boolean): Promise<void> {
+      return super.disconnectSockets(this.#tellOthers(messageTypes.disconnect, audience, { close }), close)
     }
 
     /** `fetchSockets` and broadcasts with acknowledgements wait for this. */
@@ -148,7 +172,19 @@ export function socketIoAdapter<Adapter>(
       await this.#published
     }
 
-    /** Resolves at once, because Socket.IO serves its own clients only afterwards. */
+    /**
+     * Publishes a call, and returns its audience on this server. The base class would await the publishing before it serves
+     * that audience, so the application's next call, such as `socket.disconnect()` after a broadcast, would come first.
+     */
+    #tellOthers(type: number, audience: Audience, data: object): Audience {
+      const { rooms, except = [], flags } = audience
+      if (flags?.local) return audience
+      const opts = { rooms: [...rooms], except: [...except], flags }
+      void this.publishAndReturnOffset({ type, data: { ...data, opts } })
+      return { ...audience, flags: { ...flags, local: true } }
+    }
+
+    /** Resolves at once, and reports a failure itself. */
     #send(name: string, message: unknown): Promise<string> {
       const publish = async (): Promise<void> => {
         await Promise.all(this.#frames.split(message).map((frame) => channels.publish(prefix + name, frame)))

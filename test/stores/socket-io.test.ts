@@ -54,13 +54,42 @@ test('broadcasts reach rooms on all servers, once and in order, and stay in thei
   const numbers = Array.from({ length: 500 }, (_, at) => at)
   for (const number of numbers) a.io.emit('say', number)
   for (const { got } of [a, b, c]) await expect.poll(() => got.at(-1), patience).toBe(499)
-  expect([a.got.slice(0, 2).sort(), a.got.slice(2)]).toEqual([['local', 'rest'], numbers])
+  expect(a.got).toEqual(['rest', 'local', ...numbers])
   expect([b.got, c.got]).toEqual([
     ['room', ...numbers],
     ['rest', ...numbers],
   ])
   c.io.in('room').disconnectSockets()
   await once(b.client, 'disconnect')
+})
+
+test('a call sees the rooms that the call before it has changed, on its own server too', async () => {
+  const servers = await serveAll()
+  for (const { client } of servers) client.on('ask', (answer) => answer())
+  const { io } = servers[0]
+  io.socketsJoin('asked')
+  expect(await io.to('asked').timeout(20_000).emitWithAck('ask')).toHaveLength(3)
+  io.socketsLeave('asked')
+  expect(await io.in('asked').fetchSockets()).toEqual([])
+  io.local.socketsJoin('here')
+  expect(await io.in('here').fetchSockets()).toHaveLength(1)
+  io.disconnectSockets()
+  expect(await io.fetchSockets()).toEqual([])
+})
+
+test('a broadcast reaches the own clients before the calls that follow it', async () => {
+  const [a, b] = await serveAll()
+  const score = { points: 1 }
+  a.io.emit('say', score)
+  score.points++
+  a.socket.emit('say', 'direct')
+  a.io.to('later').emit('say', 'before joining')
+  void a.socket.join('later')
+  a.io.emit('say', 'bye')
+  a.socket.disconnect()
+  await once(a.client, 'disconnect')
+  expect(a.got).toEqual([{ points: 1 }, 'direct', 'bye'])
+  await expect.poll(() => b.got, patience).toEqual([{ points: 1 }, 'bye'])
 })
 
 test('values arrive as they would from the same server, binary ones too', async () => {
