@@ -3,7 +3,7 @@
  * the lease or by a heartbeat round.
  *
  * With `twoMessageReads`, a follower's request names its term, and so proves what its echo would: the follower was in this term
- * after the read began. If it is a quorum with the leader, no round is needed. ADR 0101 has the whole argument.
+ * after the read began. If it is a quorum with the leader, no round is needed. docs/internals/reads.md has the argument.
  */
 import { newMessage } from './message.ts'
 import type { Message } from './message.ts'

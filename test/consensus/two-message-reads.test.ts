@@ -1,4 +1,4 @@
-/** Reads of two messages: what they cost, and each case of the argument in ADR 0101. */
+/** Reads of two messages: what they cost, and each case of the argument in docs/internals/reads.md. */
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, utf8 } from '../../base/index.ts'
 import { decodeMessage, emptyConfState, encodeMessage } from '../../consensus/index.ts'

@@ -1,6 +1,6 @@
 /**
  * Keeps a replica away from those of other environments, which may run on copies of its cluster's disks. Every greeting,
- * request to join and link passes through here. ADR 0077 has the rule, and says why it is safe.
+ * request to join and link passes through here. ADR 0077 has the rule, and links to the argument for its safety.
  */
 import {
   Fields,
