@@ -21,7 +21,7 @@ import { coreCount, loadPerCore } from './cluster/proc.ts'
 import { eventually } from './cluster/process.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
-import { spread } from './harness/spread.ts'
+import { ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { findNats, startJetStream } from './streams/jetstream.ts'
 
@@ -119,7 +119,7 @@ async function rowOf(load: Load, apps: readonly App[]): Promise<string[]> {
   }
   const [ours = [], theirs] = rates.values()
   if (theirs === undefined) return [load.name, spread(ours)]
-  const ratios = theirs.map((rate, round) => rate / (ours[round] as number))
+  const ratios = ratioRange(theirs, ours)
   return [load.name, spread(ours), spread(theirs), spread(ratios, 'x')]
 }
 

@@ -32,7 +32,7 @@ import { openNative } from './etcd/native.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 
 const { values, positionals } = scriptArgs('bench/builds.ts', {
@@ -94,7 +94,8 @@ async function compareDocuments(scratch: string): Promise<void> {
       const ratios = mine.map((value, round) => value / (others[round] ?? Number.NaN))
       const { mean, noise } = meanOf(ratios, valuesAgainstRelease.standardErrors ?? 0)
       if (unit === 'ms') times.push({ figure, ratios, least: mean / (1 + noise) })
-      rows.push([figure, spread(ratios, 'x'), median(mine).toPrecision(3), median(others).toPrecision(3)])
+      const medians = [mine, others].map((all) => median(all).toPrecision(3))
+      rows.push([figure, spread(ratioRange(mine, others), 'x'), ...medians])
     }
   }
   process.stdout.write(`\n${markdownTable(['workload', 'ratio', 'this', 'other'], rows)}\n`)

@@ -6,7 +6,7 @@
  *
  * `--only` selects from rate, delay, opening, holds (event loop lag) and memory; `--peers` from yjs and automerge. All
  * servers and clients stay running on 127.0.0.1 and are loaded one system at a time, in reverse order every other
- * round. Figures are medians of the rounds with their range, and ratios are computed within each round. Memory is the
+ * round. Figures are medians of the rounds with their range, and ratios are quotients of those medians. Memory is the
  * difference between a node with `--documents` idle documents and an empty node. That part takes a few minutes, because
  * documents are folded (compacted) after a minute without changes.
  */

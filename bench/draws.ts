@@ -20,7 +20,7 @@ import { record } from './harness/budget.ts'
 import type { Budget } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 
 const { values } = scriptArgs('bench/draws.ts', {
@@ -106,13 +106,11 @@ async function measurePuts(cluster: NitrostateTarget, client: Client, clients: n
     const { result: beside, rate } = await whileDrawing(client, p99)
     pairs.push({ alone: early ?? (await p99()), beside, rate })
   }
-  const [alone, beside] = (['alone', 'beside'] as const).map((field) =>
-    significant(median(pairs.map((pair) => pair[field]))),
-  )
+  const [alone, beside] = [pairs.map((pair) => pair.alone), pairs.map((pair) => pair.beside)]
   // The mean and not the median, because draws complete in whole batches, which makes the rate of one round coarse.
   const rate = significant(pairs.reduce((sum, pair) => sum + pair.rate, 0) / rounds)
-  const ratios = pairs.map((pair) => pair.beside / pair.alone)
-  const remark = `${alone} ms to ${beside} ms, at ${rate} draws a second`
+  const ratios = ratioRange(beside, alone)
+  const remark = `${significant(median(alone))} ms to ${significant(median(beside))} ms, at ${rate} draws a second`
   rows.push([`p99 of puts meanwhile, ${clients} putting`, spread(ratios, 'x'), remark, ''])
 }
 

@@ -5,7 +5,7 @@
  *
  * A node, an app and a gateway run as separate processes on 127.0.0.1. Each call sends a name of 100 letters as JSON
  * and gets it back. Each round loads both paths, in reverse order every other round. Figures are medians of the rounds,
- * and ratios are computed within each round. CPU time covers all threads of the app and the gateway, but not the
+ * and ratios are quotients of those medians. CPU time covers all threads of the app and the gateway, but not the
  * callers. The last row replaces the gateway with a bare TCP proxy, to show the cost of any extra process.
  */
 import { readFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ import { load } from './gateway/load.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 
 const mainPath = resolve('dist/src/cli/main.js')
@@ -99,14 +99,15 @@ await withDirectory(async (directory) => {
       const [own = 0] = first ?? (await costs([app], appPort, callers))
       measured.push({ own, ofGateway, ofApp })
     }
-    const times = (['own', 'ofGateway', 'ofApp'] as const).map((part) => median(measured.map((one) => one[part])))
-    const ratios = measured.map(({ own, ofGateway, ofApp }) => (ofGateway + ofApp) / own)
-    const cells = times.map((us) => `${significant(us)} µs`)
-    const verdict = goal === undefined ? '' : record(goal, ratios, `${cells[1]} + ${cells[2]} to ${cells[0]}`)
+    const times = (part: keyof (typeof measured)[number]): number[] => measured.map((one) => one[part])
+    const both = measured.map(({ ofGateway, ofApp }) => ofGateway + ofApp)
+    const ratios = ratioRange(both, times('own'))
+    const cells = [times('own'), times('ofGateway'), times('ofApp'), both].map((us) => `${significant(median(us))} µs`)
+    const verdict = goal === undefined ? '' : record(goal, ratios, `${cells[3]} to ${cells[0]}`)
     rows.push([title, ...cells, spread(ratios), verdict])
   }
   const mostKb = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${gateway.pid}/status`, 'latin1'))?.[1])
-  const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'ratio', 'goal']
+  const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'both', 'ratio', 'goal']
   const mostMb = (mostKb * 1024) / 1e6
   process.stdout.write(
     `Node ${process.version}, ${coreCount()} cores; ${crowd} runnable processes per core before; medians of ${rounds} rounds\n\n` +

@@ -16,7 +16,7 @@ import { record } from './harness/budget.ts'
 import type { Budget } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { callsPerEntry, deployedAndInCode, meteredAndPlain } from './modules/calls.ts'
 import { compiled, counters } from './modules/compile.ts'
@@ -115,8 +115,9 @@ function addDelays(name: string, all: readonly Delays[], more = ''): void {
 }
 
 function addPairs(goal: Budget | string, pairs: readonly Pair[], calls = 1): void {
-  const ratios = pairs.map(({ ours, other }) => ours / other)
-  const micros = (side: keyof Pair): string => significant((1000 * median(pairs.map((pair) => pair[side]))) / calls)
+  const times = (side: keyof Pair): number[] => pairs.map((pair) => pair[side])
+  const ratios = ratioRange(times('ours'), times('other'))
+  const micros = (side: keyof Pair): string => significant((1000 * median(times(side))) / calls)
   const remark = `${micros('ours')} µs against ${micros('other')}`
   if (typeof goal === 'string') rows.push([goal, spread(ratios, 'x'), remark, ''])
   else rows.push([goal.name, spread(ratios, 'x'), remark, record(goal, ratios, remark)])

@@ -6,7 +6,7 @@
  * The peers are nitrostate, moleculer, grpc-js, connect and http; `--only` selects some of them. Each call sends a name
  * of 100 letters and gets it back. Each peer has a server process and a caller process on 127.0.0.1. All stay running
  * and are loaded one peer at a time, in reverse order every other round. Figures are medians of the rounds, and ratios
- * are computed within each round.
+ * are quotients of those medians.
  */
 import { cpus } from 'node:os'
 import { coreCount, loadPerCore } from './cluster/proc.ts'

@@ -57,7 +57,9 @@ const rows = loads.map(({ callers, ours, release }) => {
   return [String(callers), ...rates, `${significant(mean)}x`, `${significant(100 * noise)} %`]
 })
 process.stdout.write(`Node ${process.version}; geometric mean of ${2 * rounds} pairs; noise is two standard errors\n\n`)
-process.stdout.write(`${markdownTable(['callers', 'calls/s', 'the release', 'ratio', 'noise'], rows)}\n`)
+process.stdout.write(
+  `${markdownTable(['callers', 'calls/s', 'the release', 'mean ratio within a pair', 'noise'], rows)}\n`,
+)
 
 async function measurePairs(
   order: readonly Build[],

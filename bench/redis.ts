@@ -79,7 +79,7 @@ if (requestParts.some((part) => only.includes(part))) {
   execFileSync('npm', ['run', '--silent', 'build'], { stdio: 'inherit' })
   // The handlers of `exit` end the suspended processes, and a signal would skip them.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1))
-  console.log('Medians of the rounds, and the ratios of this build within a round: median (lowest-highest).')
+  console.log('Medians of the rounds. A ratio is their quotient (the lowest-highest ratio within one round).')
   await compareRequests(othersIn, { parts: only, rounds, measureMs, warmupMs, inFlights, profiles: values.profile })
 }
 if (only.includes('jobs')) await compareWithBullmq(rounds, jobs)

@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path'
 import { findReleases, unpack } from './budgets/release.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable } from './harness/markdown.ts'
-import { spread } from './harness/spread.ts'
+import { ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 
 const { values } = scriptArgs('bench/sessions.ts', {
@@ -54,15 +54,7 @@ await withDirectory(async (directory) => {
   const rows = figures.map((name, at) => {
     const [ours = [], theirs] = builds.map(({ starts }) => starts.map((start) => start[at] as number))
     if (theirs === undefined) return [name, spread(ours)]
-    return [
-      name,
-      spread(ours),
-      spread(theirs),
-      spread(
-        ours.map((one, round) => one / (theirs[round] as number)),
-        'x',
-      ),
-    ]
+    return [name, spread(ours), spread(theirs), spread(ratioRange(ours, theirs), 'x')]
   })
   const head = ['', 'this build', ...releases.flatMap(({ version }) => [version, 'ratio'])]
   process.stdout.write(`${markdownTable(head, rows)}\n`)

@@ -15,7 +15,7 @@ import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { WorkerProcess } from './harness/worker-process.ts'
 import { formatCount, markdownTable, significant } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { findNats, startJetStream } from './streams/jetstream.ts'
 import { startOurs } from './streams/nitrostate.ts'
@@ -140,11 +140,11 @@ function rowOf(load: string, systems: readonly (readonly Figures[])[]): string[]
     load === 'consume' ? '' : significant(median(figures.map(({ p50Ms }) => p50Ms))),
     significant(median(figures.map(({ serversUs }) => serversUs))),
   ])
-  const [ours = [], theirs] = systems
+  const [ours = [], theirs] = systems.map((figures) => figures.map(({ perSecond }) => perSecond))
   if (theirs === undefined) return [load, ...cells]
-  const ratios = ours.map(({ perSecond }, at) => perSecond / (theirs[at] as Figures).perSecond)
+  const ratios = ratioRange(ours, theirs)
   const goal = goals.get(load)
-  const rates = systems.map((figures) => formatCount(median(figures.map(({ perSecond }) => perSecond))))
+  const rates = [ours, theirs].map((all) => formatCount(median(all)))
   const verdict = goal === undefined ? '' : record(goal, ratios, `${rates.join(' to ')}/s`)
   return [load, ...cells, spread(ratios, 'x'), verdict]
 }

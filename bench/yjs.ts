@@ -22,7 +22,7 @@ import { ServerProcess, eventually, freePorts } from './cluster/process.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
-import { median, spread } from './harness/spread.ts'
+import { median, ratioRange, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { makeUsers } from './yjs/users.ts'
 import type { Users } from './yjs/users.ts'
@@ -60,7 +60,7 @@ await withDirectory(async (directory) => {
 })
 process.exit(0)
 
-/** Prints the figures of one shape, and returns the ratio of an edit's delay to a put's for each round. */
+/** Prints the figures of one shape, and returns the `ratioRange` of an edit's delay to a put's. */
 async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<number[]> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const probe = ['--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
@@ -103,7 +103,7 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
     )
     const { edits, puts } = await delays(cluster, edit)
     if (providers.some(({ synced }) => !synced)) throw new Error('an editor has lost its connection')
-    const ratios = edits.map((ms, at) => ms / (puts[at] ?? 0))
+    const ratios = ratioRange(edits, puts)
     print(`${editors} editors, ${shape.title}`)
     print(`- an edit ${spread(edits, ' ms')}, a put ${spread(puts, ' ms')}: ${spread(ratios, 'x')}`)
     print(`- each connection: ${significant(kept)} kB of heap and buffers, ${significant(resident)} kB resident`)

@@ -2,7 +2,7 @@
 import { record } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
-import { median, spread } from '../harness/spread.ts'
+import { median, ratioRange, spread } from '../harness/spread.ts'
 import type { PeerName } from './names.ts'
 
 /** One figure of each peer, round by round. */
@@ -31,13 +31,12 @@ function cell(values: readonly number[] | undefined): string {
   return values === undefined ? '' : spread(values)
 }
 
-/** Ratios are formed within each round. */
 export function goalTable(goals: readonly Goal[]): string {
   const rows = goals.flatMap(({ budget, rounds, against }) => {
     const theirs = rounds.get(against)
     if (theirs === undefined) return []
     const ours = rounds.get('nitrostate') ?? []
-    const ratios = ours.map((value, round) => value / (theirs[round] ?? Number.NaN))
+    const ratios = ratioRange(ours, theirs)
     const unit = budget.bound === 'at least' ? '/s' : ' ms'
     const remark = `${significant(median(ours))} to ${significant(median(theirs))}${unit}`
     return [[`${budget.name}, to ${against}`, spread(ratios, 'x'), record(budget, ratios, remark)]]

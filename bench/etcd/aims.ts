@@ -1,6 +1,6 @@
 /** The closing table of the comparison with etcd: the figures of the trials and of some loads, beside their aims. */
 import { markdownTable, significant } from '../harness/markdown.ts'
-import { median, spread } from '../harness/spread.ts'
+import { median, ratioRange, spread } from '../harness/spread.ts'
 import type { Protocol } from './goals.ts'
 import type { RaceLoad } from './loads.ts'
 import type { LoadRounds } from './report.ts'
@@ -35,7 +35,7 @@ export function loadsWithAims(all: readonly LoadRounds[], subjectOf: (protocol: 
   })
 }
 
-/** Has a column of medians for each system. The first is ours, and is divided by the one named `etcd` within each round. */
+/** Has a column of medians for each system. The first is ours, and is divided by the one named `etcd`. */
 export function aimTable(systems: ReadonlyMap<string, readonly Measurement[]>, etcd: string): string {
   const [ours = []] = systems.values()
   const figures = new Map(ours.map((one) => [one[0], one]))
@@ -43,7 +43,7 @@ export function aimTable(systems: ReadonlyMap<string, readonly Measurement[]>, e
     const roundsOf = (all: readonly Measurement[] = []): number[] =>
       all.filter(([other]) => other === title).map(([, value]) => value)
     const [mine, theirs] = [roundsOf(ours), roundsOf(systems.get(etcd))]
-    const ratios = mine.map((value, at) => value / (theirs[at] ?? Number.NaN)).filter(Number.isFinite)
+    const ratios = ratioRange(mine, theirs).filter(Number.isFinite)
     const medians = [...systems.values()].map((all) => median(roundsOf(all)))
     return [
       title,

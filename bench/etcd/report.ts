@@ -1,7 +1,7 @@
 /** Renders the results of the etcd comparison as Markdown tables. */
 import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
-import { median, spread } from '../harness/spread.ts'
+import { median, ratioRange, spread } from '../harness/spread.ts'
 import type { CheckPerf } from './check-perf.ts'
 import { stretchGoalsOf, goalsOf } from './goals.ts'
 import type { Protocol } from './goals.ts'
@@ -62,7 +62,7 @@ export function costTable(all: readonly LoadRounds[]): string {
   )
 }
 
-/** The ratios of our subjects to etcd, computed within each round. The keys of `protocols` are our subjects. */
+/** The ratios of our subjects to etcd. The keys of `protocols` are our subjects. */
 export function ratioTable(all: readonly LoadRounds[], etcd: string, protocols: ReadonlyMap<string, Protocol>): string {
   const head = ['load', 'to etcd', 'op/s', 'p50', 'p99', 'CPU of servers', 'goal', 'note']
   const rows = all.flatMap(({ load, rounds }) =>
@@ -89,10 +89,13 @@ export function ratioTable(all: readonly LoadRounds[], etcd: string, protocols: 
 const compared = ['perSecond', 'p50Ms', 'p99Ms', 'serversCpu'] as const
 type Compared = Record<(typeof compared)[number], number[]>
 
-/** Ours over theirs, round by round. */
+/** The {@link ratioRange} of each figure. */
 export function ratiosOf(ours: readonly Figures[], theirs: readonly Figures[]): Compared {
   const of = (column: keyof Compared): number[] =>
-    ours.map((one, at) => one[column] / (theirs[at]?.[column] ?? Number.NaN))
+    ratioRange(
+      ours.map((one) => one[column]),
+      theirs.map((one) => one[column]),
+    )
   return { perSecond: of('perSecond'), p50Ms: of('p50Ms'), p99Ms: of('p99Ms'), serversCpu: of('serversCpu') }
 }
 

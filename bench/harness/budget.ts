@@ -25,7 +25,7 @@ export interface Budget {
 /** The measurements for a budget, in its unit. */
 export interface Reading {
   readonly name: string
-  /** One for each round. */
+  /** One for each round, or a `ratioRange`. */
   readonly values: readonly number[]
   /** Context for the report, such as the two figures behind a ratio. */
   readonly remark: string

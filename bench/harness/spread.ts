@@ -15,3 +15,16 @@ export function spread(values: readonly number[], unit = ''): string {
   const [lowest = Number.NaN, highest = Number.NaN] = [sorted[0], sorted.at(-1)]
   return `${significant(median(values))}${unit} (${significant(lowest)}-${significant(highest)})`
 }
+
+/**
+ * Compares two figures of the same rounds, for {@link spread} and for a budget. The ratio is the quotient of the medians, so that it
+ * agrees with the medians that are printed beside it. It always lies between the lowest and the highest ratio within one round,
+ * and so is the median of the three values that this returns.
+ */
+export function ratioRange(
+  ours: readonly number[],
+  theirs: readonly number[],
+): [lowest: number, ratio: number, highest: number] {
+  const ratios = ours.map((value, round) => value / (theirs[round] ?? Number.NaN))
+  return [Math.min(...ratios), median(ours) / median(theirs), Math.max(...ratios)]
+}

@@ -2,7 +2,7 @@
  * Renders the tables of the lock benchmark: the median and range over the rounds, and our ratios to the other systems.
  */
 import { markdownTable } from '../harness/markdown.ts'
-import { spread } from '../harness/spread.ts'
+import { ratioRange, spread } from '../harness/spread.ts'
 
 /** Figures of one round of one system. */
 export type Figures = Readonly<Record<string, number>>
@@ -20,15 +20,15 @@ export function roundsTable(measure: string, rounds: Rounds, columns: Readonly<R
   return markdownTable(head, rows)
 }
 
-/** The ratios of our figures to each other system's, computed within each round. */
+/** The ratios of our figures to each other system's. */
 export function ratiosTable(measure: string, rounds: Rounds, columns: Readonly<Record<string, string>>): string {
   const [ours, ...others] = [...rounds]
   if (ours === undefined || others.length === 0) return ''
   const rows = others.map(([system, figures]) => [
     `${ours[0]} to ${system}`,
     ...Object.keys(columns).map((column) => {
-      const ratios = figures.map((one, at) => (ours[1][at]?.[column] ?? Number.NaN) / (one[column] ?? Number.NaN))
-      return spread(ratios, 'x')
+      const of = (all: readonly Figures[]): number[] => all.map((one) => one[column] ?? Number.NaN)
+      return spread(ratioRange(of(ours[1]), of(figures)), 'x')
     }),
   ])
   return markdownTable([measure, ...Object.values(columns)], rows)

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { startNitrostate } from '../cluster/nitrostate.ts'
 import { withDirectory } from '../harness/directory.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
-import { spread } from '../harness/spread.ts'
+import { ratioRange, spread } from '../harness/spread.ts'
 import { fill, mixedWaitMs, workRate } from './job-loads.ts'
 import { openBullmq, openOurs } from './queues.ts'
 import type { JobQueue } from './queues.ts'
@@ -95,6 +95,6 @@ async function rowOf(
       process.stderr.write(`${title}, round ${round}, column ${at + 1}: ${significant(figure)}\n`)
     }
   }
-  const ratios = figures[0].map((figure, round) => figure / (figures[1][round] ?? Number.NaN))
+  const ratios = ratioRange(figures[0], figures[1])
   return [title, ...figures.map((all) => spread(all)), spread(ratios, 'x')]
 }

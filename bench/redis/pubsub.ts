@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { freePorts } from '../cluster/process.ts'
 import { withDirectory } from '../harness/directory.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
-import { median, spread } from '../harness/spread.ts'
+import { median, ratioRange, spread } from '../harness/spread.ts'
 import { WorkerProcess } from '../harness/worker-process.ts'
 import { replicaCount } from './messages.ts'
 import { layers, systems } from './pubsub-messages.ts'
@@ -58,7 +58,7 @@ async function rowOf(title: string, rounds: number, measure: (system: System) =>
       process.stderr.write(`${title}, round ${round}, ${system}: ${significant(figure)}\n`)
     }
   }
-  const ratios = figures.NitroState.map((figure, round) => figure / (figures.Redis[round] ?? Number.NaN))
+  const ratios = ratioRange(figures.NitroState, figures.Redis)
   return [title, spread(figures.NitroState), spread(figures.Redis), spread(ratios, 'x')]
 }
 

@@ -1,8 +1,8 @@
-/** Lets systems take turns under the same loads, and prints their figures with the ratios within each round. */
+/** Lets systems take turns under the same loads, and prints their figures and ratios. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { markdownTable, significant } from '../harness/markdown.ts'
-import { median, spread } from '../harness/spread.ts'
+import { median, ratioRange, spread } from '../harness/spread.ts'
 import { fileTable, functionTable } from '../profile/report.ts'
 import { summarize } from '../profile/summary.ts'
 import type { Deployment } from './deployment.ts'
@@ -84,10 +84,7 @@ async function measure({ deployment, loads }: Contender, measureMs: number): Pro
 }
 
 function rowOf(name: string, ours: readonly number[], others: readonly (readonly number[])[]): string[] {
-  const cells = others.flatMap((theirs) => {
-    const ratios = ours.map((value, round) => value / (theirs[round] ?? Number.NaN))
-    return [significant(median(theirs)), spread(ratios, 'x')]
-  })
+  const cells = others.flatMap((theirs) => [significant(median(theirs)), spread(ratioRange(ours, theirs), 'x')])
   return [name, significant(median(ours)), ...cells]
 }
 

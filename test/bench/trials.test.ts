@@ -33,7 +33,7 @@ test('an aim is judged by the ratio or by our own figure, and a ratio without et
   ])
 })
 
-test('each system has its median, and ratios are formed within each round', () => {
+test('each system has its median, and the ratio is the quotient of ours and that of etcd', () => {
   const rounds = (...values) => values.map((value) => ['a', value, 's', { ratio: true, most: 0.7 }])
   const systems = {
     ours: rounds(100, 400, 300),
@@ -42,5 +42,7 @@ test('each system has its median, and ratios are formed within each round', () =
     floor: [],
   }
   const row = aimTable(new Map(Object.entries(systems)), 'etcd').split('\n')[2]
-  expect(row.replaceAll(/ +/g, ' ')).toBe('| a | s | 300 | 800 | 300 | | 0.50x (0.50-1.00) | 3 | at most 0.7x: met |')
+  expect(row.replaceAll(/ +/g, ' ')).toBe(
+    '| a | s | 300 | 800 | 300 | | 1.00x (0.50-1.00) | 3 | at most 0.7x: missed |',
+  )
 })
