@@ -66,7 +66,7 @@ export const metricTable = {
   nitrostate_disk_durable_applied_index: ['gauge', 'Highest index whose effects are on disk.'],
   nitrostate_store_keys: ['gauge', 'Keys in the store.'],
   nitrostate_store_revision: ['gauge', 'Current revision.'],
-  nitrostate_store_sessions: ['gauge', 'Sessions known to the machine.'],
+  nitrostate_store_sessions: ['gauge', 'Client sessions known to the machine.'],
   nitrostate_store_leases: ['gauge', 'Leases that count against the limit, which those of expiring keys do not.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
   nitrostate_store_stream_bytes: ['gauge', 'Total size of the events that all streams retain.'],
