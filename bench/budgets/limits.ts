@@ -159,6 +159,7 @@ export const soak = {
   residentMemory: atMost(10, '%', 'growth of resident memory'),
   disk: atMost(10, '%', 'growth of a data directory or of the backups'),
   descriptors: atMost(10, '%', 'growth of open descriptors'),
+  processor: atMost(25, '%', 'growth of the use of the processor'),
   medianLatency: atMost(25, '%', 'growth of the median latency'),
   tailLatency: atMost(50, '%', 'growth of the 99th percentile of latency, or of the longest in a restart'),
 }

@@ -3,8 +3,9 @@
  * restart and backups run, and the example shop beside it. It shows whether memory, disk, descriptors and latency
  * level off. Linux only.
  *
- *   npm run e2e -- soak [--minutes 60]
+ *   npm run e2e -- soak [--minutes 60] [--load 50]
  *
+ * `--load` is the percentage of the full rate of puts, locks, calls and visits. Choose it so that half of the processor stays idle.
  * The checkers decide the exit code. `npm run bench -- budgets --only soak --long` also fails if a figure keeps growing.
  * With KEEP=1, the figures of every round stay in samples.jsonl.
  */
@@ -25,6 +26,7 @@ import { Latencies } from './soak/loops.ts'
 import type { LoadContext, RunningLoad } from './soak/loops.ts'
 import { measure, probeEnvironment } from './soak/measure.ts'
 import { startApps } from './soak/processes.ts'
+import { ProcessorUse } from './soak/processor.ts'
 import { restartMember } from './soak/restarts.ts'
 import { startCalls } from './soak/services.ts'
 import { restartReplica, startCustomers, startShop } from './soak/shop.ts'
@@ -32,10 +34,17 @@ import { startWatches } from './soak/watches.ts'
 import { identityBy } from './trust/identity.ts'
 import { SecureCluster, names } from './trust/secure-cluster.ts'
 
-const { values } = scriptArgs('test/e2e/soak.ts', { options: { minutes: { type: 'string', default: '60' } } })
+const { values } = scriptArgs('test/e2e/soak.ts', {
+  options: { minutes: { type: 'string', default: '60' }, load: { type: 'string', default: '50' } },
+})
 const minutes = Number(values.minutes)
 if (!Number.isInteger(minutes) || minutes < 1) {
   process.stderr.write('--minutes takes a whole number of at least 1; see --help\n')
+  process.exit(2)
+}
+const load = Number(values.load) / 100
+if (!(load > 0 && load <= 1)) {
+  process.stderr.write('--load takes a percentage above 0 and up to 100; see --help\n')
   process.exit(2)
 }
 
@@ -61,7 +70,7 @@ await main('soak', async ({ report, directory }) => {
     const context = await connectClients(secure)
     await using shop = await startShop(join(directory, 'shop'), environment)
     const loads = [
-      await startCustomers(shop, context.latencies),
+      await startCustomers(shop, context),
       await startWatches(context),
       followEditors(context, apps.editors),
       await startCalls(context),
@@ -70,13 +79,14 @@ await main('soak', async ({ report, directory }) => {
 
     report.section(`${rounds} rounds of ${Math.round(roundMs / 1000)} s, each with a restart`)
     const startMs = performance.now()
+    const processor = new ProcessorUse()
     for (let round = 1; round <= rounds; round++) {
       const hasPassed = await report.check(`round ${round}`, async () => {
         const remark = await runRound(context, shop, round, startMs + round * roundMs)
         for (const { loops } of loads) loops.expectNoFailure()
         await backups.expectRecent(cluster, 2 * roundMs)
         const sample = await measure(context, apps, shop, backups.folder)
-        figures.add((performance.now() - startMs) / 60_000, sample)
+        figures.add((performance.now() - startMs) / 60_000, [...sample, processor.take()])
         return remark
       })
       if (!hasPassed) break
@@ -90,6 +100,7 @@ await main('soak', async ({ report, directory }) => {
     await Promise.all(context.clients.map((client) => client.close()))
     await report.check('the last backup restores the keys, the document and the stream', () => backups.restore(cluster))
     figures.judge(report)
+    report.note(processor.summary())
   } finally {
     await cluster.close()
   }
@@ -101,7 +112,7 @@ async function connectClients({ cluster, owner, asOwner }: SecureCluster): Promi
   const connectClient = (): Promise<Client> =>
     connect({ endpoints: cluster.endpoints(), identity, timeoutMs: hangTimeoutMs, connectTimeoutMs: hangTimeoutMs })
   const clients = await Promise.all(Array.from({ length: clientCount }, connectClient))
-  return { cluster, clients, connectClient, latencies: new Latencies() }
+  return { cluster, clients, connectClient, latencies: new Latencies(), load }
 }
 
 /** The checkers of keys and locks need a whole history. They get a new one in each round, which bounds their memory. */

@@ -11,11 +11,11 @@ const prefix = 'Locks'
 const everyMs = 300
 
 /** Starts the load, and returns a function that stops and checks it. Each round has a new lock and new keys. */
-export function startLocks({ clients, latencies }: LoadContext, round: number): () => Promise<string> {
+export function startLocks({ clients, latencies, load }: LoadContext, round: number): () => Promise<string> {
   const name = `lock-${round}`
   const counter = `${prefix}/counter/${name}`
   const ledger = new Ledger()
-  const loops = new Loops()
+  const loops = new Loops(load)
 
   /** Increments the counter under the lock, and tries again after the release, when the guard must refuse it. */
   async function contend({ store, sync }: Client, label: string): Promise<void> {

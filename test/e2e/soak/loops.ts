@@ -10,6 +10,8 @@ export interface LoadContext {
   readonly clients: readonly Client[]
   readonly connectClient: () => Promise<Client>
   readonly latencies: Latencies
+  /** The share of their full rate at which the loops run. */
+  readonly load: number
 }
 
 /** A load that lasts for the whole run. */
@@ -26,13 +28,18 @@ const failuresMax = 10
 export class Loops {
   private readonly failures: string[] = []
   private readonly running: Promise<void>[] = []
+  private readonly load: number
   private isStopping = false
 
-  /** Calls `step` with 1, 2, 3 and so on, one call at a time and on average once in `everyMs`. An error ends the loop. */
+  constructor(load = 1) {
+    this.load = load
+  }
+
+  /** Calls `step` with 1, 2, 3 and so on, one call at a time and at full load on average once in `everyMs`. An error ends the loop. */
   start(everyMs: number, step: (number: number) => Promise<void>): void {
     const loop = async (): Promise<void> => {
       for (let number = 1; !this.isStopping; number++) {
-        await Promise.all([step(number), sleep(everyMs * (0.5 + Math.random()))])
+        await Promise.all([step(number), sleep((everyMs / this.load) * (0.5 + Math.random()))])
       }
     }
     this.running.push(loop().catch(this.fail))

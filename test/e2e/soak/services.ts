@@ -10,10 +10,10 @@ const customers = Array.from({ length: 10 }, (_, at) => `customer-${at}`)
 const padding = 'x'.repeat(1_000)
 const everyMs = 500
 
-export async function startCalls({ clients: [client], latencies }: LoadContext): Promise<RunningLoad> {
+export async function startCalls({ clients: [client], latencies, load }: LoadContext): Promise<RunningLoad> {
   const app = createApp({ cluster: client, logger: silentLogger })
   await until('both instances are registered', async () => (await app.instances('orders')).instances.length === 2)
-  const loops = new Loops()
+  const loops = new Loops(load)
   const placed = new Map<string, number>()
   const handled = async (customer: string): Promise<{ count: number; misplaced: number }> =>
     (await client.store.get(`default/counts/${customer}`))?.json() ?? { count: 0, misplaced: 0 }

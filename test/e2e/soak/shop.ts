@@ -7,7 +7,7 @@ import { Deployment } from '../shop/deployment.ts'
 import { checkMails, checkStock, putProduct } from '../shop/load.ts'
 import { checkReports, nextReport } from '../shop/report.ts'
 import { Loops } from './loops.ts'
-import type { Latencies, RunningLoad } from './loops.ts'
+import type { LoadContext, RunningLoad } from './loops.ts'
 
 const users = 300
 const loopCount = 10
@@ -21,13 +21,13 @@ export function startShop(directory: string, environment: Readonly<Record<string
   return Deployment.start(directory, { ...environment, ...settings })
 }
 
-export async function startCustomers(shop: Deployment, latencies: Latencies): Promise<RunningLoad> {
+export async function startCustomers(shop: Deployment, { latencies, load }: LoadContext): Promise<RunningLoad> {
   const balancer = new Balancer(shop)
   const crowd = new Crowd(balancer, users)
   await putProduct(shop, balancer, 'tea', teaStock)
   const delivered = new Map([...(await shop.valuesOf<Product>('products/'))].map(([id, { stock }]) => [id, stock]))
   const firstReportMs = await nextReport(shop, 0)
-  const loops = new Loops()
+  const loops = new Loops(load)
   for (let at = 0; at < loopCount; at++) loops.start(everyMs, () => latencies.time('visit', () => crowd.visit()))
   const check = async (): Promise<string> => {
     await checkMails(shop)

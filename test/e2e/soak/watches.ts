@@ -12,9 +12,15 @@ const valueBytes = 4096
 const writeEveryMs = 25
 const connectEveryMs = 2_000
 
-export async function startWatches({ cluster, clients, connectClient, latencies }: LoadContext): Promise<RunningLoad> {
+export async function startWatches({
+  cluster,
+  clients,
+  connectClient,
+  latencies,
+  load,
+}: LoadContext): Promise<RunningLoad> {
   const [writer, reader] = clients
-  const loops = new Loops()
+  const loops = new Loops(load)
   const checkers: SequenceChecker[] = []
   let last = 0
 
