@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { expect, test } from 'vitest'
 import { NitroError, utf8 } from '../../base/index.ts'
 import { describeKeys } from '../../execution/auth/describe-keys.ts'
@@ -52,13 +53,13 @@ test.each([
   expect(messageIn(errorResult(missing))).toBe(`there is no key "${shown}"`)
 })
 
-test("the receiver removes a session's id from the details, and from the message of an older member", () => {
+test("the receiver keeps a session's id out of logs, also in the message of an older member, but code can read it", () => {
   const details = { user: 'ada', access: 'read', key: utf8('sessions/=secret') }
   const sent = explainedResult(new NitroError('PermissionDenied', 'may not read "sessions/=secret"', { details }))
   const { error } = decodeResult(sent)
-  expect([error.message, error.details]).toEqual([
-    'may not read "sessions/=..."',
-    { ...details, key: utf8('sessions/=') },
-  ])
+  expect(error.message).toBe('may not read "sessions/=..."')
+  expect(JSON.parse(JSON.stringify(error.details))).toEqual({ user: 'ada', access: 'read' })
+  expect(inspect(error.details)).not.toContain('key')
+  expect(error.details.key).toEqual(details.key)
   expect(Buffer.from(withoutMessage(sent)).includes('sessions/=secret')).toBe(true)
 })
