@@ -44,9 +44,11 @@ export async function openOurs({ root, options }: NodeBackend): Promise<Stores> 
   const node = await openNode(options)
   await node.ready({ timeoutMs: 120_000 })
   const { store } = node
+  // Release 0.4.0 has neither this function nor the option.
+  const lazily = Object.hasOwn(stores, 'fastifyRateLimitStore') ? { renewLazily: true } : {}
   return {
     sessions: (framework) =>
-      stores.sessionStore(store, framework === 'express' ? { base: session.Store } : {}) as Sessions,
+      stores.sessionStore(store, framework === 'express' ? { base: session.Store } : lazily) as Sessions,
     expressLimiter: (limiter) => stores.rateLimitStore(store, limiter),
     fastifyLimiter: (limiter) => ({
       store: Object.hasOwn(stores, 'fastifyRateLimitStore')

@@ -49,6 +49,7 @@ export class SessionRecords {
   readonly #space: KeySpace
   readonly #clock: Clock
   readonly #ttlMs: number
+  readonly #savesLazily: boolean
   readonly #leases: SharedLeases
   readonly #order: CallOrder
   readonly #turns: SessionTurns
@@ -56,10 +57,12 @@ export class SessionRecords {
   /** The latest save of each session, until it is known to be written. */
   readonly #unsaved = new WeakMap<object, Snapshot>()
 
-  constructor(space: KeySpace, ttlMs: number) {
+  /** With `savesLazily`, the save of an unchanged session is skipped as a touch is. */
+  constructor(space: KeySpace, ttlMs: number, savesLazily: boolean) {
     this.#space = space
     this.#clock = space.time.clock
     this.#ttlMs = ttlMs
+    this.#savesLazily = savesLazily
     this.#leases = new SharedLeases(space.store)
     this.#order = new CallOrder(space.store)
     this.#turns = new SessionTurns(space.store, this.#leases)
@@ -103,7 +106,7 @@ export class SessionRecords {
 
   /** A session that is known to have been stored is only replaced. Any other is written unless it was just destroyed. */
   async set(id: string, session: Session): Promise<void> {
-    if (!this.#hasChanged(id, session)) return this.touch(id, session)
+    if (!this.#hasChanged(id, session)) return this.touch(id, session, this.#savesLazily)
     const snapshot = this.#beginSave(id, session)
     const seen = this.#seenAs(id, session)
     // The key outlasts the session, so after the known deadline only a read tells whether another request has renewed it.
@@ -128,7 +131,7 @@ export class SessionRecords {
    * with more digits than the present time can sort before it, so a read confirms a refusal.
    */
   async replace(id: string, generation: string, session: Session): Promise<void> {
-    if (!this.#hasChanged(id, session)) return this.touch(id, session, generation)
+    if (!this.#hasChanged(id, session)) return this.touch(id, session, this.#savesLazily, generation)
     const snapshot = this.#beginSave(id, session)
     await this.#run(snapshot.key, {
       decide: (found) => (isOf(generation, found.record()) ? this.#save(session, snapshot) : { finish: throwEnded }),
@@ -145,7 +148,7 @@ export class SessionRecords {
    * Writes the request's cookie with the stored content, which may be newer than the request's. With a `generation`, it throws as
    * {@link replace} does.
    */
-  async touch(id: string, session: Session | null, generation?: string): Promise<void> {
+  async touch(id: string, session: Session | null, isLazy: boolean = true, generation?: string): Promise<void> {
     // A heartbeat passes on what `get` gave it, which is null once the session has ended.
     if (session === null) return
     const seen = this.#seenAs(id, session)
@@ -155,7 +158,7 @@ export class SessionRecords {
     const slackMs = Math.min((expiresAtMs - this.#clock.wallMs()) / 10, longestSkippedTouchMs)
     // express-session computes the age anew from the clock, so it drifts by milliseconds.
     const hasSameAge = (other: Seen): boolean => Math.abs(maxAgeMs - other.maxAgeMs) < 100
-    const isRecent = (other: Seen): boolean => Math.abs(expiresAtMs - other.expiresAtMs) < slackMs
+    const isRecent = (other: Seen): boolean => isLazy && Math.abs(expiresAtMs - other.expiresAtMs) < slackMs
     const onlyRenews = seen !== undefined && hasSameAge(seen) && !this.#unsaved.has(session)
     // Fastify computes the expiry when a request begins, so a slow request has an earlier one than its successors.
     const isLater = (other: Seen): boolean =>

@@ -10,6 +10,11 @@ export interface SessionStoreOptions<Base extends object = object> extends Prefi
   readonly base?: (abstract new () => Base) | undefined
   /** How long an unused session lasts if its cookie has neither `maxAge` nor `expires`, in milliseconds. Default: one day. */
   readonly ttlMs?: number | undefined
+  /**
+   * For Fastify, which otherwise writes on every request unless `rolling` is false: renews an unchanged session as seldom as with
+   * Express, so it may end up to a minute early. Default false.
+   */
+  readonly renewLazily?: boolean | undefined
 }
 
 /**
@@ -60,7 +65,7 @@ interface ExpressStore {
 }
 
 const rules = new OptionRules<SessionStoreOptions>(
-  { base: 'function', prefix: 'string', ttlMs: 'number' },
+  { base: 'function', prefix: 'string', ttlMs: 'number', renewLazily: 'boolean' },
   { critical: true, strict: true },
 )
 
@@ -69,8 +74,9 @@ const rules = new OptionRules<SessionStoreOptions>(
  *
  * The calls on one session take effect in their order, awaited or not, among all session stores of one node or client.
  *
- * The id of a destroyed session cannot be used for five minutes. An unchanged session is renewed only after a minute or a
- * tenth of its `maxAge`, whichever is less, so it may end that much early. Deadlines follow the clocks of your processes.
+ * The id of a destroyed session cannot be used for five minutes. With Express or `renewLazily`, an unchanged session is renewed only
+ * after a minute or a tenth of its `maxAge`, whichever is less, so it may end that much early. Deadlines follow the clocks of your
+ * processes.
  *
  * With Fastify, `request.session` has a field `__nitrostateOrigin`, which JSON leaves out. By it, the store recognizes the session
  * that the request has read.
@@ -84,7 +90,7 @@ export function sessionStore<Base extends object = object>(
   const ttlMs = options.ttlMs ?? 86_400_000
   if (ttlMs <= 0) throw new NitroError('InvalidArgument', `ttlMs is ${ttlMs}; it must be above 0`)
   const space = new KeySpace(store, options.prefix ?? 'sessions/')
-  const records = new SessionRecords(space, ttlMs)
+  const records = new SessionRecords(space, ttlMs, Boolean(options.base ?? options.renewLazily))
   const methods: SessionStore = {
     get: (id, done) => callBack(records.get(id), options.base || !done ? done : withOrigin(records, done)),
     set: (id, session, done) => callBack(records.set(id, session), done),

@@ -55,8 +55,8 @@ async function onFastify(store, cookie: object = { maxAge: hour }, options = {},
 }
 
 /** Up to version 11.1, Fastify saves every session with `set`. */
-const onOlderFastify = (store) =>
-  onFastify(store, undefined, {}, (sessions) => ({
+const onOlderFastify = (store, cookie?: object, options?: object) =>
+  onFastify(store, cookie, options, (sessions) => ({
     ...sessions,
     compareAndSet: (id, _, value, done) => sessions.set(id, value, done),
   }))
@@ -155,7 +155,8 @@ describe.each([
   ['Express with resave', (store) => onExpress(store, undefined, {}, true)],
   ['Fastify', onFastify],
   ['Fastify without compareAndSet', onOlderFastify],
-])('%s', (_, start) => {
+  ['Fastify with renewLazily', (store) => onFastify(store, undefined, { renewLazily: true })],
+])('%s', (kind, start) => {
   test.each(['read', 'save'])(
     'a slow request (%s) keeps the content and the age that another has set',
     async (query) => {
@@ -201,8 +202,9 @@ describe.each([
   test('an unchanged session is written only to renew it, and a change that is taken back is written', async () => {
     const { store, calls } = await begin()
     const { send, cookie, user } = await logIn(await start(store))
+    passWallTime(1_000)
     await user()
-    expect(calls.filter((name) => name !== 'get')).toEqual(['commit'])
+    expect(calls.filter((name) => name !== 'get')).toHaveLength(/Express|renewLazily/.test(kind) ? 1 : 2)
     await send('/?user=bob&save&undo=ann', cookie)
     for (let i = 0; i < 3; i++) {
       passWallTime(hour * 0.6)
@@ -211,6 +213,14 @@ describe.each([
     const [stored] = Object.values(await call(sessionStore(store), 'all'))
     expect(Object.keys(stored).filter((name) => !name.includes('fastify'))).toEqual(['cookie', 'user'])
   })
+})
+
+test.each([onFastify, onOlderFastify])('a session of Fastify lasts as long as its latest cookie', async (start) => {
+  const { user } = await logIn(await start((await begin()).store))
+  passWallTime(50_000)
+  await user()
+  passWallTime(hour - 1)
+  expect(await user()).toBe('ann')
 })
 
 test('outside a framework, get gives a plain object, and set writes it back unchanged', async () => {
