@@ -181,7 +181,8 @@ async function shutDown(
   logger.info({ reason }, 'stopping')
   // When the parent ends, all its nodes end, so there is nobody to take leadership over.
   const stop = (): Promise<void> => drain().then(() => node.close({ transfer: reason !== parentGone }))
-  const outcome = await stopWithin({ stop, graceMs: options.shutdownGraceMs, scheduler, source })
+  const hurry = (): Promise<void> => node.close({ transfer: false })
+  const outcome = await stopWithin({ stop, hurry, graceMs: options.shutdownGraceMs, scheduler, source })
   if (outcome === 'stopped') {
     logger.info({}, 'stopped')
     return serverExit.ok

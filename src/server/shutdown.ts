@@ -16,17 +16,24 @@ export const parentGone = 'standard input closed'
 /** A second signal within this time is ignored. One Ctrl-C may arrive twice: from the terminal, and again from npm or `timeout`. */
 const echoMs = 100
 
+/** The end of the grace time, in which a node that has given up waiting can still stop cleanly. */
+const lastMsMax = 3_000
+
 export type StopOutcome = 'stopped' | 'grace over' | 'second signal'
 
 /** Runs `stop`, and waits until it ends, the grace time is over, or another request comes, whichever is first. */
 export function stopWithin(options: {
   readonly stop: () => Promise<void>
+  /** Called shortly before the grace time is over, to end the waits of `stop` for a successor or an archive. */
+  readonly hurry?: () => Promise<void>
   readonly graceMs: number
   readonly scheduler: Scheduler
   readonly source: StopSource
 }): Promise<StopOutcome> {
   return new Promise((resolve, reject) => {
     const timer = options.scheduler.after(options.graceMs, () => finish('grace over'))
+    const lastMs = Math.min(lastMsMax, Math.floor(options.graceMs * 0.3))
+    const late = options.scheduler.after(options.graceMs - lastMs, () => void options.hurry?.().catch(() => {}))
     let isSecond = false
     const echoes = options.scheduler.after(echoMs, () => (isSecond = true))
     const unlisten = options.source.listen(() => {
@@ -34,6 +41,7 @@ export function stopWithin(options: {
     })
     const release = (): void => {
       timer.cancel()
+      late.cancel()
       echoes.cancel()
       unlisten()
     }

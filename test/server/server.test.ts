@@ -66,6 +66,19 @@ test('a stop that takes longer than the grace ends with 1', async () => {
   expect(await code).toBe(1)
 })
 
+test('a node that still waits for a successor or an archive is stopped within the grace, and ends with 0', async () => {
+  const { node, host, scheduler, code } = start()
+  let stopWaiting = () => {}
+  node.close = async ({ transfer }) => (transfer ? new Promise((resolve) => (stopWaiting = resolve)) : stopWaiting())
+  await settled()
+  host.signal('SIGTERM')
+  await settled()
+  for (const { delayMs, run } of scheduler.timers.values()) if (delayMs === 7_000) run()
+  await settled()
+  scheduler.fire()
+  expect(await code).toBe(0)
+})
+
 test('a signal while the node is being opened ends with 0', async () => {
   const host = new FakeHost()
   const open = (): Promise<FakeNode> => new Promise(() => {})

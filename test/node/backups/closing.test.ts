@@ -45,3 +45,17 @@ test('a node that cannot reach the archive says how much is missing', async () =
   expect(errors.at(-1).message).toContain('the archive lacks the last writes')
   expect(errors.at(-1).missingRevisions).toSatisfy((count) => count >= 10 && count < 15)
 })
+
+test('a further close without a transfer ends the wait for an archive that does not answer', async () => {
+  await using world = new ArchiveWorld()
+  const node = await world.start('a', {})
+  world.beforeShipping = () => new Promise(() => {})
+  await node.store.put('k', 'v')
+  let isClosed = false
+  void node.close().then(() => (isClosed = true))
+  await world.pass(7_000)
+  expect(isClosed).toBe(false)
+  void node.close({ transfer: false })
+  await world.pass(2_500)
+  expect(isClosed).toBe(true)
+})
