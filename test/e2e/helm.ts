@@ -111,7 +111,9 @@ async function upgrading(report: Report, release: Release, etcdctl: Etcdctl) {
     assert.deepEqual(await secrets(), before)
     await expectValue(etcdctl, 'mode', 'blue')
   })
-  await report.check('an upgrade is refused while it would cost the majority', () => refusesRiskyUpgrades(release))
+  await report.check('an upgrade that would cost the majority warns, or is refused on request', () =>
+    refusesRiskyUpgrades(release),
+  )
   await report.check('files that were rendered without the cluster cannot replace the Secrets', async () => {
     const file = join(release.plane.directory, 'rendered.yaml')
     writeFileSync(file, await release.helm('template', ...defaults, '--show-only=templates/secrets.yaml'))
