@@ -36,7 +36,7 @@ export function compile(builds: Builds): Promise<unknown> {
 async function compileIn({ project }: Build, versions: readonly string[]): Promise<void> {
   const copy = join(project, 'frozen')
   for (const version of versions) cpSync(join(folder, version), join(copy, version), { recursive: true })
-  linkPackages(copy, ['zod', 'keyv', '@opentelemetry/sdk-trace-node'])
+  linkPackages(copy, ['zod', 'keyv', 'fastify', '@fastify/cookie', '@fastify/session', '@opentelemetry/sdk-trace-node'])
   writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify({ ...options, include: ['**/*.ts'] }))
   await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }

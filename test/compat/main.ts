@@ -36,6 +36,7 @@ import { replicas } from './engine/replicas.ts'
 import { signed } from './engine/signed.ts'
 import { state } from './engine/state.ts'
 import { exchange } from './exchange.ts'
+import { habits } from './habits.ts'
 import { brokenLibrary, library } from './library.ts'
 import { life } from './life.ts'
 import { mistakes } from './mistakes.ts'
@@ -73,6 +74,7 @@ const parts: Readonly<Record<string, Part>> = {
   exchange: { run: exchange },
   logins: { run: logins },
   'queues-and-stores': { run: queuesAndStores, since: '0.4.0' },
+  habits: { run: habits, since: '0.4.0' },
   archives: { run: archives, since: '0.4.0' },
   expiry: { run: expiry, since: '0.3.0' },
   state: { run: state, since: '0.3.0' },
