@@ -30,8 +30,8 @@ async function stayLoggedIn(store: Store): Promise<void> {
   await app.register(cookie)
   const cookieOptions = { secure: false, maxAge: 1_800_000 }
   await app.register(session, { store: sessionStore(store), secret: 's'.repeat(32), cookie: cookieOptions })
-  app.get('/login', async (request) => Object.assign(request.session, { user: 'ada' }).user)
-  app.get('/', async (request) => ('user' in request.session ? request.session.user : 'nobody'))
+  app.get('/login', (request) => Object.assign(request.session, { user: 'ada' }).user)
+  app.get('/', (request) => ('user' in request.session ? request.session.user : 'nobody'))
 
   mock.timers.enable({ apis: ['Date'], now: Date.now() })
   const cookies = { sessionId: (await app.inject('/login')).cookies[0]?.value ?? '' }
