@@ -1,5 +1,5 @@
 /** Tests what only bundling can break in the built package. The other tests of the library run from its sources. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import module from 'node:module'
 import { dirname, join, relative } from 'node:path'
@@ -76,6 +76,17 @@ await main('bundle', async (context) => {
     const outfile = join(directory, 'app.cjs')
     await build({ stdin: { contents, resolveDir: root }, outfile, platform: 'node', bundle: true, logLevel: 'error' })
     execFileSync(process.execPath, [outfile])
+  })
+  await report.check('the declarations compile without skipLibCheck, although they lack what is internal', () => {
+    const sources = [
+      ...Object.values(exportedSources(root, 'node')),
+      ...Object.values(exportedSources(root, 'browser')),
+    ]
+    const declarations = sources.map((source) => join('dist', source.replace(/ts$/, 'd.ts')))
+    const options = ['--ignoreConfig', '--noEmit', '--strict', '--module', 'nodenext', '--types', 'node']
+    const compiler = join(root, 'node_modules/typescript/bin/tsc')
+    const { status, stdout } = spawnSync(process.execPath, [compiler, ...options, ...declarations], { cwd: root })
+    expect(status === 0, String(stdout))
   })
   const { defineProgram, openNode } = await load('dist/src/index.js')
   const shop = defineProgram({ name: 'shop', version: 1, methods: { buy: () => JSON.parse('{') } })

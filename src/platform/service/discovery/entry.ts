@@ -31,7 +31,8 @@ export function parseEntryKey(
 }
 
 /** The value of an instance's entry. `drainMs` is for the runner that has started the app. */
-export function encodeEntry({ address, user, version, metadata, hasChannel }: Instance, drainMs?: number): Uint8Array {
+export function encodeEntry(instance: Instance, drainMs?: number): Uint8Array {
+  const { address, user, version, metadata, hasChannel } = instance
   const writer = new ByteWriter()
   writer.u8(formatVersion)
   const add = (field: number, value: Uint8Array): void => {
