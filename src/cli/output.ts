@@ -97,7 +97,7 @@ export async function printRows(
 
 async function tableOf(context: CliContext, rows: readonly Row[]): Promise<string> {
   const { renderTable } = await import('./table.ts')
-  const names = Object.keys(rows[0] ?? {})
+  const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
   const columns = names.map((name) => ({
     title: title(
       name,

@@ -112,7 +112,16 @@ const reasonLengthMax = 80
 
 function summaryOf({ id, state, key, priority, attempts, maxAttempts, at, reason = '' }: StoredJob): Row {
   const short = reason.length > reasonLengthMax ? `${reason.slice(0, reasonLengthMax)}…` : reason
-  return { id, state, key, attempts, at: at.toISOString(), priority, maxAttempts, reason: short }
+  return {
+    id,
+    state,
+    key,
+    attempts,
+    at: at.toISOString(),
+    reason: short,
+    // Scripts read the reason as the rest of the line, so a table has these columns only if a job uses them.
+    ...((priority !== undefined || maxAttempts !== undefined) && { priority, maxAttempts }),
+  }
 }
 
 export function wholeJob(job: StoredJob): Row & { readonly data: Row[string] } {

@@ -64,7 +64,9 @@ test('jobs are retried, discarded and cancelled, and a queue is removed', async 
 })
 
 test('a queue is paused and resumed, and jobs are shown with their options', async () => {
+  expect((await run('jobs mails')).out).toMatch(/^ID +STATE +KEY +ATTEMPTS +AT +REASON\n/)
   await mails.add(1, { id: 'own', priority: 7, attempts: 2 })
+  expect((await run('jobs mails')).out).toMatch(/REASON +PRIORITY +MAX ATTEMPTS\n(.*\n)*own .* 7 +2\n/)
   expect(await json('get mails own')).toMatchObject({ priority: 7, maxAttempts: 2, attempts: 0 })
   expect(await json('pause mails')).toEqual({ paused: 'mails' })
   expect(await json('list')).toMatchObject([{ paused: true }])
