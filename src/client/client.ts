@@ -473,7 +473,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const session = await this.connector.openSession(connection.address, patienceMs, signal).catch((error: unknown) => {
       throw signal.aborted ? signal.reason : error
     })
-    const asked = { ...params, token: this.login?.token }
+    const asked = { ...params, token: this.login?.token, timeoutMs }
     yield* readStream({ session, scheduler: this.settings.ports.scheduler, method, params: asked, signal, timeoutMs })
   }
 

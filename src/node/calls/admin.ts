@@ -28,7 +28,7 @@ export const adminHandlers: Handlers<typeof adminCalls> = {
   },
   async *snapshot(call, parts) {
     const keys = await keysForSecret(call, parts)
-    await catchUp(parts)
+    await catchUp(call, parts)
     yield* parts.admin.snapshot(keys)
   },
   changeMembers: ({ params }, { admin }) => admin.changeMembers(params),
@@ -83,10 +83,13 @@ function mustHaveLearners({ ordering }: Group): void {
   if (ordering.isBft) throw noLearners((ordering.operators?.length ?? 0) > 0 ? 'PermissionDenied' : undefined)
 }
 
-/** A backup must not miss an erasure that was acknowledged before it began. A member that cannot catch up still gives its state. */
-async function catchUp({ admin: { group }, replica }: CallParts): Promise<void> {
+/**
+ * A backup must not miss an erasure that was acknowledged before it began. A member that cannot catch up still gives its
+ * state, and leaves most of the caller's time for that.
+ */
+async function catchUp({ options }: ControlCall, { admin: { group }, replica }: CallParts): Promise<void> {
   if (group.halted || !group.ordering.reachesLeader) return
-  const deadlineMs = replica.ports.clock.monotonicMs() + catchUpMs
+  const deadlineMs = replica.ports.clock.monotonicMs() + Math.min(catchUpMs, (options.timeoutMs ?? Infinity) / 4)
   await new Promise<void>((resolve) => group.barrier({ deadlineMs, run: resolve, failed: () => resolve() }))
 }
 

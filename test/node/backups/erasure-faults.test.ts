@@ -42,6 +42,16 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
   })
 })
 
+test('a member that cannot catch up gives its backup within the timeout of the client', async () => {
+  const { world, nodes } = await Deployment.of('raft')
+  const leader = nodes.find((node) => node.status().role === 'leader')
+  const { name } = leader.status()
+  await leader.store.put('k', 'SECRET-value')
+  await using client = await world.connect(name)
+  for (const other of ['a', 'b', 'c']) if (other !== name) world.network.partition(name, other)
+  expect(secretsIn(await backupOf(client, { timeoutMs: 300 }))).toEqual(['value'])
+})
+
 test('it works on a cluster that refuses writes for lack of disk', async () => {
   const world = new World(20)
   world.disk('a').capacityBytes = 8 << 20

@@ -11,9 +11,9 @@ export function secretsIn(bytes) {
 /** An erasure takes many steps with these. */
 export const small = { valueFileBytes: 64 << 10, logRetainEntries: 2, logSegmentBytes: 16 << 10 }
 
-export async function backupOf({ admin }) {
+export async function backupOf({ admin }, options = {}) {
   const chunks = []
-  for await (const chunk of admin.snapshot()) chunks.push(chunk.slice())
+  for await (const chunk of admin.snapshot(options)) chunks.push(chunk.slice())
   return concatBytes(chunks)
 }
 
