@@ -19,7 +19,7 @@ export interface Limit extends Penalty {
 const refusalMs = 1000
 /** How long admitted hits are gathered. */
 const admissionMs = 100
-/** Smaller limits usually guard logins, and Fastify and NestJS have one store for all routes. */
+/** Smaller limits usually guard logins, and Fastify has one store for all routes. */
 const backgroundLimitMin = 50
 
 class Caller {

@@ -1,10 +1,15 @@
 /** The storage for `@nestjs/throttler`. */
+import { OptionRules } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
+import { type TimeoutOptions, timeoutTypes } from './call-timeout.ts'
 import { Counters } from './counters.ts'
-import { KeySpace, checkStore } from './key-space.ts'
-import { type LimiterOptions, limiterRules } from './limiter-options.ts'
-import { LocalCounts } from './local-counts.ts'
+import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
+
+const rules = new OptionRules<PrefixOptions & TimeoutOptions>(
+  { ...prefixRules.types, ...timeoutTypes },
+  { critical: true, strict: true },
+)
 
 /** The state of one caller. The times are in seconds. */
 export interface ThrottlerRecord {
@@ -25,19 +30,18 @@ export interface ThrottlerStorage {
  * Its windows are fixed, whereas those of the built-in storage slide. A caller over the limit is refused for
  * `blockDuration`, or with 0 until the window ends. A block lasts at least a second, unless the window is shorter.
  *
- * Each value of a limit that is a function has its own counter, to which the options apply. Version 5 passes no limit, and stays exact.
+ * Limits are always exact, because the storage cannot tell which of them are functions. Each value of such a function has its own counter.
  */
-export function throttlerStorage(store: Store, options: LimiterOptions = {}): ThrottlerStorage {
+export function throttlerStorage(store: Store, options: PrefixOptions & TimeoutOptions = {}): ThrottlerStorage {
   checkStore(store, 'throttlerStorage')
-  limiterRules.check(options, 'throttlerStorage')
+  rules.check(options, 'throttlerStorage')
   const root = new KeySpace(store, options.prefix ?? 'throttler/')
   const order = new CallOrder(store, options.timeoutMs ?? undefined)
-  const local = new LocalCounts(root.time, options)
   return {
     async increment(key, ttlMs, limit, blockMs, throttler) {
       const counters = new Counters(order, root.within(`${throttler}-${limit}-in-${ttlMs}`), ttlMs)
       const block = blockMs > 0 ? { from: Math.floor(limit) + 1, ms: blockMs } : undefined
-      const { hits, remainingMs } = await local.hit(counters.of(key), 1, { most: limit, block })
+      const { hits, remainingMs } = await counters.of(key).add(1, { block })
       const isBlocked = hits > limit
       const seconds = Math.ceil(remainingMs / 1000)
       return { totalHits: hits, timeToExpire: seconds, isBlocked, timeToBlockExpire: isBlocked ? seconds : 0 }

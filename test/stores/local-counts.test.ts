@@ -1,7 +1,8 @@
+import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { describe, expect, test, vi } from 'vitest'
 import { CallOrder } from '../../src/stores/call-order.ts'
 import { Counters } from '../../src/stores/counters.ts'
-import { rateLimitStore, throttlerStorage } from '../../src/stores/index.ts'
+import { flexibleRateLimiter, rateLimitStore, throttlerStorage } from '../../src/stores/index.ts'
 import { KeySpace } from '../../src/stores/key-space.ts'
 import { LocalCounts } from '../../src/stores/local-counts.ts'
 import { captureWarnings } from '../support/warnings.ts'
@@ -17,6 +18,12 @@ async function begin(limit: unknown, options: object, { size = 1, windowMs = 600
   }
   const stored = async () => (await parts.answer(replica().limiter.get('k')))?.totalHits
   return { ...parts, ...replica(), replica, stored }
+}
+
+/** Gives the result of `consume`, whether the hit is admitted or refused. */
+function consumer(store, options: object, settings: object) {
+  const limiter = new (flexibleRateLimiter(store, { base: RateLimiterRedis, ...options }))(settings)
+  return () => limiter.consume('k').catch((refusal) => refusal)
 }
 
 describe('by default', () => {
@@ -36,6 +43,10 @@ describe('by default', () => {
     const before = await revision()
     await times(4, () => hit())
     expect([await revision(), warnings()]).toEqual([before + 4, [expect.stringContaining('no effect')]])
+  })
+
+  test.each(['refuseLocally', 'countInBackground'])('the storage for NestJS does not take %s', (option) => {
+    expect(() => throttlerStorage({ txn() {} }, { [option]: true })).toThrow('no such option')
   })
 })
 
@@ -99,11 +110,10 @@ describe('refuseLocally', () => {
     expect(await hit()).toBe(2)
   })
 
-  test.each([500, 60_000])('the block of a throttler holds, with a window of %i ms', async (ttl) => {
+  test.each([1, 60])('blockDuration holds, with a window of %i s', async (duration) => {
     const { store, answer, pass } = await limiterWorld()
-    const [one, other] = [throttlerStorage(store, options), throttlerStorage(store)]
-    const isBlocked = async (storage: typeof one) =>
-      (await answer(storage.increment('k', ttl, 1, 3_000, 'a'))).isBlocked
+    const [one, other] = [options, {}].map((given) => consumer(store, given, { points: 1, duration, blockDuration: 3 }))
+    const isBlocked = async (consume: typeof one) => (await answer(consume())).consumedPoints > 1
     await times(5, () => isBlocked(one))
     await pass(2_500)
     expect([await isBlocked(other), await isBlocked(one), await isBlocked(one)]).toEqual([true, true, true])
@@ -157,15 +167,16 @@ describe('countInBackground', () => {
     expect(await stored()).toBeUndefined()
   })
 
-  test('a batch that passes the limit of a throttler begins the block', async () => {
+  test('a batch that passes the limit begins the block', async () => {
     const { store, answer, pass } = await limiterWorld()
-    const [one, other] = [throttlerStorage(store, options), throttlerStorage(store)]
-    const increment = (storage) => storage.increment('k', 60_000, 50, 500_000, 'a')
-    await answer(increment(one))
-    await answer(Promise.all(Array.from({ length: 48 }, () => increment(other))))
-    await times(3, () => increment(one))
+    const settings = { points: 50, duration: 60, blockDuration: 500 }
+    const [one, other] = [options, {}].map((given) => consumer(store, given, settings))
+    await answer(one())
+    await answer(Promise.all(Array.from({ length: 48 }, () => other())))
+    await times(3, () => one())
     await pass(200)
-    expect(await answer(increment(other))).toMatchObject({ totalHits: 53, timeToBlockExpire: 500 })
+    const { consumedPoints, msBeforeNext } = await answer(other())
+    expect([consumedPoints, Math.ceil(msBeforeNext / 1000)]).toEqual([53, 500])
   })
 
   test('each process, restart and outage admits at most a tenth too much', async () => {
