@@ -15,6 +15,15 @@ export {
   votesText,
 } from './bft-status.ts'
 export { checkedWatches, clipped } from './report-shapes.ts'
+export {
+  type Headroom,
+  type Headrooms,
+  decodeHeadrooms,
+  encodeHeadrooms,
+  headroomQuestion,
+  spareMax,
+} from './headroom.ts'
+export { LateCommands, whenOrdered } from './late-commands.ts'
 export { checkedStatus } from './status.ts'
 export { inviteRequestOf, isStandingInvite } from './invite-request.ts'
 export { deviceInfoOf } from './device-info.ts'

@@ -7,11 +7,13 @@
  *     calls   add 1   add 1  add 1  add 1      get
  *     turns   [ add 1                  ][ add 3       ][ get ]
  *
+ * A turn whose write has timed out lasts until that write can no longer overtake the next one.
  * All ready stores on one node or client share these turns. An idle key takes no memory, and a call that waits has a deadline.
  * A node or client that closes gives the calls that have been made a moment to end.
  */
 import { NitroError, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
+import { whenOrdered } from '../api/codec.ts'
 import type { Store } from '../api/index.ts'
 import { type StoreTime, beforeClose, identityOf, timeOf } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
@@ -230,7 +232,7 @@ class Turns {
     const lift = (): void => {
       if (this.#barriers.get(prefix) === barrier) this.#barriers.delete(prefix)
     }
-    const barrier: Barrier = { ended: result.then(lift, lift), heldKeys: new Set() }
+    const barrier: Barrier = { ended: result.catch(whenOrdered).then(lift), heldKeys: new Set() }
     this.#barriers.set(prefix, barrier)
     return result
   }
@@ -248,6 +250,7 @@ class Turns {
         await turn[0].perform(key, turn)
       } catch (error) {
         for (const waiter of turn) waiter.reject(error)
+        await whenOrdered(error)
       }
     }
     this.#lines.delete(key)

@@ -1,6 +1,6 @@
 /**
  * The option `timeoutMs` of caches and limiters. It limits the caller's wait, and never cancels a request: a write that is on its way
- * keeps the turn of its key until it has ended, so it cannot undo a later one.
+ * keeps the turn of its key until it can no longer undo a later one.
  *
  * When a call has used half of its time, a read tests whether the cluster answers at all. If that read stays unanswered for the other
  * half, the outage is known, and calls fail at once. The answer to the read ends the outage, so no call has to wait to find that out.

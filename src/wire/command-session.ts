@@ -25,6 +25,7 @@ import { ByteWriter, NitroError, emptyBytes, isNitroError } from '../../base/ind
 import type { Executed, Timer } from '../../base/index.ts'
 import { encodeCommand, encodeSessionArgs, maxCommandBytes, sessionIdBytes } from '../../execution/codec.ts'
 import type { Caller } from '../../execution/codec.ts'
+import { LateCommands } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import type { CommandChannel } from './channel.ts'
 import { MachineRequests, Request, isRetryable } from './requests.ts'
@@ -107,6 +108,7 @@ export class CommandSession extends MachineRequests<Command> {
   private readonly answered: Uint8Array
   /** The size of the arguments of all unsettled commands that have a number. */
   private inFlightBytes = 0
+  private readonly late = new LateCommands()
   private timedOutBytes = 0
   private timedOutTimer: Timer | undefined
   /** Commands without a number, from `queueAt` on; settled commands in it are skipped. */
@@ -283,7 +285,10 @@ export class CommandSession extends MachineRequests<Command> {
         this.pump()
       })
     }
+    const { seq } = command
+    const mayBeUnderWay = command.epoch === this.epoch && this.executed(command) === 'maybe'
     super.fail(command, reason)
+    if (mayBeUnderWay && this.state === 'open' && seq > this.answeredUpTo) this.late.add(reason, seq)
   }
 
   protected override ended(command: Command): void {
@@ -304,6 +309,7 @@ export class CommandSession extends MachineRequests<Command> {
     let next = this.answeredUpTo + 1
     while (answered[next % window] === 1) answered[next++ % window] = 0
     this.answeredUpTo = next - 1
+    this.late.pass(this.answeredUpTo)
   }
 
   protected override executed(command: Command): Executed {
@@ -393,7 +399,10 @@ export class CommandSession extends MachineRequests<Command> {
 
   /** The machine does not know the session of this command, so the command's last attempt did nothing. */
   private evicted(command: Command): void {
-    if (command.epoch === this.epoch && this.state === 'open') this.state = 'none'
+    if (command.epoch === this.epoch && this.state === 'open') {
+      this.state = 'none'
+      this.late.pass(Infinity)
+    }
     if (command.uncertain) {
       const message = 'the session was evicted while the outcome of an attempt was unknown'
       this.fail(command, new NitroError('SessionEvicted', message, { executed: 'maybe' }))

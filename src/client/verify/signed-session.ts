@@ -8,6 +8,7 @@
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { dateForNextOpen, encodeSessionArgs, encodeSignedOpenArgs, sessionIdBytes } from '../../../execution/codec.ts'
 import type { Command } from '../../../execution/codec.ts'
+import { LateCommands } from '../../api/codec.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import type { PayloadReader } from '../../wire/index.ts'
 import { FramedRequests, SessionlessRequests, SignedRequest, encoded } from './signed-requests.ts'
@@ -28,6 +29,7 @@ interface Numbers {
   answeredUpTo: number
   /** The numbers above `answeredUpTo` whose promises are settled. */
   readonly settled: Set<number>
+  readonly late: LateCommands
 }
 
 class NumberedCommand extends SignedRequest {
@@ -100,7 +102,7 @@ export class SignedSession extends FramedRequests<NumberedCommand> {
       const id = this.random.bytes(sessionIdBytes)
       try {
         await this.opens.command('session', 'open', encodeSignedOpenArgs(id, this.date))
-        this.numbers = { id, next: 1, answeredUpTo: 0, settled: new Set() }
+        this.numbers = { id, next: 1, answeredUpTo: 0, settled: new Set(), late: new LateCommands() }
       } catch (error) {
         if (isNitroError(error)) this.openRefused(error, ++refusals)
         else for (const command of [...this.queue]) this.fail(command, error)
@@ -140,12 +142,20 @@ export class SignedSession extends FramedRequests<NumberedCommand> {
     super.retry()
   }
 
+  protected override fail(command: NumberedCommand, reason: unknown): void {
+    const { numbers, seq } = command
+    const mayBeUnderWay = this.executed(command) === 'maybe'
+    super.fail(command, reason)
+    if (mayBeUnderWay && numbers !== undefined && seq > numbers.answeredUpTo) numbers.late.add(reason, seq)
+  }
+
   protected override ended(command: NumberedCommand): void {
     const { numbers, seq } = command
     this.queue.delete(command)
     if (numbers === undefined) return
     numbers.settled.add(seq)
     while (numbers.settled.delete(numbers.answeredUpTo + 1)) numbers.answeredUpTo++
+    numbers.late.pass(numbers.answeredUpTo)
     this.pump()
   }
 

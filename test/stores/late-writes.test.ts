@@ -1,0 +1,51 @@
+/** A write that has timed out is still held by a member, while an earlier command of its process has a later deadline. */
+import { expect, test, vi } from 'vitest'
+import { Replica } from '../../src/replica/replica.ts'
+import { keyvStore, rateLimitStore, sessionStore } from '../../src/stores/index.ts'
+import { captureWarnings } from '../support/warnings.ts'
+import { limiterWorld } from './limiter-world.ts'
+
+const session = (user: string) => ({ cookie: {}, user })
+
+/** For each store: two writes, a read, and what it gives after the second write. */
+const cases = {
+  'a cache': (store) => {
+    const cache = keyvStore(store)
+    return [() => cache.set('k', 'old'), () => cache.delete('k'), () => cache.get('k'), undefined]
+  },
+  'a cache that is cleared': (store) => {
+    const cache = keyvStore(store)
+    return [() => cache.clear(), () => cache.set('k', 'new'), () => cache.get('k'), 'new']
+  },
+  'a session': (store) => {
+    const sessions = sessionStore(store)
+    const save = (user: string) => () => sessions.set('k', session(user))
+    return [save('old'), save('new'), () => sessions.get('k'), session('new')]
+  },
+  'a limiter': (store) => {
+    const limiter = rateLimitStore(store)
+    limiter.init({ windowMs: 600_000, limit: 5 })
+    return [() => limiter.increment('k'), () => limiter.resetKey('k'), () => limiter.get('k'), undefined]
+  },
+}
+
+test.each(Object.keys(cases))('a write of %s that has timed out does not undo a later one', async (name) => {
+  captureWarnings()
+  const { world, store, answer } = await limiterWorld()
+  const [first, second, read, expected] = cases[name](store)
+  await answer(store.put('opens the client session', ''))
+  const { submit } = Replica.prototype
+  const held: (() => void)[] = []
+  const holding = vi.spyOn(Replica.prototype, 'submit').mockImplementation(function (...submission) {
+    held.push(() => submit.apply(this, submission))
+  })
+  const patient = store.put('other', '', { timeoutMs: 60_000 })
+  await expect(answer(first())).rejects.toMatchObject({ code: 'Timeout', executed: 'maybe' })
+  holding.mockRestore()
+
+  const later = second()
+  await world.run(500)
+  for (const deliver of held.toReversed()) deliver()
+  await answer(Promise.all([patient, later]))
+  expect(await answer(read())).toEqual(expected)
+})
