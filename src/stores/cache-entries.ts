@@ -8,7 +8,7 @@ import { CacheRoom } from './cache-room.ts'
 import { type Call, CallOrder } from './call-order.ts'
 import { isUnreachable } from './call-timeout.ts'
 import { storedBytes } from './eviction.ts'
-import { type Expiring, allUnexpired, leaseMs, unescapedForm, unexpired } from './expiry.ts'
+import { type Expiring, allUnexpired, contentOf, leaseMs, unescapedForm } from './expiry.ts'
 import { FailedWrites, warnOfFailed } from './failed-writes.ts'
 import type { KeySpace } from './key-space.ts'
 import type { ListSlots } from './list-slots.ts'
@@ -146,12 +146,13 @@ export class CacheEntries {
   }
 
   async #read(key: string): Promise<Expiring<string> | undefined> {
-    return unexpired<string>(await this.#failed.get(key), 'string', this.#clock)
+    const entry = await this.#failed.get(key)
+    return entry && contentOf<string>(entry, 'string')
   }
 
   async #remove(key: string): Promise<Expiring<string> | undefined> {
-    const { previous } = await this.#store.delete(key, { prev: true })
-    return unexpired<string>(previous?.[0], 'string', this.#clock)
+    const entry = (await this.#store.delete(key, { prev: true })).previous?.[0]
+    return entry && contentOf<string>(entry, 'string')
   }
 
   async #put(key: string, put: Put): Promise<boolean> {

@@ -136,12 +136,13 @@ export class Counter {
       const [count] = await this.#penalize(steps.filter(adds).slice(0, 1), [1], { hits: 0, remainingMs: 0 }, false)
       return steps.map((step) => (adds(step) ? count : undefined))
     }
-    const stored = penalized ?? (steps.every(adds) ? undefined : await this.#readHits())
-    const changes = changesOf(steps, stored?.hits)
+    if (steps.every(({ change }) => change === 'read')) {
+      const count = penalized ?? (await this.#readCount())
+      return steps.map(() => count)
+    }
+    const changes = changesOf(steps, penalized?.hits ?? (steps.every(adds) ? undefined : await this.#readHits()))
     if (changes.at(-1) === undefined) return steps.map(() => undefined)
     const sum = changes.reduce((total: number, change) => total + (change ?? 0), 0)
-    if (stored?.remainingMs !== undefined && steps.every(({ change }) => change === 'read'))
-      return steps.map(() => stored as Count)
     const last = penalized ? { ...penalized, hits: penalized.hits + sum } : await this.#addSum(sum, steps)
     return this.#penalize(steps, changes, { ...last, hits: last.hits - sum }, penalized !== undefined)
   }
@@ -189,10 +190,19 @@ export class Counter {
     return { hits: value, remainingMs: this.isShort ? windowMs - (nowMs % windowMs) : remainingMs }
   }
 
-  /** An entry tells its remaining time only if it has no lease. */
-  async #readHits(): Promise<{ readonly hits: number; readonly remainingMs: number | undefined } | undefined> {
-    const entry = await this.#space.store.get(this.#windowKey())
-    return entry && { hits: Number(entry.text()), remainingMs: entry.lease === 0 ? Infinity : undefined }
+  async #readHits(nowMs?: number): Promise<number | undefined> {
+    const entry = await this.#space.store.get(this.#windowKey(nowMs))
+    return entry && Number(entry.text())
+  }
+
+  /** The time is read first, so that the hits of a window that ends meanwhile do not get the time of the next. */
+  async #readCount(): Promise<Count | undefined> {
+    const { store, time } = this.#space
+    const atMs = time.clock.wallMs()
+    const remainingMs = this.isShort ? this.#windowMs - (atMs % this.#windowMs) : await store.timeToLive(this.key)
+    if (remainingMs === undefined) return undefined
+    const hits = await this.#readHits(atMs)
+    return hits === undefined ? undefined : { hits, remainingMs }
   }
 
   async #readPenalty(): Promise<Count | undefined> {

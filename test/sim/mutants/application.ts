@@ -2,7 +2,6 @@
 import type { Mutant } from './mutant.ts'
 
 const counters = 'src/stores/counters.ts'
-const expiry = 'src/stores/expiry.ts'
 const keyv = 'src/stores/keyv.ts'
 const leases = 'src/stores/shared-leases.ts'
 const sessions = 'src/stores/session-records.ts'
@@ -91,11 +90,6 @@ export const application: readonly Mutant[] = [
     why: 'a shared lease outlasts the deadlines of its keys',
     climate: steady,
     patches: [
-      {
-        file: expiry,
-        find: '(stored?.expiresAtMs ?? Infinity) > clock.wallMs() ? stored : undefined',
-        replace: 'stored',
-      },
       {
         file: 'src/stores/cache-entries.ts',
         find: '(current?.expiresAtMs ?? Infinity) > this.#clock.wallMs() ? current?.value : undefined',
