@@ -14,7 +14,8 @@ export interface SessionStoreOptions<Base extends object = object> extends Prefi
 
 /**
  * What the frameworks call. The callbacks receive the errors of the store. If a callback throws after a success, it is called again
- * with that exception. If it throws when it is given an error, that becomes a process warning.
+ * with that exception. If it throws when it is given an error, that becomes a process warning. A callback must not be `async`, because
+ * express-session drops the promises of some.
  */
 export interface SessionStore {
   /** Gives the session, or null if there is none. */
@@ -67,10 +68,12 @@ const rules = new OptionRules<SessionStoreOptions>(
 /**
  * Returns a store for express-session or `@fastify/session`. The default prefix is `sessions/`. Throws `InvalidArgument`.
  *
- * The calls on one session take effect in their order, awaited or not, among all session stores of one node or client.
+ * The calls on one session take effect in their order, awaited or not, among all session stores of one node or client. A node or client
+ * that closes waits up to a second for them.
  *
  * The id of a destroyed session cannot be used for five minutes. An unchanged session is renewed only after a minute or a
  * tenth of its `maxAge`, whichever is less, so it may end that much early. Deadlines follow the clocks of your processes.
+ * The key of an expired session may stay for another tenth of its time to live, because keys share leases.
  *
  * With Fastify, `request.session` has a field `__nitrostateOrigin`, which JSON leaves out. By it, the store recognizes the session
  * that the request has read.

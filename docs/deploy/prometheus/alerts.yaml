@@ -194,7 +194,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has more than 9,000 of 10,000 sessions.'
+          summary: '{{ $labels.instance }} has more than 9,000 of 10,000 client sessions. Web sessions do not count.'
       - alert: NitroStateLeasesNearLimit
         expr: nitrostate_store_leases{job="nitrostate-node"} > 90000
         for: 5m
