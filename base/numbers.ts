@@ -97,6 +97,7 @@ export const memberFrames = {
   hungApplication: 53,
   upgrade: 54,
   channels: 56,
+  headroom: 57,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -180,6 +181,7 @@ export const capabilities = {
   hungApplications: 14,
   deferredFlags: 15,
   channels: 17,
+  headroom: 18,
 } as const
 
 /**

@@ -114,6 +114,11 @@ export class History {
 
   /** Compacts as little as is needed to keep at most `bytesMax`, but not beyond `revisionMax`. */
   compactToSize(bytesMax: number, revisionMax: number): void {
+    this.compact(this.revisionForSize(bytesMax, revisionMax))
+  }
+
+  /** The revision to which {@link compactToSize} would compact. */
+  revisionForSize(bytesMax: number, revisionMax: number): number {
     const { events, records } = this
     let revision = this.compactRevision
     let { bytes } = this
@@ -121,7 +126,7 @@ export class History {
       bytes -= this.bytesKeptFor(events.at(at))
       revision = records.mod(events.at(at))
     }
-    this.compact(Math.min(revision, revisionMax))
+    return Math.min(revision, revisionMax)
   }
 
   /** Raises the compact revision to `revision`, if that is higher, and frees a slice of the records that are no longer needed. */

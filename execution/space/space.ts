@@ -53,6 +53,12 @@ export class Space {
     return state.history.bytes + (documents.state?.history.bytes ?? 0)
   }
 
+  /** The compact revision that would leave half of the history of keys, but at most `revisionMax`. */
+  revisionToHalveHistory(revisionMax: number): number {
+    const { history, revision } = this.parts.state
+    return history.revisionForSize(history.bytes / 2, Math.min(revisionMax, revision))
+  }
+
   get kinds(): Usage['kinds'] {
     const { state, documents, streams, leases } = this.parts
     return {

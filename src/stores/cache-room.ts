@@ -1,9 +1,10 @@
 /**
  * Makes the caches with `maxBytes` of one node or client give way to all other data, whatever their bounds are.
  *
- * The level is the share of the fuller quota that is in use. Above 80 % the oldest entries of these caches are evicted, down to 70 %.
- * No entry is written that would take the level above 85 %. A process reads the level again whenever it has written 1/128 of a quota,
- * so many processes together cannot fill the rest. It also reads it regularly, because other data may grow while the caches are idle.
+ * The level is the share that live data takes of the fullest limit: a quota, or the room that disk or memory gives the state. Above 80 %
+ * the oldest entries of these caches are evicted, down to 70 %. No entry is written that would take the level, with the history, above
+ * 85 %. A process reads the level again whenever it has written 1/128 of a limit, so many processes together cannot fill the rest.
+ * It also reads it regularly, because other data may grow while the caches are idle.
  */
 import { isNitroError, warnOnce } from '../../base/index.ts'
 import type { ReadOptions, Store } from '../api/index.ts'
@@ -12,6 +13,7 @@ import { atMost } from '../waiting/index.ts'
 import { CacheBound, warnOfFailedEviction } from './cache-bound.ts'
 import { Eviction, type Size } from './eviction.ts'
 import type { KeySpace } from './key-space.ts'
+import { SpaceReading } from './space-reading.ts'
 
 const levels = { afterEviction: 0.7, evicts: 0.8, declines: 0.85 }
 const shareBetweenReadings = 1 / 128
@@ -21,14 +23,6 @@ export const pollMs = 500
 /** How long a write waits for an eviction to make room. */
 const evictionWaitMs = 2_000
 
-interface Reading {
-  /** Infinite where there is none. */
-  readonly quota: Size
-  readonly used: Size
-  /** Infinite while members are so short of disk or memory that the cluster refuses growth. */
-  readonly level: number
-}
-
 interface Waiter {
   readonly bytes: number
   readonly write: () => Promise<unknown>
@@ -36,7 +30,6 @@ interface Waiter {
   readonly reject: (error: unknown) => void
 }
 
-const unlimited: Reading = { quota: { bytes: Infinity, keys: Infinity }, used: { bytes: 0, keys: 0 }, level: 0 }
 const rooms = new WeakMap<Store, CacheRoom>()
 
 export class CacheRoom {
@@ -47,8 +40,8 @@ export class CacheRoom {
   readonly #bounds = new Map<string, CacheBound>()
   readonly #waiting = new Set<Waiter>()
   readonly #inFlight = new Set<Promise<unknown>>()
-  #reading = unlimited
-  /** The share of a quota that may be written before the next reading. It is negative if even a write without a share has to wait. */
+  #reading = SpaceReading.unlimited
+  /** The share of a limit that may be written before the next reading. It is negative if even a write without a share has to wait. */
   #credit = -1
   /** Whether the latest eviction has found entries, and has not failed. */
   #hasEvictable = true
@@ -89,10 +82,8 @@ export class CacheRoom {
     })
   }
 
-  /** An entry may need a lease, which counts as a key. */
   #shareOf(bytes: number): number {
-    const { quota } = this.#reading
-    return Math.max(bytes / quota.bytes, 2 / quota.keys)
+    return this.#reading.shareOf(bytes)
   }
 
   async #send(bytes: number, write: () => Promise<unknown>): Promise<boolean> {
@@ -119,7 +110,7 @@ export class CacheRoom {
         const hasRoom = this.#shareOf(bytes) <= this.#credit || (await this.#renewCredit(bytes))
         this.#waiting.delete(waiter)
         resolve(hasRoom && this.#send(bytes, write))
-        if (this.#reading.level > levels.declines) this.#endWaits((other) => other.resolve(false))
+        if (this.#reading.levelWithHistory > levels.declines) this.#endWaits((other) => other.resolve(false))
       }
     } catch (error) {
       this.#endWaits(({ reject }) => reject(error))
@@ -148,25 +139,16 @@ export class CacheRoom {
       if (!this.#hasEvictable) break
     }
     if (this.#reading.level > levels.evicts) void this.#evict()
-    this.#credit = fits() ? shareBetweenReadings : -1
-    return fits()
+    // Members take seconds to shorten the history, and a page should not wait that long for its cache.
+    const hasRoom = this.#reading.levelWithHistory + needed <= levels.declines
+    this.#credit = hasRoom ? shareBetweenReadings : -1
+    return hasRoom
   }
 
-  async #read(options?: ReadOptions): Promise<Reading> {
-    if (this.#space === undefined) return unlimited
-    const answers = await Promise.all([this.#space.settings(options), this.#space.usage(options)]).catch(
-      (error: unknown) => {
-        // A member of an early release has no quotas.
-        if (!isNitroError(error, 'UnknownProgram')) throw error
-      },
-    )
-    if (answers === undefined) return unlimited
-    const [settings, used] = answers
-    const quota = { bytes: settings.quotaBytes || Infinity, keys: settings.quotaKeys || Infinity }
-    const isShort = used.shortages.some(({ blocksGrowth }) => blocksGrowth)
-    const level = isShort ? Infinity : Math.max(used.bytes / quota.bytes, used.keys / quota.keys)
-    if (level > levels.declines) this.#credit = -1
-    return (this.#reading = { quota, used, level })
+  async #read(options?: ReadOptions): Promise<SpaceReading> {
+    if (this.#space !== undefined) this.#reading = await SpaceReading.of(this.#space, options)
+    if (this.#reading.levelWithHistory > levels.declines) this.#credit = -1
+    return this.#reading
   }
 
   async #poll(): Promise<void> {
@@ -196,13 +178,12 @@ export class CacheRoom {
   async #excess(cachedBytes: number, target: number): Promise<Size> {
     this.#hasEvictable = cachedBytes > 0
     if (cachedBytes === 0) return { bytes: 0, keys: 0 }
-    const { quota, used, level } = await this.#read()
-    if (level > target)
+    const reading = await this.#read()
+    if (reading.level > target)
       warnOnce(
         'keyvStore room',
         () => 'keyvStore evicts entries to leave room for other data: lower maxBytes, or give the cluster more space',
       )
-    if (level === Infinity) return { bytes: cachedBytes / 2, keys: 0 }
-    return { bytes: used.bytes - target * quota.bytes, keys: used.keys - target * quota.keys }
+    return reading.level === Infinity ? { bytes: cachedBytes / 2, keys: 0 } : reading.excessOver(target)
   }
 }

@@ -16,8 +16,11 @@ export interface KeyvStoreOptions extends PrefixOptions, TimeoutOptions {
    * Keeps the keys and values of this namespace near so many bytes, over all processes, by evicting the entries that were written
    * longest ago. Reads do not keep an entry. By default nothing is evicted.
    *
-   * Such a cache also gives way to other data: it evicts once 80 % of a quota are in use, or the cluster lacks disk or memory. If there is
-   * no room for an entry even so, `set` deletes the old value and resolves with false. A client needs permission to read and write.
+   * Such a cache also gives way to other data: it evicts once the state takes 80 % of a quota, or of the disk or memory that a majority of the
+   * members can give it. Evicted entries stay in the history, so near the end of disk or memory the members shorten that too. If there is no
+   * room for an entry even so, `set` deletes the old value and resolves with false. A client needs permission to read and write.
+   *
+   * The key of an expired entry may stay for another tenth of its time to live, because keys share leases.
    */
   readonly maxBytes?: number | undefined
 }

@@ -6,9 +6,10 @@
  * Parts, of which any can be named: `keys`, `long-keys`, `rewrites`, `events`, `documents` and `leases` fill the same
  * three members in turn. `upkeep` checks what goes on in a full cluster. In `small-heap` and `small-disk` one member
  * has less room than the others. `container` limits the whole process, and `bft` runs the other protocol. In
- * `keys-on-disk` the deletes write as much as the keys took.
+ * `keys-on-disk` the deletes write as much as the keys took. In `cache-disk` and `cache-heap` a cache must give way to logins.
  */
 import { join } from 'node:path'
+import { cacheGivesWay } from './exhaustion/cache.ts'
 import { fillAndFree, oneSmallMember, upkeep } from './exhaustion/checks.ts'
 import { fillers } from './exhaustion/fillers.ts'
 import type { Filler } from './exhaustion/fillers.ts'
@@ -20,6 +21,7 @@ import type { Report } from './harness/index.ts'
 const small = { heapMb: 80, diskMb: 96 }
 const large = { heapMb: 512, diskMb: 1024 }
 const smallHeap = { heapMb: small.heapMb, diskMb: 160 }
+const tinyHeap = { ...large, heapMb: 64 }
 const smallDisk = { ...large, diskMb: small.diskMb }
 const contained = { ...large, containerMb: 256 }
 const three: Layout = { members: [small, small, small] }
@@ -41,6 +43,8 @@ const parts: Readonly<Record<string, readonly [Layout, Check, ...Filler[]]>> = {
   upkeep: [{ members: [smallHeap, smallHeap, smallHeap] }, upkeep, fillers.longKeys],
   'small-heap': [{ members: [smallHeap, large, large] }, oneSmallMember, fillers.longKeys],
   'small-disk': [{ members: [smallDisk, large, large] }, oneSmallMember, fillers.values],
+  'cache-disk': [{ members: [smallDisk, smallDisk, smallDisk] }, cacheGivesWay, fillers.values],
+  'cache-heap': [{ members: [tinyHeap, tinyHeap, tinyHeap] }, cacheGivesWay, fillers.keys],
   container: [{ members: [contained] }, fillAndFree, fillers.longKeys, fillers.keys],
   // With the vote log, a small disk would be short before long keys have filled the heap.
   bft: [

@@ -89,7 +89,7 @@ export interface Ordering {
   /** Undefined unless members may be Byzantine. */
   readonly cosigning?: CosigningPorts
   /** Verifies the operator's orders to the cluster program (BFT). */
-  readonly clusterHooks?: BuiltinHooks
+  readonly clusterHooks?: Pick<BuiltinHooks, 'checkCommand'>
   /** Whether this node leads, or has a link to the leader. */
   readonly reachesLeader: boolean
   /** Evidence against Byzantine members; undefined if the protocol trusts all members. */

@@ -249,7 +249,10 @@ export class Group implements MemberStatus {
         streams: this.streamReads,
         draws: this.parts.draws,
         modules: this.parts.modules,
-        cluster: this.ordering.clusterHooks ?? {},
+        cluster: {
+          checkCommand: (method, args) => this.ordering.clusterHooks?.checkCommand?.(method, args),
+          interceptAnswer: (query, owner) => this.parts.headroom.interceptAnswer(query, owner),
+        },
       },
       deployed: this.parts.modules,
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),

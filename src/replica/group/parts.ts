@@ -14,6 +14,7 @@ import type { MemberPart } from '../part/member-part.ts'
 import { ReplayCheck } from '../replay/replay-check.ts'
 import { DirectoryWatch } from '../scrub/directory-watch.ts'
 import { Scrubber } from '../scrub/scrubber.ts'
+import { HeadroomSurvey } from '../space/headroom-survey.ts'
 import { MemberSpace } from '../space/member-space.ts'
 import { DeferredFlags } from '../upgrade/deferred-flags.ts'
 import { Autopilot } from '../voters/autopilot.ts'
@@ -35,6 +36,7 @@ export interface PartInputs {
 export interface Parts {
   readonly all: readonly (MemberPart | undefined)[]
   readonly space: MemberSpace
+  readonly headroom: HeadroomSurvey
   /** Undefined if this member keeps no call journal. */
   readonly replay: ReplayCheck | undefined
   readonly interruptions: InterruptedCalls
@@ -61,6 +63,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   const { alarmFile, discovery, hasLostWrites, loadModules, reportFile } = inputs
   const { journal } = context.data
   const space = new MemberSpace(context)
+  const headroom = new HeadroomSurvey({ ...context, space })
   const interruptions = new InterruptedCalls({ ...context, file: reportFile })
   const hasAlarm = alarmFile.record.alarm !== undefined
   const replay = journal && new ReplayCheck({ ...context, journal, interruptions, hasAlarm })
@@ -81,6 +84,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   // - autopilot reports whether draws still waits for a share.
   const all = [
     space,
+    headroom,
     replay,
     interruptions,
     ...independent,
@@ -96,6 +100,7 @@ export function createParts(context: MemberContext, inputs: PartInputs): Parts {
   ]
   const named = {
     space,
+    headroom,
     replay,
     interruptions,
     draws,

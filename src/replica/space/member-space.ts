@@ -3,7 +3,7 @@
  * suspension. The manual has the rules, in `docs/reference/limits.md`.
  */
 import { NitroError, flagNumbers } from '../../../base/index.ts'
-import type { DiskSpace } from '../../storage/index.ts'
+import { type DiskSpace, diskLimits } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { MemberContext } from '../part/member-context.ts'
 import type { FrameHandlers, MemberPart } from '../part/member-part.ts'
@@ -110,6 +110,16 @@ export class MemberSpace implements MemberPart {
 
   get isMemoryShort(): boolean {
     return this.memoryPressure >= levels.short
+  }
+
+  /** By how much the state can grow, with a margin, before this member is short. It may be negative or infinite. */
+  spareBytes(): Record<Resource, number> {
+    if (this.suspension.resource !== undefined || this.droppedFor !== undefined) return { disk: 0, memory: 0 }
+    const { spareBytes, totalBytes } = this.disk
+    // A flush, or a new segment of the log, takes its room all at once.
+    const marginBytes = diskLimits(totalBytes).shortBytes / 4
+    const memory = this.memory?.spareBytes(this.options.memberStatus.machine?.space.footprint) ?? Infinity
+    return { disk: spareBytes - marginBytes, memory }
   }
 
   private watchMemory(): void {

@@ -27,7 +27,7 @@ const stillBlamed = 0.8
 class Gauge {
   level: Level = levels.ok
   private readonly thresholds: Thresholds
-  private readonly blamelessShare: number
+  readonly blamelessShare: number
 
   constructor(thresholds: Thresholds, blamelessShare: number) {
     this.thresholds = thresholds
@@ -37,6 +37,11 @@ class Gauge {
   /** Whether a state that takes this share of the limit is large enough to cause a shortage. */
   blames(stateShare: number): boolean {
     return stateShare >= this.blamelessShare * (this.level > levels.ok ? stillBlamed : 1)
+  }
+
+  /** The share that may be added to this one before it comes close to a shortage. */
+  spare(share: number): number {
+    return this.thresholds[0] - hysteresis - share
   }
 
   mayRise(share: number): boolean {

@@ -24,6 +24,8 @@ const pauseToRaise = 3
 const pauseToLower = 20
 const pauseToLowerMsMin = 1_000
 const backoffMax = 16
+/** The heap that a member takes for a while to serve large reads and deletes, such as those of an eviction. */
+const workingBytes = 16 << 20
 
 type StateMemory = Pick<Footprint, 'total' | 'onHeap' | 'history' | 'orphanedLeases' | 'orphanedOnHeap'>
 
@@ -51,6 +53,8 @@ export class MemoryWatch {
   private collected = { atMs: -Infinity, tookMs: 0, state: noState }
   /** The lowest share of the process since the last collection. */
   private lowestShare = Infinity
+  /** The heap's reading after its last collection, forced or not, without the state's part. */
+  private liveBesideState = Infinity
   private backoff = 1
   /** The last state that was known. */
   private state = noState
@@ -83,6 +87,32 @@ export class MemoryWatch {
   /** Whether the state is too small to cause a shortage, or memory is not watched. */
   get isBlameless(): boolean {
     return !this.present.heap.blames(this.state.total / Math.min(this.usage.heapLimitBytes, this.usage.limitBytes))
+  }
+
+  /** By how much the state's footprint can grow before it comes close to a shortage. Garbage on the heap counts as free. */
+  spareBytes(now: StateMemory = this.state): number {
+    const { heapRoomBytes, options, present, usage } = this
+    if (options.mode === 'off') return Infinity
+    const { total, onHeap } = this.state
+    const index = Math.min(this.chargedIndexBytes, total - onHeap)
+    const marginBytes = Math.min(workingBytes, heapRoomBytes / 8)
+    const spareOf = (bytes: number): number => present.heap.spare((bytes + marginBytes) / heapRoomBytes) * heapRoomBytes
+    const live = this.liveBesideState * heapRoomBytes + onHeap
+    // The heap gets only a part of each byte by which the state grows.
+    const growthFor = (spare: number, part: number): number => (spare * (total + 1)) / (part + 1)
+    const blameless = present.heap.blamelessShare * usage.heapLimitBytes
+    const byHeap =
+      options.mode === 'shared'
+        ? Math.min(
+            growthFor(spareOf(index + onHeap), index + onHeap),
+            growthFor(Math.max(spareOf(live), blameless - onHeap), onHeap),
+          )
+        : Math.max(growthFor(spareOf(live + index), index + onHeap), blameless - total)
+    const byProcess = Math.max(
+      present.process.spare((usage.usedBytes - this.retained.bytes) / usage.limitBytes) * usage.limitBytes,
+      present.process.blamelessShare * usage.limitBytes - total,
+    )
+    return Math.min(usage.heapLimitBytes === Infinity ? Infinity : byHeap, byProcess) - Math.max(0, now.total - total)
   }
 
   /** What the cluster should give up, if the member has reached this level and would then fall below it. */
@@ -122,6 +152,7 @@ export class MemoryWatch {
     const atMs = clock.monotonicMs()
     this.collected = { atMs, tookMs: atMs - startedMs, state }
     this.backoff = Math.min(2 * this.backoff, backoffMax)
+    this.liveBesideState = Infinity
     this.read()
     for (const gauges of this.both) {
       gauges.heap.raise(this.heapShare(gauges))
@@ -143,7 +174,11 @@ export class MemoryWatch {
   }
 
   private read(): void {
+    const before = this.heapReading
     this.usage = this.measure()
+    const besideState = this.heapReading - this.state.onHeap / this.heapRoomBytes
+    // Only a collection makes the heap shrink by much.
+    if (besideState < this.liveBesideState || this.heapReading < before - margin) this.liveBesideState = besideState
     this.retained.update(this.usage, this.isStateKnown ? this.state.total : undefined)
     for (const gauges of this.both) {
       gauges.heap.lower(this.heapShare(gauges))

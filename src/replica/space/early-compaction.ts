@@ -1,0 +1,54 @@
+/**
+ * Shortens the history before a shortage, for the sake of bounded caches. An evicted entry keeps its room while it is in the
+ * history, so a cache of any size would otherwise fill a small disk. It proposes an ordinary compaction, which every release applies.
+ */
+import { ByteWriter } from '../../../base/index.ts'
+import { encodeCompactArgs } from '../../../execution/codec.ts'
+import { authFlag, encodeCommand } from '../../../execution/index.ts'
+import type { Machine } from '../../../execution/index.ts'
+import type { Headroom, Headrooms } from '../../api/codec.ts'
+import type { MemberContext } from '../part/member-context.ts'
+
+/** Caches stop writing at 15 % of spare room, and evict at 80 % of live data. So one of the two always gives way. */
+const spareShareMin = 0.25
+const historyShareMax = 0.04
+/** Revisions stay at least this long, so that watches which are not behind go on. */
+const delayMs = 1_000
+
+export class EarlyCompaction {
+  private readonly options: Pick<MemberContext, 'ports' | 'submit'>
+  private noted: { readonly revision: number; readonly dueMs: number } | undefined
+  private isProposing = false
+
+  constructor(options: Pick<MemberContext, 'ports' | 'submit'>) {
+    this.options = options
+  }
+
+  /** Halves the history each second while it takes room that is needed. */
+  review(machine: Machine, { disk, memory }: Headrooms): void {
+    const { noted } = this
+    const nowMs = this.options.ports.clock.monotonicMs()
+    if (this.isProposing || nowMs < (noted?.dueMs ?? 0)) return
+    const { compactRevision, revision, space } = machine
+    const isNeeded = isInTheWay(disk) || isInTheWay(memory)
+    this.noted = isNeeded ? { revision, dueMs: nowMs + delayMs } : undefined
+    if (!isNeeded || noted === undefined) return
+    const upTo = space.revisionToHalveHistory(noted.revision)
+    if (upTo > compactRevision) this.propose(machine, upTo)
+  }
+
+  /** If the compaction fails, caches decline their entries until the history is shorter. */
+  private propose({ activation }: Machine, revision: number): void {
+    const writer = new ByteWriter(32)
+    const caller = activation.flagOn(authFlag) ? 'owner' : undefined
+    encodeCommand(writer, { program: 'kv', method: 'compact', args: encodeCompactArgs(revision), caller })
+    const ended = (): void => void (this.isProposing = false)
+    this.isProposing = true
+    this.options.submit(writer.take(), { completed: ended, failed: ended })
+  }
+}
+
+function isInTheWay({ live, history, spare }: Headroom): boolean {
+  const room = live + history + spare
+  return spare < spareShareMin * room && history > historyShareMax * room
+}
