@@ -21,7 +21,7 @@ import type { Report } from './harness/index.ts'
 const small = { heapMb: 80, diskMb: 96 }
 const large = { heapMb: 512, diskMb: 1024 }
 const smallHeap = { heapMb: small.heapMb, diskMb: 160 }
-const tinyHeap = { ...large, heapMb: 64 }
+const cacheHeap = { ...large, heapMb: 128 }
 const smallDisk = { ...large, diskMb: small.diskMb }
 const contained = { ...large, containerMb: 256 }
 const three: Layout = { members: [small, small, small] }
@@ -44,7 +44,7 @@ const parts: Readonly<Record<string, readonly [Layout, Check, ...Filler[]]>> = {
   'small-heap': [{ members: [smallHeap, large, large] }, oneSmallMember, fillers.longKeys],
   'small-disk': [{ members: [smallDisk, large, large] }, oneSmallMember, fillers.values],
   'cache-disk': [{ members: [smallDisk, smallDisk, smallDisk] }, cacheGivesWay, fillers.values],
-  'cache-heap': [{ members: [tinyHeap, tinyHeap, tinyHeap] }, cacheGivesWay, fillers.keys],
+  'cache-heap': [{ members: [cacheHeap, cacheHeap, cacheHeap] }, cacheGivesWay, fillers.keys],
   container: [{ members: [contained] }, fillAndFree, fillers.longKeys, fillers.keys],
   // With the vote log, a small disk would be short before long keys have filled the heap.
   bft: [

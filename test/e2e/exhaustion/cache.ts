@@ -11,7 +11,7 @@ import type { SmallCluster } from './small-cluster.ts'
 /** The entries that are kept add up to about three times the room. */
 const loads = {
   disk: { entries: 1_800, atOnce: 4, prefix: 'cache/', value: randomBytes(50_000).toString('hex') },
-  memory: { entries: 36_000, atOnce: 200, prefix: `${'p'.repeat(900)}/`, value: 'v' },
+  memory: { entries: 70_000, atOnce: 200, prefix: `${'p'.repeat(1_900)}/`, value: 'v' },
 }
 const day = 86_400_000
 
