@@ -27,9 +27,10 @@ export interface Inviters {
 export async function inviteFrom(world: Inviters, life: Life, random: SeededRandom, user?: string): Promise<string> {
   const ready = world.names.flatMap((name) => world.node(name) ?? [])
   if (ready.length === 0) throw new NitroError('Unavailable', 'no member runs that could make an invite')
-  // The request is made within the member, so it cannot move away from one that is cut off, as a client would.
+  // The request is made within the member, so it cannot move away from one that is cut off or stalled, as a client would.
   const led = ready.filter((node) => node.status().leader !== '')
-  const { trust } = random.pick(led.length > 0 ? led : ready)
+  const picked = random.pick(led.length > 0 ? led : ready)
+  const { trust } = [picked, ...led].find((node) => !node.status().waiting.includes('the disk is stalled')) ?? picked
   const wish = user === undefined ? {} : { user, role: 'root' }
   const { invite } = await within(life, trust.invite({ ...wish, timeoutMs: patienceMs }))
   return invite
