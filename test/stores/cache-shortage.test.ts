@@ -1,5 +1,6 @@
 /** Bounded caches on members whose disk or memory is smaller than the bound. */
 import { expect, test } from 'vitest'
+import { spaceOf } from '../../src/store/index.ts'
 import { keyvStore, sessionStore } from '../../src/stores/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
@@ -54,4 +55,29 @@ test('a cache follows the room of a majority, whichever member it asks, and howe
   await leave('n3', 2.9 * mebibyte)
   expect([await answer(cache.get('k')), await answer(cache.set('k', 'v'))]).toEqual([undefined, false])
   await answer(store.put('order', 'v'))
+})
+
+test('a cache works on a disk that other programs have filled to 90 %', async () => {
+  const disk = { capacityBytes: 6000 * mebibyte, foreignBytes: 5400 * mebibyte }
+  const { answer, store } = await begin(1, (member) => Object.assign(member.disk.space, disk))
+  expect(await answer(keyvStore(store, { maxBytes: 1e9 }).set('k', 'v'))).toBe(true)
+})
+
+test('the history stays if other programs have taken far more of the disk than it could free', async () => {
+  const { world, answer, store } = await begin(1, ({ disk }) => (disk.space.capacityBytes = 8 * mebibyte))
+  const { revision } = await answer(store.put('order', 'x'.repeat(1000)))
+  await answer(store.put('order', ''))
+  await answer(keyvStore(store, { maxBytes: 1e9 }).set('k', 'v'))
+  world.member('n1').disk.space.foreignBytes = 5.25 * mebibyte
+  await world.run(4_000)
+  expect(await answer(store.get('order', { revision }))).toBeDefined()
+})
+
+test('a full member that is cut off does not take its own room for that of the cluster', async () => {
+  const { world, answer, store } = await begin(3, ({ disk }) => (disk.space.capacityBytes = 8 * mebibyte))
+  world.member('n1').disk.space.foreignBytes = 6 * mebibyte
+  await world.run(1_500)
+  world.isolate('n1', 'cut')
+  await world.run(3_000)
+  expect((await answer(spaceOf(store).headrooms())).disk.spare).toBeGreaterThan(mebibyte)
 })

@@ -12,6 +12,8 @@ import type { MemberContext } from '../part/member-context.ts'
 /** Caches stop writing at 15 % of spare room, and evict at 80 % of live data. So one of the two always gives way. */
 const spareShareMin = 0.25
 const historyShareMax = 0.04
+/** The state takes more than it counts. If even more than this is lacking, other programs have taken the room, and no compaction helps. */
+const takenPerCountedByte = 4
 /** Revisions stay at least this long, so that watches which are not behind go on. */
 const delayMs = 1_000
 
@@ -24,7 +26,7 @@ export class EarlyCompaction {
     this.options = options
   }
 
-  /** Halves the history each second while it takes room that is needed. */
+  /** Halves the history each second while it takes room that is needed. A negative `spare` says how much is lacking. */
   review(machine: Machine, { disk, memory }: Headrooms): void {
     const { noted } = this
     const nowMs = this.options.ports.clock.monotonicMs()
@@ -49,6 +51,7 @@ export class EarlyCompaction {
 }
 
 function isInTheWay({ live, history, spare }: Headroom): boolean {
-  const room = live + history + spare
+  if (-spare > takenPerCountedByte * (live + history)) return false
+  const room = live + history + Math.max(0, spare)
   return spare < spareShareMin * room && history > historyShareMax * room
 }

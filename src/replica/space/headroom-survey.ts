@@ -25,6 +25,7 @@ export interface HeadroomSurveyOptions extends Pick<
   readonly space: Pick<MemberSpace, 'spareBytes'>
 }
 
+/** Negative by as much as a member lacks. */
 type Spare = Readonly<Record<Resource, number>>
 
 const unknownSpare: Spare = { disk: spareMax, memory: spareMax }
@@ -108,7 +109,7 @@ export class HeadroomSurvey implements MemberPart {
   private message(from: number, payload: Uint8Array): 'unchanged' {
     const fields = new Fields(decodeValue(payload), "a member's headroom")
     if (fields.has('disk')) {
-      const spare = { disk: fields.count('disk'), memory: fields.count('memory') }
+      const spare = { disk: whole(fields.number('disk')), memory: whole(fields.number('memory')) }
       this.table.receive(from, { spare, atMs: this.options.ports.clock.monotonicMs() })
       if (this.round?.missing.delete(from) === true && this.round.missing.size === 0) this.endRound()
     } else if (!this.options.memberStatus.halted) this.table.send(from, encodeValue(this.ownSpare()))
@@ -119,9 +120,9 @@ export class HeadroomSurvey implements MemberPart {
     const { halted, machine } = this.options.memberStatus
     if (halted || machine === undefined)
       return owner.failed(tag, new NitroError('Unavailable', 'this member has no state now', { executed: 'no' }))
-    const headrooms = this.ofQuorum(machine)
-    this.compaction.review(machine, headrooms)
-    owner.completed(tag, okResult(encodeHeadrooms(headrooms)))
+    const { disk, memory } = this.ofQuorum(machine)
+    this.compaction.review(machine, { disk, memory })
+    owner.completed(tag, okResult(encodeHeadrooms({ disk: withoutLack(disk), memory: withoutLack(memory) })))
   }
 
   /** All members have the same state, so only their spare room differs. */
@@ -133,10 +134,13 @@ export class HeadroomSurvey implements MemberPart {
       memory: { live: Math.ceil(footprint.total) - history, history, spare: memory },
     })
     const spareShare = (spare: Spare): number => Math.min(...Object.values(headroomsAt(spare)).map(spareShareOf))
+    const quorumSize = this.options.quorumOf(this.voters.length)
     const quorum = this.voters
       .flatMap((id) => this.spareOf(id) ?? [])
       .sort((a, b) => spareShare(b) - spareShare(a))
-      .slice(0, this.options.quorumOf(this.voters.length))
+      .slice(0, quorumSize)
+    // The voters that are out of reach may go on with plenty of room.
+    if (quorum.length < quorumSize) return headroomsAt(unknownSpare)
     const least = (resource: Resource): number => Math.min(spareMax, ...quorum.map((spare) => spare[resource]))
     return headroomsAt({ disk: least('disk'), memory: least('memory') })
   }
@@ -152,11 +156,19 @@ export class HeadroomSurvey implements MemberPart {
 
   private ownSpare(): Spare {
     const { disk, memory } = this.options.space.spareBytes()
-    const whole = (bytes: number): number => Math.floor(Math.max(0, Math.min(bytes, spareMax)))
     return { disk: whole(disk), memory: whole(memory) }
   }
 }
 
-function spareShareOf({ live, history, spare }: Headroom): number {
+function whole(bytes: number): number {
+  return Math.floor(Math.max(-spareMax, Math.min(bytes, spareMax))) || 0
+}
+
+function withoutLack(headroom: Headroom): Headroom {
+  return { ...headroom, spare: Math.max(0, headroom.spare) }
+}
+
+function spareShareOf(headroom: Headroom): number {
+  const { live, history, spare } = withoutLack(headroom)
   return spare / (live + history + spare + 1)
 }

@@ -41,6 +41,8 @@ export type MemberSpaceOptions = Pick<
 const startWaitMs = 3_000
 /** A reading of the memory takes system calls, so a member whose state does not change takes one only this often. */
 const idleReadingMs = 500
+/** A flush, or a new segment of the log, takes its room all at once. */
+const diskMarginBytesMax = 32 << 20
 
 export class MemberSpace implements MemberPart {
   readonly frames: FrameHandlers = { [frameKinds.space]: (from, payload) => this.message(from, payload) }
@@ -114,12 +116,14 @@ export class MemberSpace implements MemberPart {
 
   /** By how much the state can grow, with a margin, before this member is short. It may be negative or infinite. */
   spareBytes(): Record<Resource, number> {
-    if (this.suspension.resource !== undefined || this.droppedFor !== undefined) return { disk: 0, memory: 0 }
-    const { spareBytes, totalBytes } = this.disk
-    // A flush, or a new segment of the log, takes its room all at once.
-    const marginBytes = diskLimits(totalBytes).shortBytes / 4
+    const { availableBytes, limits, spareBytes, totalBytes } = this.disk
+    const lackingBytes = Math.max(0, limits.reserveBytes + limits.shortBytes - availableBytes)
+    const marginBytes = Math.min(diskMarginBytesMax, diskLimits(totalBytes).shortBytes / 4)
+    const disk = spareBytes - lackingBytes - marginBytes
+    if (this.suspension.resource !== undefined || this.droppedFor !== undefined)
+      return { disk: Math.min(0, disk), memory: 0 }
     const memory = this.memory?.spareBytes(this.options.memberStatus.machine?.space.footprint) ?? Infinity
-    return { disk: spareBytes - marginBytes, memory }
+    return { disk, memory }
   }
 
   private watchMemory(): void {
