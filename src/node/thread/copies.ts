@@ -1,5 +1,6 @@
 /** Prepares arguments and errors for the structured clone that carries them to another thread. */
 import { NitroError, isArrayBuffer, isBytes, isError, isNitroError, messageOf } from '../../../base/index.ts'
+import type { ErrorDetails } from '../../../base/index.ts'
 
 /** No argument of a node's methods is nested more deeply. */
 const depthMax = 3
@@ -26,6 +27,8 @@ export interface ErrorCopy {
   readonly message: string
   readonly stack?: string | undefined
   readonly nitro?: Pick<NitroError, 'code' | 'retryable' | 'executed' | 'details'>
+  /** `details.key`, if it is hidden from logs. A clone leaves out what is not enumerable. */
+  readonly hiddenKey?: ErrorDetails[string] | undefined
   readonly cause?: ErrorCopy | undefined
 }
 
@@ -35,10 +38,12 @@ export function copyError(thrown: unknown, depth = 0): ErrorCopy {
   const cause = thrown.cause === undefined || depth === depthMax ? undefined : copyError(thrown.cause, depth + 1)
   if (!isNitroError(thrown)) return { name, message, stack, cause }
   const { code, retryable, executed, details } = thrown
-  return { name, message, stack, cause, nitro: { code, retryable, executed, details } }
+  const hiddenKey = Object.keys(details).includes('key') ? undefined : details['key']
+  return { name, message, stack, cause, hiddenKey, nitro: { code, retryable, executed, details } }
 }
 
-export function restoreError({ name, message, stack, nitro, cause }: ErrorCopy): Error {
+export function restoreError({ name, message, stack, nitro, hiddenKey, cause }: ErrorCopy): Error {
+  if (nitro && hiddenKey !== undefined) Object.defineProperty(nitro.details, 'key', { value: hiddenKey })
   const options = cause && { cause: restoreError(cause) }
   const error = nitro ? new NitroError(nitro.code, message, { ...nitro, ...options }) : new Error(message, options)
   return Object.assign(error, { name, stack })
