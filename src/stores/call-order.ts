@@ -75,23 +75,34 @@ export class CallOrder {
 
   /** Runs `work`, such as a `clear`, after all earlier calls on keys with this prefix, and before all later ones. */
   exclusive<Result>(prefix: string, work: () => Promise<Result>): Promise<Result> {
-    const beganMs = this.#time.clock.monotonicMs()
-    return this.#limited(prefix, () =>
-      this.#turns.exclusive(prefix, async () => {
-        if (this.#time.clock.monotonicMs() - beganMs >= this.#waitMs) throw timedOut(this.#waitMs, 'no')
-        return work()
-      }),
-    )
+    return this.#limited(prefix, () => this.#inTime((begin) => this.#turns.exclusive(prefix, () => begin().then(work))))
   }
 
   /** Resolves when the earlier calls on keys with this prefix have ended, so that a listing sees them. Later calls do not wait. */
   settled(prefix: string): Promise<void> {
-    return this.#limited(prefix, () => this.#turns.reach(prefix))
+    return this.#limited(prefix, () => this.#inTime((begin) => this.#turns.reach(prefix).then(begin)))
   }
 
   /** Gives only the time limit to work that needs no turn, such as reading a page of a listing. */
   unordered<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
     return this.#limited(key, work)
+  }
+
+  /** Limits the wait for earlier calls. `enqueue` calls `begin` once they have ended, which rejects if that is too late. */
+  #inTime<Result>(enqueue: (begin: () => Promise<void>) => Promise<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const { clock, scheduler } = this.#time
+      let untilMs = clock.monotonicMs() + this.#waitMs
+      const timer = scheduler.after(this.#waitMs, () => {
+        untilMs = -Infinity
+        reject(timedOut(this.#waitMs, 'no'))
+      })
+      const begin = async (): Promise<void> => {
+        timer.cancel()
+        if (clock.monotonicMs() >= untilMs) throw timedOut(this.#waitMs, 'no')
+      }
+      enqueue(begin).then(resolve, reject)
+    })
   }
 
   #limited<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
