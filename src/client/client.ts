@@ -24,6 +24,7 @@ import {
   Sessions,
   createInterfaces,
   createSettingsAdmin,
+  endBackgroundTimers,
   finishUnsentCalls,
   tracedEngine,
 } from '../store/index.ts'
@@ -495,6 +496,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     // Locks and sessions end while commands can still be sent.
     this.sync.close()
     this.sessions.close()
+    endBackgroundTimers(this.store)
     this.commands.close()
     this.queries.close()
     this.watches.close()

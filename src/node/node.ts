@@ -34,7 +34,14 @@ import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.
 import { Replica, setStoppedGauges, workerLayout } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes, WorkerLayout } from '../replica/index.ts'
 import { nodeFiles, nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
-import { Sessions, createSettingsAdmin, finishUnsentCalls, holderMs, tracedEngine } from '../store/index.ts'
+import {
+  Sessions,
+  createSettingsAdmin,
+  endBackgroundTimers,
+  finishUnsentCalls,
+  holderMs,
+  tracedEngine,
+} from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { Pacer, atMost, pause } from '../waiting/index.ts'
@@ -534,6 +541,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     this.channelRelay.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()
+    endBackgroundTimers(this.store)
     this.commands.close(reason)
     this.reader.close(reason)
     this.watches.close(reason)

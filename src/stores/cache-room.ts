@@ -63,7 +63,7 @@ export class CacheRoom {
     this.#space = spaceOf(store)
     this.#time = timeOf(store)
     this.#eviction = new Eviction(store)
-    if (this.#space !== undefined) this.#time.scheduler.after(pollMs, () => void this.#poll())
+    if (this.#space !== undefined) this.#time.afterWhileOpen(pollMs, () => void this.#poll())
   }
 
   /** From now on the entries of this key space may be evicted, until the node or client is closed. */
@@ -159,7 +159,7 @@ export class CacheRoom {
     } catch (error) {
       if (isNitroError(error, 'Closed')) return
     }
-    this.#time.scheduler.after(pollMs, () => void this.#poll())
+    this.#time.afterWhileOpen(pollMs, () => void this.#poll())
   }
 
   /** Joins the eviction that is under way, if there is one. Never rejects. */

@@ -65,7 +65,7 @@ export class CallTimeout {
     const failure = await this.#store
       .range({ start: key, end: `${key}\0`, countOnly: true })
       .catch((error: unknown) => error)
-    if (isUnreachable(failure)) this.#time.scheduler.after(probePauseMs, () => void this.#probe(key))
+    if (isUnreachable(failure)) this.#time.afterWhileOpen(probePauseMs, () => void this.#probe(key))
     else silentSinceMs.delete(this.#store)
   }
 }

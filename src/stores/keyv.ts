@@ -145,7 +145,7 @@ class NitroKeyvStore implements KeyvStore {
     if (event === 'error' && typeof listener === 'function') this.#errorListeners.push(listener as () => void)
     // A cache that is never called has to give way too. Its namespace is not known yet.
     if (this.#instances++ === 0 && this.#maxBytes !== undefined)
-      this.#root.time.scheduler.after(pollMs, () => this.#bound())
+      this.#root.time.afterWhileOpen(pollMs, () => this.#bound())
     return this
   }
 

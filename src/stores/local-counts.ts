@@ -163,7 +163,7 @@ export class LocalCounts {
     caller.refused += by
     if (caller.hasRefusalTimer) return
     caller.hasRefusalTimer = true
-    this.#time.scheduler.after(refusalMs, () => {
+    this.#time.afterWhileOpen(refusalMs, () => {
       caller.hasRefusalTimer = false
       this.#sendRefused(caller)
     })
@@ -173,7 +173,7 @@ export class LocalCounts {
     caller.admitted += by
     if (caller.hasAdmissionTimer) return
     caller.hasAdmissionTimer = true
-    this.#time.scheduler.after(admissionMs, () => {
+    this.#time.afterWhileOpen(admissionMs, () => {
       caller.hasAdmissionTimer = false
       this.#sendAdmitted(caller)
     })

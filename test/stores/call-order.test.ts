@@ -1,8 +1,8 @@
 import { Keyv } from 'keyv'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { timeOf } from '../../src/store/index.ts'
 import { CallOrder, type Perform } from '../../src/stores/call-order.ts'
-import { keyvStore, sessionStore } from '../../src/stores/index.ts'
+import { keyvStore, rateLimitStore, sessionStore } from '../../src/stores/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
@@ -147,6 +147,26 @@ test.each(['node', 'client'])('a %s that closes carries out the calls that were 
   await world.answer(closing.close())
   expect(await world.answer(sessionStore(store).get('ada'))).toBeNull()
   expect(await world.answer(new Keyv(keyvStore(store)).get('k'))).toBe(3)
+})
+
+test.each(['node', 'client'])('the stores leave no timer when their %s has closed', async (kind) => {
+  const { world } = await begin()
+  const closing = kind === 'node' ? world.node('n1') : await world.answer(world.client('web').connect())
+  const limiter = rateLimitStore(closing.store, { refuseLocally: true })
+  limiter.init({ windowMs: 600_000, limit: 1 })
+  await world.answer(keyvStore(closing.store, { maxBytes: 1e6 }).set('k', 'v'))
+  const { scheduler } = timeOf(closing.store)
+  const after = scheduler.after.bind(scheduler)
+  const fired = vi.fn()
+  using _timers = vi.spyOn(scheduler, 'after').mockImplementation((ms, run) => after(ms, () => (fired(ms), run())))
+  await world.run(600)
+  for (let hits = 0; hits < 4; hits++) await world.answer(limiter.increment('k'))
+  void new Keyv(keyvStore(closing.store, { maxBytes: 1e6 }))
+  await world.answer(closing.close())
+  fired.mockClear()
+  await world.run(2_000)
+  // One of the node's own short timers may still end.
+  expect(fired.mock.calls.filter(([ms]) => ms >= 100)).toEqual([])
 })
 
 test('without a majority, a close waits only a second for such calls', async () => {

@@ -5,10 +5,17 @@
 import { NitroError, copyData, isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
-import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
+import type { Actor, Admin, Deed, Engine, Principal, Store, Trust } from '../../api/index.ts'
 import { ChannelClients } from '../../channels/index.ts'
 import { setStoppedGauges } from '../../replica/index.ts'
-import { Sessions, createLeases, holderMs, tracedEngine } from '../../store/index.ts'
+import {
+  Sessions,
+  createLeases,
+  endBackgroundTimers,
+  finishUnsentCalls,
+  holderMs,
+  tracedEngine,
+} from '../../store/index.ts'
 import { guardedLogger } from '../../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
@@ -88,8 +95,11 @@ class Interfaces {
 
   node(): Node {
     const { thread, opened, owner, stopped } = this
+    const interfaces = this.over(this.engine, owner, undefined)
+    const { store } = interfaces
+    void stopped.then(() => endBackgroundTimers(store))
     return {
-      ...this.over(this.engine, owner, undefined),
+      ...interfaces,
       auth: nodeAuthOver(owner),
       trust: owner.methods<Trust>(['trust'], opened.trustMethods),
       address: opened.address,
@@ -102,8 +112,8 @@ class Interfaces {
         owner.call<void>(['ready'], [options]).catch(async (error: unknown) => {
           throw isNitroError(error, 'Closed') ? (error.cause ?? error) : error
         }),
-      close: (options) => this.close(options),
-      [Symbol.asyncDispose]: () => this.close(),
+      close: (options) => this.close(store, options),
+      [Symbol.asyncDispose]: () => this.close(store),
     }
   }
 
@@ -148,10 +158,10 @@ class Interfaces {
     }
   }
 
-  private async close(options: Parameters<Node['close']>[0] = {}): Promise<void> {
+  private async close(store: Store, options: Parameters<Node['close']>[0] = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
-    await Promise.all([...this.syncs].map((sync) => sync.withdraw()))
+    await Promise.all([...[...this.syncs].map((sync) => sync.withdraw()), finishUnsentCalls(store)])
     // The requests that were made before this call reach the node first.
     this.thread.channel.flush()
     await this.owner.call(['close'], [options]).catch((error: unknown) => {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { BroadcastChannel } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { openNode } from '../../../src/node/index.ts'
+import { sessionStore } from '../../../src/stores/index.ts'
 import { freePorts } from '../../e2e/harness/ports.ts'
 
 const programs = new URL('programs.ts', import.meta.url)
@@ -14,9 +15,11 @@ let dataDir
 beforeEach(() => void (dataDir = mkdtempSync(`${tmpdir()}/nitrostate-thread-`)))
 afterEach(() => rmSync(dataDir, { recursive: true }))
 
-test('a closed node refuses requests, and its data opens on the main thread', async () => {
+test('a closed node has finished the calls of its stores and refuses requests, and its data opens on the main thread', async () => {
   const node = await openNode({ thread: true, dataDir })
   await node.store.put('a', '1')
+  const sessions = sessionStore(node.store)
+  for (const user of ['ann', 'ben']) void sessions.set('id', { cookie: {}, user })
   await Promise.all([node.close(), node.close()])
   await node.close()
 
@@ -26,6 +29,7 @@ test('a closed node refuses requests, and its data opens on the main thread', as
   await expect(node.ready()).rejects.toMatchObject({ code: 'Closed' })
   await using again = await openNode({ dataDir })
   expect((await again.store.get('a')).text()).toBe('1')
+  expect(await sessionStore(again.store).get('id')).toMatchObject({ user: 'ben' })
 })
 
 test('a second opener on any thread is refused, and the directory stays locked against other processes', async () => {
