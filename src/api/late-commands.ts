@@ -4,6 +4,7 @@
  * A copy of it may be under way. The machine refuses that copy once it has seen a command whose `answeredUpTo` has reached the
  * copy's number. But `answeredUpTo` stays below that number while an earlier command, with a later deadline, is unanswered.
  */
+import { isError } from '../../base/index.ts'
 
 /** By the error of the command. Commands that time out together share their error. */
 const ends = new WeakMap<object, Promise<void>>()
@@ -13,7 +14,7 @@ export class LateCommands {
   private readonly waits = new Map<object, { readonly seq: number; readonly end: () => void }>()
 
   add(reason: unknown, seq: number): void {
-    if (!(reason instanceof Error)) return
+    if (!isError(reason)) return
     const known = this.waits.get(reason)
     if (known !== undefined) this.waits.set(reason, { seq: Math.max(seq, known.seq), end: known.end })
     else ends.set(reason, new Promise((end) => this.waits.set(reason, { seq, end })))
@@ -28,5 +29,5 @@ export class LateCommands {
 
 /** Resolves once the command that has failed with this error takes effect before all new commands, or never. */
 export function whenOrdered(error: unknown): Promise<void> | undefined {
-  return error instanceof Error ? (ends.get(error) ?? whenOrdered(error.cause)) : undefined
+  return isError(error) ? (ends.get(error) ?? whenOrdered(error.cause)) : undefined
 }
