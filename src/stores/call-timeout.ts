@@ -1,25 +1,14 @@
 /**
- * The option `timeoutMs` of caches and limiters. It limits the caller's wait, and never cancels a request: a write that is on its way
+ * Enforces the `timeoutMs` of caches and limiters. It limits the caller's wait, and never cancels a request: a write that is on its way
  * keeps the turn of its key until it can no longer undo a later one.
  *
  * When a call has used half of its time, a read tests whether the cluster answers at all. If that read stays unanswered for the other
  * half, the outage is known, and calls fail at once. The answer to the read ends the outage, so no call has to wait to find that out.
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
-import type { Executed, OptionRules, Timer } from '../../base/index.ts'
+import type { Executed, Timer } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { type StoreTime, timeOf } from '../store/index.ts'
-
-/** Limits how long the calls of a cache or limiter take. */
-export interface TimeoutOptions {
-  /**
-   * After this many milliseconds a call fails with `Timeout`, although a write may still take effect. While the cluster is known to be
-   * unreachable, calls fail at once with `Unavailable`. By default a call waits as long as any request of its node or client.
-   */
-  readonly timeoutMs?: number | undefined
-}
-
-export const timeoutTypes: OptionRules<TimeoutOptions>['types'] = { timeoutMs: 'number' }
 
 const probePauseMs = 100
 

@@ -2,7 +2,7 @@
  * The entry point `nitrostate/stores`. It keeps the sessions, caches and rate limits of Express, Fastify, Keyv and NestJS in the
  * store of a node or client, and connects Socket.IO's servers through its channels.
  */
-export type { TimeoutOptions } from './call-timeout.ts'
+export type { TimeoutOptions } from './timeout-options.ts'
 export { type FastifyRateLimitStore, fastifyRateLimitStore } from './fastify-rate-limit.ts'
 export { type FlexibleRateLimiterOptions, flexibleRateLimiter } from './flexible-rate-limiter.ts'
 export type { PrefixOptions } from './key-space.ts'

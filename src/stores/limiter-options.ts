@@ -1,6 +1,6 @@
 /** The options that the stores for express-rate-limit, @fastify/rate-limit and rate-limiter-flexible share. */
 import { OptionRules } from '../../base/index.ts'
-import { type TimeoutOptions, timeoutTypes } from './call-timeout.ts'
+import { type TimeoutOptions, timeoutTypes } from './timeout-options.ts'
 import { type PrefixOptions, prefixRules } from './key-space.ts'
 
 /** Options of the stores for rate limiters, apart from that for NestJS. By default every hit is a write, and limits are exact. */

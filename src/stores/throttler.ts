@@ -2,7 +2,7 @@
 import { OptionRules } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
-import { type TimeoutOptions, timeoutTypes } from './call-timeout.ts'
+import { type TimeoutOptions, timeoutTypes } from './timeout-options.ts'
 import { Counters } from './counters.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
 

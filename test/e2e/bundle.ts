@@ -85,8 +85,15 @@ await main('bundle', async (context) => {
     const declarations = sources.map((source) => join('dist', source.replace(/ts$/, 'd.ts')))
     const options = ['--ignoreConfig', '--noEmit', '--strict', '--module', 'nodenext', '--types', 'node']
     const compiler = join(root, 'node_modules/typescript/bin/tsc')
-    const { status, stdout } = spawnSync(process.execPath, [compiler, ...options, ...declarations], { cwd: root })
-    expect(status === 0, String(stdout))
+    const { status, stdout } = spawnSync(process.execPath, [compiler, '--listFiles', ...options, ...declarations], {
+      cwd: root,
+    })
+    const lines = String(stdout).split('\n')
+    expect(status === 0, lines.filter((line) => !line.endsWith('.d.ts')).join('\n'))
+    // With its default target, TypeScript 5 refuses a declaration that has private names.
+    const reached = lines.filter((line) => line.startsWith(join(root, 'dist')))
+    const refused = reached.filter((path) => readFileSync(path, 'utf8').includes('#private'))
+    expect(reached.length > 0 && refused.length === 0, `these have private names: ${refused.join(', ')}`)
   })
   const { defineProgram, openNode } = await load('dist/src/index.js')
   const shop = defineProgram({ name: 'shop', version: 1, methods: { buy: () => JSON.parse('{') } })
