@@ -10,7 +10,8 @@ export async function refusesRiskyUpgrades(release: Release) {
   const patch = (...words: string[]) => release.plane.kubectl('patch', '-n', namespace, ...words)
   const setReady = async (...ready: number[]) => {
     for (const at of [0, 1, 2]) {
-      const status = { conditions: [{ type: 'Ready', status: ready.includes(at) ? 'True' : 'False' }] }
+      const conditions = [{ type: 'Ready', status: ready.includes(at) ? 'True' : 'False' }]
+      const status = { phase: 'Running', conditions }
       await patch('pod', `nitrostate-${at}`, '--subresource=status', '-p', JSON.stringify({ status }))
     }
     const counted = async () => (await release.get('statefulsets'))[0].status.readyReplicas ?? 0
