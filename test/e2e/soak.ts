@@ -3,9 +3,9 @@
  * restart and backups run, and the example shop beside it. It shows whether memory, disk, descriptors and latency
  * level off. Linux only.
  *
- *   npm run e2e -- soak [--minutes 60] [--load 50]
+ *   npm run e2e -- soak [--minutes 60] [--load 40]
  *
- * `--load` is the percentage of the full rate of puts, locks, calls and visits. Choose it so that half of the processor stays idle.
+ * `--load` is the percentage of the full rate of requests, restarts and backups. Choose it so that half of the processor stays idle.
  * The checkers decide the exit code. `npm run bench -- budgets --only soak --long` also fails if a figure keeps growing.
  * With KEEP=1, the figures of every round stay in samples.jsonl.
  */
@@ -35,7 +35,7 @@ import { identityBy } from './trust/identity.ts'
 import { SecureCluster, names } from './trust/secure-cluster.ts'
 
 const { values } = scriptArgs('test/e2e/soak.ts', {
-  options: { minutes: { type: 'string', default: '60' }, load: { type: 'string', default: '50' } },
+  options: { minutes: { type: 'string', default: '60' }, load: { type: 'string', default: '40' } },
 })
 const minutes = Number(values.minutes)
 if (!Number.isInteger(minutes) || minutes < 1) {
@@ -48,10 +48,10 @@ if (!(load > 0 && load <= 1)) {
   process.exit(2)
 }
 
-/** A multiple of six, so that rounds end at a sixth, a third and half of the run. A round takes at most 30 s. */
-const rounds = 6 * Math.ceil(minutes / 3)
+/** A multiple of six, so that rounds end at a sixth, a third and half of the run. At full load, a round takes at most 30 s. */
+const rounds = 6 * Math.ceil((minutes * load) / 3)
 const roundMs = (minutes * 60_000) / rounds
-/** The history is full after about three minutes. It must outlast a round, because the checkers read it back. */
+/** At full load, the history is full after about three minutes. It must outlast a round, because the checkers read it back. */
 const historyRevisions = 20_000
 const clientCount = 3
 
@@ -66,7 +66,7 @@ await main('soak', async ({ report, directory }) => {
   const secure = await SecureCluster.start({ directory, args, environment })
   const { cluster } = secure
   try {
-    const apps = await startApps(secure, environment)
+    const apps = await startApps(secure, environment, load)
     const context = await connectClients(secure)
     await using shop = await startShop(join(directory, 'shop'), environment)
     const loads = [

@@ -61,10 +61,13 @@ export class Workload {
   private readonly loops: Promise<void>[] = []
   private readonly watches: { readonly name: string; readonly batches: SeenBatch[] }[] = []
   private readonly watching = new AbortController()
+  private readonly share: number
   private isStopping = false
 
-  constructor(record = new RunRecord()) {
+  /** `share` scales the rate of all operations. */
+  constructor(record = new RunRecord(), share = 1) {
     this.record = record
+    this.share = share
   }
 
   /** Writes, reads, runs transactions and watches, all with default options. */
@@ -117,7 +120,7 @@ export class Workload {
       await operation.run(context)
       if (context.errors.length === 0) succeededAtMs.push(performance.now())
       else if (kind !== 'pinned') this.failed(startMs, `${operation.name} of ${name}`, context.errors[0])
-      await sleep(everyMs * record.random.between(0.5, 1.5))
+      await sleep((everyMs / this.share) * record.random.between(0.5, 1.5))
     }
   }
 

@@ -10,7 +10,10 @@ import type { LoadContext } from './loops.ts'
 const keys = ['r1', 'r2', 'r3', 'c1', ...txnKeys]
 
 /** Starts the load, and resolves with a function that stops and checks it. */
-export async function startKeys({ cluster, clients }: LoadContext, round: number): Promise<() => Promise<string>> {
+export async function startKeys(
+  { cluster, clients, load: share }: LoadContext,
+  round: number,
+): Promise<() => Promise<string>> {
   const [first] = clients
   const deletes = keys.map((key) => del(key))
   const { revision } = await first.store
@@ -18,7 +21,7 @@ export async function startKeys({ cluster, clients }: LoadContext, round: number
     .then(...deletes)
     .commit()
   const record = new RunRecord(`soak ${round}`, { fromRevision: revision + 1, covers: (key) => keys.includes(key) })
-  const load = new Workload(record)
+  const load = new Workload(record, share)
   for (const [at, client] of clients.entries()) load.addClient(`client ${at + 1}`, client)
   for (const name of cluster.running) load.addPinnedReader(`reader at ${name}`, await cluster.only(name))
   return async () => {

@@ -13,6 +13,7 @@ export interface Apps {
 export async function startApps(
   { owner, asOwner, directory }: SecureCluster,
   environment: Readonly<Record<string, string>>,
+  load: number,
 ): Promise<Apps> {
   await compileApps(new URL('apps', import.meta.url))
   const start = async (name: string, ...args: string[]): Promise<AppProcess> => {
@@ -25,6 +26,10 @@ export async function startApps(
     await app.prints(/ready/)
     return app
   }
-  const [editors, ...services] = await Promise.all([start('editors', documentKey), start('orders'), start('orders')])
+  const [editors, ...services] = await Promise.all([
+    start('editors', documentKey, String(load)),
+    start('orders'),
+    start('orders'),
+  ])
   return { services, editors }
 }

@@ -1,5 +1,6 @@
 /**
- * Three clients that edit the document in the first argument. Its text keeps its length, so only its history can grow.
+ * Three clients that edit the document in the first argument, at the share of their full rate in the second.
+ * Its text keeps its length, so only its history can grow.
  * The process reports the latest latencies on request, prints its result after SIGTERM, and dies if an edit fails.
  */
 import { randomBytes, randomInt } from 'node:crypto'
@@ -14,7 +15,7 @@ export interface EditorsResult {
 const textLength = 4_000
 /** Long enough that folds begin to discard history within the first minutes. */
 const editLength = 200
-const everyMs = 250
+const everyMs = 250 / Number(process.argv[3])
 const timeoutMs = 60_000
 
 const open = async () =>
