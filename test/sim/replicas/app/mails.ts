@@ -57,10 +57,13 @@ export async function sendMail(app: Application, label: number, context: Context
 
 /** Judges the queue if it has no more jobs to run, and resolves with whether that is so. */
 export async function checkIfDrained({ mails, node, cluster }: Application): Promise<boolean> {
+  const wasUnanswered = cluster.queue.jobs.map(({ added }) => added === 'maybe')
   const status = await mails.status()
   if (status.waiting + status.running + status.delayed > 0) return false
   const jobs: StoredJob<number>[] = []
   for (const state of jobStates) jobs.push(...(await mails.jobs(state, { limit: 1_000 })).jobs)
+  // The last add may have taken effect between these reads.
+  if (jobs.some(({ data, state }) => state !== 'failed' && wasUnanswered[data])) return false
   const versions = new Map<string, number>()
   for await (const entry of node.store.entries({ prefix: keyPrefix })) versions.set(entry.keyText(), entry.version)
   cluster.queue.finished({ status, jobs, versions })
