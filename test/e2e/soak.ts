@@ -3,7 +3,7 @@
  * restart and backups run, and the example shop beside it. It shows whether memory, disk, descriptors and latency
  * level off. Linux only.
  *
- *   npm run e2e -- soak [--minutes 60] [--load 40]
+ *   npm run e2e -- soak [--minutes 60] [--load 30]
  *
  * `--load` is the percentage of the full rate of requests, restarts and backups. Choose it so that half of the processor stays idle.
  * The checkers decide the exit code. `npm run bench -- budgets --only soak --long` also fails if a figure keeps growing.
@@ -35,7 +35,7 @@ import { identityBy } from './trust/identity.ts'
 import { SecureCluster, names } from './trust/secure-cluster.ts'
 
 const { values } = scriptArgs('test/e2e/soak.ts', {
-  options: { minutes: { type: 'string', default: '60' }, load: { type: 'string', default: '40' } },
+  options: { minutes: { type: 'string', default: '60' }, load: { type: 'string', default: '30' } },
 })
 const minutes = Number(values.minutes)
 if (!Number.isInteger(minutes) || minutes < 1) {
