@@ -96,7 +96,7 @@ export class CosignedFolder {
     if ('reason' in attempt) {
       this.report(name, attempt)
       if (isHeld) {
-        this.schedule.postpone(created, false)
+        this.schedule.postpone(found)
         return cosigning.run('fold', encodeFoldArgs({ key, created, upTo: 0, document: emptyBytes }), timeoutMs)
       }
     }

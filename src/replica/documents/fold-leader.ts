@@ -132,14 +132,16 @@ export class FoldLeader {
   /** Folds a document, if it still needs that. If it can't be folded, its hold ends without a new base. */
   private async visit(leadership: Leadership, { name, created }: UnfoldedDocument): Promise<void> {
     const { logger } = this.options.ports
-    const document = this.options.documents()?.find(name)
+    const known = this.options.documents()
+    const document = known?.find(name)
     if (document?.created !== created) return
     let isFolded = false
     try {
-      isFolded = !leadership.schedule.isPostponed(created, document.isHeld) && (await this.fold(leadership, document))
+      if (!leadership.schedule.isPostponed(document, known?.documentBytes))
+        isFolded = await this.fold(leadership, document)
     } catch (error) {
       if (this.wasOvertaken(document, error)) return
-      leadership.schedule.postpone(created, false)
+      leadership.schedule.postpone(document)
       if (isNitroError(error, 'StateDamaged')) this.options.damaged(error)
       logger.warn({ document: displayName(name), reason: messageOf(error) }, 'a document could not be folded')
     }
@@ -190,7 +192,7 @@ export class FoldLeader {
     if (this.leadership !== leadership) return false
     if (verdict === 'unknown') throw new NitroError('Unavailable', reason)
     if (verdict === 'differs') {
-      leadership.schedule.postpone(created, true)
+      leadership.schedule.abandon(document)
       metrics.add('nitrostate_documents_folds_refused_total')
       logger.error({ document: displayName(name), difference: reason }, 'a folded document differs; it stays as it was')
       return false

@@ -3,6 +3,7 @@
  * as large as its base, so it has to save enough. It is due when the updates since the last fold are large or the
  * document has been idle, and in any case before the document reaches its limit of updates.
  */
+import { backoffMs } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { isNearlyFull } from '../../../execution/index.ts'
 import type { UnfoldedDocument } from '../../../execution/index.ts'
@@ -12,7 +13,7 @@ export interface FoldTiming {
   readonly updateBytes: number
   /** Updates are folded when the document did not change for so long. */
   readonly quietMs: number
-  /** The delay before retrying a document whose fold failed or could not be verified. */
+  /** The delay before retrying a document whose fold failed or could not be verified. A nearly full one is retried sooner. */
   readonly againMs: number
 }
 
@@ -25,30 +26,50 @@ export const scanEveryMs = 1_000
 /** A base of this size is too dear to fold at every pause. Its updates are folded when they are ten quiet times old. */
 const largeBase = { bytes: 2 << 20, quietTimes: 10 }
 
+/** The folds of one base that have failed in a row, and when the last one did. */
+interface Failures {
+  readonly upTo: number
+  readonly count: number
+  readonly lastMs: number
+}
+
 export class FoldSchedule {
   private readonly clock: Clock
   private readonly timing: FoldTiming
   /** By the document's create revision: its latest change, or the revision of a large base, and when that was first observed. */
   private seen = new Map<number, { readonly changed: number; readonly sinceMs: number }>()
-  private readonly postponedUntilMs = new Map<number, number>()
+  private readonly failures = new Map<number, Failures>()
+  private readonly abandoned = new Set<number>()
 
   constructor(clock: Clock, timing: FoldTiming) {
     this.clock = clock
     this.timing = timing
   }
 
-  /** Postpones folding a document by `againMs`, or forever. */
-  postpone(created: number, forEver: boolean): void {
-    this.postponedUntilMs.set(created, forEver ? Infinity : this.clock.monotonicMs() + this.timing.againMs)
+  /** Delays the next fold of a document after one has failed. */
+  postpone({ created, upTo }: UnfoldedDocument): void {
+    const before = this.failures.get(created)
+    const count = before?.upTo === upTo ? before.count + 1 : 1
+    this.failures.set(created, { upTo, count, lastMs: this.clock.monotonicMs() })
   }
 
-  /** Whether a document must not be folded yet. One with a hold is tried at once, unless it is postponed forever. */
-  isPostponed(created: number, isHeld = false): boolean {
-    const untilMs = this.postponedUntilMs.get(created)
-    if (isHeld) return untilMs === Infinity
-    if (untilMs === undefined || this.clock.monotonicMs() < untilMs) return untilMs !== undefined
-    this.postponedUntilMs.delete(created)
-    return false
+  /** Stops folding a document for good. */
+  abandon({ created }: UnfoldedDocument): void {
+    this.abandoned.add(created)
+  }
+
+  /**
+   * Whether a document must not be folded yet. One with a hold is tried at once, unless it is abandoned. The writers of
+   * a nearly full one will soon have to wait too, so its delay begins at a second and doubles with each failure.
+   */
+  isPostponed(document: UnfoldedDocument, documentBytes: number | undefined): boolean {
+    if (this.abandoned.has(document.created)) return true
+    const failures = this.failures.get(document.created)
+    if (document.isHeld || failures?.upTo !== document.upTo) return false
+    const { againMs } = this.timing
+    const isUrgent = isNearlyFull(document, documentBytes)
+    const delayMs = isUrgent ? backoffMs(scanEveryMs, againMs, failures.count - 1) : againMs
+    return this.clock.monotonicMs() < failures.lastMs + delayMs
   }
 
   /**
@@ -70,9 +91,10 @@ export class FoldSchedule {
         (updateBytes >= this.timing.updateBytes && updateBytes >= baseBytes / 2) ||
         isNearlyFull(document, documentBytes)
       const isQuiet = nowMs - now.sinceMs >= this.timing.quietMs * (isLarge ? largeBase.quietTimes : 1)
-      if (isHeld || ((isLong || isQuiet) && !this.isPostponed(created))) due.push(document)
+      if (isHeld || ((isLong || isQuiet) && !this.isPostponed(document, documentBytes))) due.push(document)
     }
     this.seen = seen
+    for (const created of this.failures.keys()) if (!seen.has(created)) this.failures.delete(created)
     return due.sort((a, b) => Number(b.isHeld) - Number(a.isHeld) || b.updateBytes - a.updateBytes)
   }
 }

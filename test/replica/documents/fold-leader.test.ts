@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest'
+import { documentLimits } from '../../../execution/index.ts'
 import { FoldWorld } from './fold-world.ts'
 
 const long = 'x'.repeat(40 << 10)
+const halfOfUpdates = documentLimits.tailUpdates / 2
 
 describe('folding', () => {
   test('takes place when updates are many, and another voter compares each fold', async () => {
@@ -151,6 +153,29 @@ describe('folding', () => {
     world.first.folding.before = () => Promise.resolve()
     await world.time.pass(61_000)
     expect(world.base('note')).toBe(long)
+  })
+
+  test('that has failed is tried again as soon as the document is nearly full', async () => {
+    const world = new FoldWorld(3)
+    world.first.folding.before = () => Promise.reject(new Error('the thread ended'))
+    world.write('note', long)
+    await world.time.pass(5_000)
+    world.first.folding.before = () => Promise.resolve()
+    for (let i = 0; i < halfOfUpdates; i++) world.write('note', 'y')
+    for (const { documents } of world.members) documents.page = Infinity
+    await world.time.pass(2_000)
+    expect(world.base('note')).toBe(long + 'y'.repeat(halfOfUpdates))
+  })
+
+  test('of a nearly full document that keeps failing is tried ever more rarely, and at least once a minute', async () => {
+    const world = new FoldWorld(3)
+    for (const { documents } of world.members) documents.page = Infinity
+    world.first.folding.before = () => Promise.reject(new Error('the thread ended'))
+    for (let i = 0; i < halfOfUpdates; i++) world.write('note', 'y')
+    await world.time.pass(30_000)
+    expect(world.first.logged).toHaveLength(5)
+    await world.time.pass(240_000)
+    expect(world.first.logged).toHaveLength(10)
   })
 })
 
