@@ -29,7 +29,7 @@ import { startApps } from './soak/processes.ts'
 import { ProcessorUse } from './soak/processor.ts'
 import { restartMember } from './soak/restarts.ts'
 import { startCalls } from './soak/services.ts'
-import { restartReplica, startCustomers, startShop } from './soak/shop.ts'
+import { limitHistory, restartReplica, startCustomers, startShop } from './soak/shop.ts'
 import { startWatches } from './soak/watches.ts'
 import { identityBy } from './trust/identity.ts'
 import { SecureCluster, names } from './trust/secure-cluster.ts'
@@ -69,6 +69,7 @@ await main('soak', async ({ report, directory }) => {
     const apps = await startApps(secure, environment, load)
     const context = await connectClients(secure)
     await using shop = await startShop(join(directory, 'shop'), environment)
+    await limitHistory(shop, historyRevisions)
     const loads = [
       await startCustomers(shop, context),
       await startWatches(context),
@@ -122,7 +123,7 @@ async function runRound(context: LoadContext, shop: Deployment, round: number, e
     // The random moment lets restarts meet backups and folds in any phase.
     await sleep(Math.max(0, (Math.random() * (endMs - performance.now())) / 2))
     const [remark] = await context.latencies.duringRestart(() =>
-      Promise.all([restartMember(context, round), restartReplica(shop, round)]),
+      Promise.all([restartMember(context, round, rounds), restartReplica(shop, round)]),
     )
     await sleep(Math.max(0, endMs - performance.now()))
     return remark

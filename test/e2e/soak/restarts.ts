@@ -14,9 +14,15 @@ const restarts = [
 ] as const
 
 /** Resolves with a description once all members serve again. While a follower restarts, the first member leads. */
-export async function restartMember({ cluster, clients: [client] }: LoadContext, round: number): Promise<string> {
+export async function restartMember(
+  { cluster, clients: [client] }: LoadContext,
+  round: number,
+  rounds: number,
+): Promise<string> {
+  // The thirds of a run are compared, and a killed leader causes the longest latencies. So each third has the same restarts.
+  const step = round % Math.max(restarts.length, rounds / 3)
   const name = restarting[round % restarting.length]
-  const { role, how } = restarts[round % restarts.length]
+  const { role, how } = restarts[step % restarts.length]
   const leader = role === 'leader' ? name : lasting
   await until(`${leader} leads`, async () => {
     if ((await cluster.whole(names)) === leader) return true

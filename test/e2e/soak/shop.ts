@@ -21,6 +21,12 @@ export function startShop(directory: string, environment: Readonly<Record<string
   return Deployment.start(directory, { ...environment, ...settings })
 }
 
+/** The default history would take most of an hour to fill, and the replicas' memory would grow until then. */
+export async function limitHistory(shop: Deployment, historyRevisions: number): Promise<void> {
+  await using owner = await shop.connect()
+  await owner.admin.configure({ historyRevisions })
+}
+
 export async function startCustomers(shop: Deployment, { latencies, load }: LoadContext): Promise<RunningLoad> {
   const balancer = new Balancer(shop)
   const crowd = new Crowd(balancer, users)
