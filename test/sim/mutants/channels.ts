@@ -46,6 +46,7 @@ export const channels: readonly TestedMutant[] = [
     'src/channels/subscriptions.ts',
     'this.senders.set(sender, sequence)',
     '',
+    gaps('repeats a message at another node'),
   ),
   mutant(
     'deliver-after-revocation',
