@@ -7,7 +7,8 @@ import { mutants } from './content/mutants.ts'
 import { ContentRun } from './content/run.ts'
 
 // In 597 a device hears of a rival of substitutes that it does not know to be committed.
-test.each([0, 3, 597])('the document equals a reference that never drops history: seed %i', async (seed) => {
+// In 679174630 two processes have stored rival substitutes, and one of them an edit that builds on its own.
+test.each([0, 3, 597, 679174630])('the document equals a reference that never drops history: seed %i', async (seed) => {
   expect((await new ContentRun(seed).run()).failure).toBeUndefined()
 })
 

@@ -9,6 +9,7 @@ import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { JournalContent } from './journal.ts'
 import { lossByRestore } from './kept-copies.ts'
+import { neededUpdates } from './needed-updates.ts'
 import { newWriter, rangeOf } from '../pending-changes.ts'
 import type { PendingChange, Writer } from '../pending-changes.ts'
 import { reapply } from '../reapply.ts'
@@ -203,6 +204,7 @@ export class DocumentPersistence {
     const open = (past: Uint8Array) => (): Doc =>
       past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
     const lists = this.stored.orphans.filter(({ content }) => content.writer !== writer && others(content.writer))
+    const stored = lists.flatMap(({ content }) => content.updates)
     const present = (): Doc => this.pipeline.copy.doc.fork(writer)
     for (const begin of [
       ...older.map(open),
@@ -212,8 +214,7 @@ export class DocumentPersistence {
     ]) {
       const copy = begin()
       const from = countOf(copy, writer)
-      for (const { content } of lists) tryApply(copy, content.updates)
-      if (tryApply(copy, updates)) return { copy, from }
+      if (tryApply(copy, [...neededUpdates(copy, updates, stored), ...updates])) return { copy, from }
     }
     return undefined
   }
