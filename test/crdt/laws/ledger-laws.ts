@@ -156,4 +156,23 @@ export const ledgerLaws: readonly Law[] = [
         log.finish()
       }),
   },
+  {
+    id: 'K4',
+    says: 'it refuses a deletion of more characters than the document and its updates have bytes',
+    type: 'ledger',
+    concurrentPerRun: 0,
+    property: () =>
+      fc.property(fc.integer({ min: 200, max: 2_000 }), (length) => {
+        const text = new Doc(optionsOf(1))
+        text.text('t').insert(0, 'x'.repeat(length))
+        // The deletion names only the event of this writer, of which there are two forms: with the text in its past, and without.
+        const [after, alone] = [text.fork(2), new Doc(optionsOf(2))]
+        for (const doc of [after, alone]) doc.register('r').set(true)
+        const remover = after.fork(3)
+        remover.text('t').delete(0, length)
+        const deletion = remover.since(after.version())
+        same(new UpdateLog(after.encode()).offer(deletion), undefined, 'the verdict with the text')
+        same(new UpdateLog(alone.encode()).offer(deletion), 'NotCanonical', 'the verdict without the text')
+      }),
+  },
 ]

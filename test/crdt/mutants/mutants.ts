@@ -365,7 +365,7 @@ export const mutants: readonly Mutant[] = [
     file: 'crdt/doc/ledger.ts',
     find: 'if (reach > (isLarge ? this.bytes : Math.min(maxBeyondEnd, this.bytes)))',
     replace: 'if (reach < 0)',
-    among: 'K1',
+    among: 'K4',
   },
   {
     name: 'a ledger forgets where the history of a document begins',
