@@ -1,5 +1,6 @@
 /** What channels promise while nothing fails. */
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { WebSocket } from 'ws'
 import { memberFrames } from '../../base/index.ts'
 import { encode } from '../../net/gossip/codec.ts'
 import { channelRequest, reservedChannelPrefix, toRelay } from '../../src/channels/index.ts'
@@ -48,7 +49,7 @@ test.each([
   ['a node', async () => openNode()],
   ['a node in a thread', async () => openNode({ thread: true })],
   ['a client', async () => connect({ endpoints: [(await served()).address] })],
-  ['a client for web pages', async () => connectPage({ endpoints: [(await served()).address] })],
+  ['a client for web pages', page],
 ])('%s gets a burst whole, and ends its subscriptions when it closes', async (_, open) => {
   const host = await open()
   const seen = []
@@ -61,6 +62,13 @@ test.each([
   expect(await subscription.ended).toBeUndefined()
   await expect(host.channels.publish('c', '')).rejects.toMatchObject({ code: 'Closed' })
 })
+
+async function page() {
+  // Node 20 has no WebSocket of its own.
+  vi.stubGlobal('WebSocket', globalThis.WebSocket ?? WebSocket)
+  onTestFinished(() => void vi.unstubAllGlobals())
+  return connectPage({ endpoints: [(await served()).address] })
+}
 
 async function served() {
   const node = await openNode({ listen: '127.0.0.1:0' })

@@ -1,9 +1,12 @@
 /** Scheduled jobs when their instances close or fail, and what the list of jobs and the metrics show of that. */
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { NitroError, silentLogger, silentMetrics, text } from '../../base/index.ts'
 import { storedJobs } from '../../src/sync/index.ts'
 import { runInHarness } from '../cli/harness.ts'
 import { World } from '../node/world.ts'
+
+// Virtual time would run on while the command's code is loaded for the first time.
+beforeAll(() => runInHarness(['locks', '--help']))
 
 let world, node, gauges, warn
 beforeEach(async () => {
