@@ -88,12 +88,28 @@ describe('discovered members', () => {
     const world = await withCopy()
     const { dns } = world
     world.dns = (asker) => (asker === 'd' ? [] : ['a', 'b', 'c'])
+    // An entry that the copy acknowledged would stop the original first.
+    for (const host of ['a', 'b']) world.network.partition('d', host)
     await world.start('d')
     await world.pass(1_500)
     world.dns = dns
     await world.pass(35_000)
     await expect(world.ready('d')).rejects.toMatchObject({ code: 'IdentityLost' })
     expect(await hasData(world, 'c')).toBe(true)
+  })
+
+  it('go on as one process and lose no write if a copy and its original never find each other', async () => {
+    const world = await withCopy()
+    world.dns = (asker) => (asker === 'd' ? [] : ['a', 'b', 'c'])
+    await world.start('d')
+    await world.pass(15_000)
+    await world.at('a').store.put('later', 'value')
+    await world.pass(15_000)
+    const hosts = ['c', 'd']
+    const outcomes = await Promise.allSettled(hosts.map((host) => world.ready(host)))
+    expect(outcomes.flatMap((one) => (one.status === 'rejected' ? one.reason.code : []))).toEqual(['LogDamaged'])
+    const { store } = world.at(hosts[outcomes.findIndex(({ status }) => status === 'fulfilled')])
+    for (const key of ['key', 'later']) expect(await store.get(key)).toBeDefined()
   })
 
   it('leave a folder called log alone that no member has made', async () => {
