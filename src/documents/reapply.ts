@@ -15,8 +15,19 @@ import type { LostChange, RebaseResult } from './rebase.ts'
 import { ChangeReceipt } from './receipt.ts'
 import { isShared, keepShared, markShared } from './shared-changes.ts'
 
-/** Returns false, and changes nothing, if a change would be left out while no application can be told. */
-export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly PendingChange[], isRetry = false): boolean {
+interface ReapplyOptions {
+  readonly isRetry?: boolean
+  /** Whether the caller will try again when the working copy has more of the log. */
+  readonly canWait?: boolean
+}
+
+/** Returns false, and changes nothing, if a change would be left out while the caller can wait, or no application can be told. */
+export function reapply(
+  pipeline: CommitPipeline,
+  old: Doc,
+  all: readonly PendingChange[],
+  { isRetry = false, canWait = false }: ReapplyOptions,
+): boolean {
   const { copy, changes, parts } = pipeline
   const doc = copy.doc.fork(0)
   // Initial content is dropped, since the document exists.
@@ -38,6 +49,7 @@ export function reapply(pipeline: CommitPipeline, old: Doc, all: readonly Pendin
     ...(isPrivate && { writer: newWriter(doc.replica), needsRecord: true }),
   })
   if (parts.owner.isBackground && result.unplaced.length > 0) return false
+  if (canWait && result.unplaced.length + result.dropped.size > 0) return false
   if (!isRetry) keepLeftOut(pipeline, old, result)
   const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
   const updates = result.pending.map(({ update }) => update)
@@ -87,7 +99,7 @@ function retry(pipeline: CommitPipeline, old: Doc, change: PendingChange): Recei
   const { parts, sender } = pipeline
   parts.owner.checkOpen()
   const receipt = new ChangeReceipt(parts.ports.scheduler, sender)
-  reapply(pipeline, old, [{ ...change, isInitial: false, receipts: [receipt] }], true)
+  reapply(pipeline, old, [{ ...change, isInitial: false, receipts: [receipt] }], { isRetry: true })
   parts.owner.changed()
   return receipt
 }

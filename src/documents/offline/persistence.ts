@@ -5,7 +5,7 @@
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
-import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
+import { Substitutes, hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../../crdt/internal.ts'
 import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { JournalContent } from './journal.ts'
 import { lossByRestore } from './kept-copies.ts'
@@ -104,12 +104,31 @@ export class DocumentPersistence {
   /** Reports journals whose earlier state of the document is gone from the device. They stay on it. */
   private reportStranded(rest: readonly OrphanedJournal[]): void {
     const { copy, parts } = this.pipeline
-    const found = rest.filter((one) => !this.stranded.has(one) && isCutOff(copy.doc, one.content.updates))
+    const found = rest.filter(
+      (one) => !this.stranded.has(one) && isCutOff(copy.doc, one.content.updates) && !this.hasPendingRival(one.content),
+    )
     if (found.length === 0) return
     for (const one of found) this.stranded.add(one)
     const message =
       'changes that an earlier tab or process has stored cannot be read, because the history that they build on is gone'
     warn(parts, 'storage', new NitroError('HistoryCompacted', message))
+  }
+
+  /**
+   * Whether changes of a journal are pending here in another rebased form. The journal may then come from a tab that has seen more
+   * of the log. It is tried again when those changes are committed.
+   */
+  private hasPendingRival({ updates }: JournalContent): boolean {
+    const { changes, copy } = this.pipeline
+    const pending = new Set(changes.writers().map(({ replica }) => replica))
+    try {
+      return Substitutes.of(copy.doc)
+        .rivalsOf(updates)
+        .some(([, ours]) => pending.has(ours))
+    } catch {
+      // An update is damaged, or of a newer format.
+      return false
+    }
   }
 
   private untakenLists(): OrphanedJournal[] {
@@ -185,7 +204,7 @@ export class DocumentPersistence {
       this.pipeline.created ||= content.created
       const initial = this.stored.orphans.find((one) => one.content.isInitial && one.content.isShared !== true)
       const changes = changesOf(content, doc.copy, copy.doc, initial?.content.writer)
-      if (!reapply(this.pipeline, doc.copy, changes)) return false
+      if (!reapply(this.pipeline, doc.copy, changes, { canWait: this.hasPendingRival(content) })) return false
       this.stored.journal.replaces(writer)
     }
     this.taken.add(writer)
