@@ -4,7 +4,7 @@
  * be committed as it is (`rebase.ts`).
  */
 import { isNitroError } from '../../base/index.ts'
-import type { Doc } from '../../crdt/index.ts'
+import type { Doc, Span } from '../../crdt/index.ts'
 import {
   Substitutes,
   frontierCheckOf,
@@ -37,6 +37,22 @@ export function isVoid(old: Doc, { replica, anchored }: Writer, upTo: number, lo
 export function markShared(writer: Writer, upTo: number): void {
   writer.shared = upTo
   writer.sent = Math.max(writer.sent, upTo)
+}
+
+/**
+ * The part of `spans`, which come parents first, that peers may get. Events that are not marked as shared yet are held back,
+ * and so are those of other writers that build on them.
+ */
+export function sharedPartOf(doc: Doc, spans: readonly Span[], writers: readonly Writer[]): Span[] {
+  const { graph } = doc.core.state
+  const ends = new Map(writers.map(({ replica, anchored, shared }) => [replica, Math.max(anchored, shared)]))
+  const heldBack: number[] = []
+  return spans.flatMap((span) => {
+    if (heldBack.some((lv) => graph.includes([span.lv], lv))) return []
+    const length = Math.max(0, Math.min(span.length, (ends.get(span.rid) ?? Infinity) - span.seq))
+    if (length < span.length) heldBack.push(span.lv + length)
+    return length > 0 ? { ...span, length } : []
+  })
 }
 
 /**

@@ -15,7 +15,7 @@ import type { CommitPipeline } from '../commit-pipeline.ts'
 import { warn } from '../offline/warnings.ts'
 import { pendingBytesMax } from '../pending-changes.ts'
 import { rebuildCopy } from '../recovery.ts'
-import { countOf, hasRival, takeShared } from '../shared-changes.ts'
+import { countOf, hasRival, sharedPartOf, takeShared } from '../shared-changes.ts'
 import { UpdateFetcher } from './update-fetcher.ts'
 import { EarlyUpdates } from './early-updates.ts'
 import type { CompactionGuard } from './compaction-guard.ts'
@@ -255,13 +255,7 @@ export class PeerExchange {
     this.poll()
     const lacked = spansLackedBy(copy.doc, new Map(version.map(({ writer, count }) => [writer, count])))
     if (lacked === undefined) return this.sendSnapshot(to, revision)
-    const ends = new Map(
-      changes.writers().map(({ replica, anchored, shared }) => [replica, Math.max(anchored, shared)]),
-    )
-    const spans = lacked.flatMap((span) => {
-      const length = Math.min(span.length, (ends.get(span.rid) ?? Infinity) - span.seq)
-      return length > 0 ? { ...span, length } : []
-    })
+    const spans = sharedPartOf(copy.doc, lacked, changes.writers())
     if (spans.length > 0) this.sendUpdate(to, spans)
   }
 
