@@ -9,7 +9,8 @@ import { ContentRun } from './content/run.ts'
 // In 597 a device hears of a rival of substitutes that it does not know to be committed.
 // In 679174630 two processes have stored rival substitutes, and one of them an edit that builds on its own.
 // In 679174621 one of two such journals also has committed changes that the record lacks.
-test.each([0, 3, 597, 679174630, 679174621])(
+// In 679173776 a journal can be read only if some updates of the other journals are left out.
+test.each([0, 3, 597, 679174630, 679174621, 679173776])(
   'the document equals a reference that never drops history: seed %i',
   async (seed) => {
     expect((await new ContentRun(seed).run()).failure).toBeUndefined()
