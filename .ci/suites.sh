@@ -86,13 +86,13 @@ search_sim() {
   repeat 6 "fresh seeds of channels" "on_node 24 $run sim:channels -- --seed $(fresh_seed) --runs 200"
 }
 
-# A mutant of each area that is caught within a few seeds.
+# A mutant of each area that is caught early. Changes to the product shift the seed that catches it, so the number of seeds keeps its default.
 mutants=vote-before-fsync,flag-on-before-all-offer-it,proof-without-exporter,retries-maybe,quorum-one-too-small,fold-loses-a-word
 mutants+=,moves-before-the-handler,releases-jobs-early,orphans-never-reclaimed,close-keeps-idle-job,plans-without-guard,part-before-commit
 mutants+=,loops-free,replay-not-compared,never-refutes,idle-log-not-compared,stalled-leader-stays,shortage-ignored,founds-despite-silence
 mutants+=,key-proof-not-verified,fold-only-compared,scrub-believes-long-values,receipt-root-not-compared,cut-off-worker-goes-on,save-ignores-the-logout
 suite_mutants() {
-  alone "a mutant of each area is caught" "on_node 24 $run sim:mutants -- --seeds 20 --only $mutants"
+  alone "a mutant of each area is caught" "on_node 24 $run sim:mutants -- --only $mutants"
 }
 search_mutants() {
   local part parts=10
