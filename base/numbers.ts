@@ -31,6 +31,7 @@ export const flagNumbers = {
   reclaiming: 24,
   erasure: 25,
   jobOptions: 26,
+  safeDefaults: 27,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -89,6 +89,9 @@ export const erasureFlag = flagNumbers.erasure
 /** Priorities and attempts of single jobs, paused queues, and corrections to the ids and keys of jobs. */
 export const jobOptionsFlag = flagNumbers.jobOptions
 
+/** Streams keep what is unhandled, a dead letter is retried for its own group, and readers cannot act for other users' groups. */
+export const protectedGroupsFlag = flagNumbers.safeDefaults
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -183,6 +186,11 @@ export const knownFlags: readonly Flag[] = [
     number: jobOptionsFlag,
     summary:
       'Jobs can have a priority and attempts of their own, and queues can be paused. A committed job frees its id at once, and no job overtakes a due one with its key.',
+  },
+  {
+    number: flagNumbers.safeDefaults,
+    summary:
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users.',
   },
 ]
 

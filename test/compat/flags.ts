@@ -9,6 +9,7 @@ const lastFlags: Readonly<Record<string, number>> = {
   '0.2.0': flagNumbers.wasm,
   '0.3.0': flagNumbers.deviceRevocation,
   '0.4.0': flagNumbers.rebasedChanges,
+  '0.5.0': flagNumbers.jobOptions,
 }
 
 /** The value of `--flags-up-to` with which this build can still be replaced by the release. */
