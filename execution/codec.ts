@@ -96,6 +96,7 @@ export {
   decodeLeaseListResult,
   decodeLeaseRevokeResult,
   decodeTimeToLiveResult,
+  encodeDowntimeArgs,
   encodeKeepAliveArgs,
   encodeLeaseGrantArgs,
   encodeLeasePageArgs,

@@ -46,6 +46,7 @@ export {
   authFlag,
   bftOnlyFlags,
   documentsFlag,
+  downtimeFlag,
   drawsFlag,
   flagsNeedingSignatures,
   flagsUpTo,

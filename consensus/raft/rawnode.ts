@@ -318,6 +318,11 @@ export class RawNode {
     return this.raft.term
   }
 
+  /** The index of the last entry of this node's log, stable or not. */
+  get lastIndex(): Index {
+    return this.raft.log.lastIndex()
+  }
+
   /** The term of the last entry of this node's log, stable or not. If a leader has that term, this log is a part of the leader's. */
   get lastTerm(): Term {
     return this.raft.log.lastTerm()

@@ -24,7 +24,7 @@ const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof Metho
   lease: { grant: 'role', revoke: 'role', keepAlive: 'role' },
   sync: { acquire: 'role', release: 'role', cancel: 'role', proclaim: 'role', set: 'role' },
   // Voters check the members' offers, or their signatures.
-  system: { activate: 'member', cosigned: 'member' },
+  system: { activate: 'member', cosigned: 'member', addDowntime: 'member' },
   auth: {},
   // These concern certificates, with which nobody can sign a command. A new authority needs `allowAuthority` first, and
   // `admit` is left to its handler, which says why the invite is of no use. `programs/trust-bounds.ts` bounds their records.

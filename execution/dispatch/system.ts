@@ -1,10 +1,10 @@
 /**
- * The dispatch table of the system program, which activates program versions and feature flags, and runs co-signed
+ * The dispatch table of the system program, which activates program versions and feature flags, counts downtime, and runs co-signed
  * commands. `checkCommand` refuses its commands when they come from a client.
  */
 import type { systemMethods } from '../format/command.ts'
-import { signedBatchesFlag } from '../format/flags.ts'
-import { activate } from '../programs/system.ts'
+import { downtimeFlag, signedBatchesFlag } from '../format/flags.ts'
+import { activate, addDowntime } from '../programs/system.ts'
 import { runCosigned } from './cosigned.ts'
 import { checkedBeforeProposal } from './permissions.ts'
 import { noFlag } from './row.ts'
@@ -20,6 +20,7 @@ export const systemTable: Table<typeof systemMethods> = {
       permission: checkedBeforeProposal,
       handler: runCosigned,
     },
+    addDowntime: { number: 3, flag: downtimeFlag, bft: false, permission: checkedBeforeProposal, handler: addDowntime },
   },
   queries: {},
 }

@@ -57,7 +57,7 @@ export const leaseMethods = { grant: 1, revoke: 2, keepAlive: 3 } as const
 export const syncMethods = { acquire: 1, release: 2, cancel: 3, proclaim: 4, set: 5 } as const
 
 /** Methods of the system program by code. */
-export const systemMethods = { activate: 1, cosigned: 2 } as const
+export const systemMethods = { activate: 1, cosigned: 2, addDowntime: 3 } as const
 
 /** Methods of the auth program by code. */
 export const authMethods = {

@@ -89,6 +89,9 @@ export const erasureFlag = flagNumbers.erasure
 /** Priorities and attempts of single jobs, paused queues, and corrections to the ids and keys of jobs. */
 export const jobOptionsFlag = flagNumbers.jobOptions
 
+/** The time that log time has missed counts for the automatic leases of expiring keys. */
+export const downtimeFlag = flagNumbers.safeDefaults
+
 /** Streams keep what is unhandled, a dead letter is retried for its own group, and readers cannot act for other users' groups. */
 export const protectedGroupsFlag = flagNumbers.safeDefaults
 

@@ -129,3 +129,10 @@ export function encodeLeasePageArgs(after: number, limit: number): Uint8Array {
 export function readLeasePage(reader: ByteReader, hasExpiryFlag: boolean): readonly [after: number, limit: number] {
   return hasExpiryFlag && reader.remaining > 0 ? [reader.uint(), Math.max(1, reader.uint())] : [0, Infinity]
 }
+
+/** The arguments of system.addDowntime. */
+export function encodeDowntimeArgs(downtimeMs: number): Uint8Array {
+  const writer = new ByteWriter(16)
+  writer.uint(downtimeMs)
+  return writer.take()
+}

@@ -85,6 +85,8 @@ export class State {
   hasQueuesFlag = (): boolean => false
   /** Whether the flag for reclaiming history and orphaned leases is on. */
   hasReclaimingFlag = (): boolean => false
+  /** Whether the methods of every program get the guarded constructor of dates. */
+  guardsDateConstructor = (): boolean => false
   /** Whether `accessFlag` is on and signatures are required, so that what members write unsigned is bounded. */
   boundsUnsigned = (): boolean => false
   /** The optional parts of a transaction that are enabled. */

@@ -90,10 +90,10 @@ export class LeaseTable {
     if (4 * last < heap.length && heap.length > rowsMin) this.resize(heap.length / 2)
   }
 
-  /** Visits the ids of the leases that end after `logTime`, in an order that differs between nodes. */
-  visitIds(logTime: number, visit: (id: number) => void): void {
+  /** Visits the ids of the leases that end after `time`, in an order that differs between nodes. */
+  visitIds(time: number, visit: (id: number) => void): void {
     for (let row = 0; row < this.size; row++)
-      if (this.cell(row, columns.deadline) > logTime) visit(this.cell(row, columns.id))
+      if (this.cell(row, columns.deadline) > time) visit(this.cell(row, columns.id))
   }
 
   private read(row: number): Lease {

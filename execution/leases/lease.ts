@@ -1,4 +1,4 @@
-/** One lease, which expires when log time reaches its deadline. Its keys are in `keys/lease-keys.ts`. */
+/** One lease, which expires when its time reaches its deadline. Its keys are in `keys/lease-keys.ts`. */
 
 /**
  * - `ordinary`: somebody has asked for it, and it counts against the limit `leases`.
@@ -14,7 +14,7 @@ export interface Lease {
   readonly id: number
   /** Time to live, in ms of log time. */
   readonly ttlMs: number
-  /** The log time at which the lease expires. */
+  /** When the lease expires: in log time if it is ordinary, and otherwise in log time plus downtime. */
   readonly deadline: number
   /** The deadline that an emptied lease gets back with a key; 0 for the other kinds. */
   readonly fullDeadline: number

@@ -1,8 +1,9 @@
 /**
  * Grants, renews and revokes leases, and deletes the attached keys when a lease
- * ends. All time is log time, so every node agrees about every lease at each index of the log.
+ * ends. All time comes from the log, so every node agrees about every lease at each index of the log. The time of an ordinary
+ * lease is log time. For the automatic leases of expiring keys, the cluster's downtime counts too.
  *
- * A lease expires when log time reaches its deadline. From then on every operation treats the lease as ended, although
+ * A lease expires when its time reaches its deadline. From then on every operation treats the lease as ended, although
  * it may take some entries until the lease is swept (`leaseExpiriesPerEntry`) and its keys are deleted. If the id of an
  * overdue lease is granted anew, the old lease is swept at that moment.
  *
@@ -65,6 +66,8 @@ export class Leases implements LeaseKeysListener {
   counter = 0
   /** The machine's log time, which decides whether a lease is overdue. */
   logTime = 0
+  /** The sum of all time that log time has missed, such as while every member was stopped. */
+  downtimeMs = 0
   /** Added to every time to live, because log time may lag by this much when a lease is granted. */
   graceMs = 0
   /** How many automatic leases the running command has granted. */
@@ -96,14 +99,29 @@ export class Leases implements LeaseKeysListener {
 
   /** The earliest log time at which a lease expires, or Infinity. */
   get nextDeadline(): number {
-    const { ordinary, automatic, emptied, orphaned } = this.stored
-    return Math.min(ordinary.nextDeadline, automatic.nextDeadline, emptied.nextDeadline, orphaned.nextDeadline)
+    return Math.min(this.stored.ordinary.nextDeadline, this.nextAutomaticDeadline)
+  }
+
+  /** As {@link nextDeadline}, without the ordinary leases. */
+  get nextAutomaticDeadline(): number {
+    const { automatic, emptied, orphaned } = this.stored
+    return Math.min(automatic.nextDeadline, emptied.nextDeadline, orphaned.nextDeadline) - this.downtimeMs
+  }
+
+  /** The time with which the deadlines of a kind of leases are compared. */
+  timeOf(kind: LeaseKind, logTime = this.logTime): number {
+    return kind === 'ordinary' ? logTime : logTime + this.downtimeMs
+  }
+
+  /** More than the longest time to live would end no further lease, and a wrong clock could make the sum overflow. */
+  addDowntime(ms: number): void {
+    this.downtimeMs += Math.min(ms, this.limits.leaseTtlMsMax + this.graceMs)
   }
 
   /** The lease of this id, unless there is none or it is overdue. */
   find(id: number): Lease | undefined {
     const lease = this.stored.get(id)
-    return lease !== undefined && lease.deadline > this.logTime ? lease : undefined
+    return lease !== undefined && lease.deadline > this.timeOf(lease.kind) ? lease : undefined
   }
 
   /** The lease of this id. Throws `LeaseNotFound`. */
@@ -136,12 +154,12 @@ export class Leases implements LeaseKeysListener {
 
   /** The first ids above `after` of the leases that are not overdue, ascending. */
   ids(after = 0, limit = Infinity): Float64Array {
-    return this.stored.ids(this.logTime, after, limit)
+    return this.stored.ids((kind) => this.timeOf(kind), after, limit)
   }
 
   /** The time that a lease has left at a log time, as its owner may count on. */
   remainingMs(lease: Lease, logTime = this.logTime): number {
-    return Math.max(0, lease.deadline - this.graceMs - logTime)
+    return Math.max(0, lease.deadline - this.graceMs - this.timeOf(lease.kind, logTime))
   }
 
   /** Whether there is a lease of this id, overdue or not. */
@@ -198,7 +216,7 @@ export class Leases implements LeaseKeysListener {
   keepAlive(id: number): number {
     const lease = this.find(id)
     if (lease === undefined || !this.rights.mayUse(lease.owner)) return 0
-    const deadline = this.deadlineAfter(lease.ttlMs)
+    const deadline = this.deadlineAfter(lease.kind, lease.ttlMs)
     if (lease.kind === 'emptied') this.shorten(lease, deadline)
     else if (deadline !== lease.deadline) this.stored.change(lease, lease.kind, deadline)
     return renewalMs(lease)
@@ -297,7 +315,7 @@ export class Leases implements LeaseKeysListener {
       kind,
       id,
       ttlMs,
-      deadline: this.deadlineAfter(ttlMs),
+      deadline: this.deadlineAfter(kind, ttlMs),
       fullDeadline: 0,
       owner: this.rights.newOwner,
       isImported: false,
@@ -307,11 +325,11 @@ export class Leases implements LeaseKeysListener {
   }
 
   private shorten(lease: Lease, fullDeadline: number): void {
-    this.stored.change(lease, 'emptied', Math.min(fullDeadline, this.deadlineAfter(emptiedMs)), fullDeadline)
+    this.stored.change(lease, 'emptied', Math.min(fullDeadline, this.deadlineAfter('emptied', emptiedMs)), fullDeadline)
   }
 
-  private deadlineAfter(ttlMs: number): number {
-    return this.logTime + ttlMs + this.graceMs
+  private deadlineAfter(kind: LeaseKind, ttlMs: number): number {
+    return this.timeOf(kind) + ttlMs + this.graceMs
   }
 }
 

@@ -2,7 +2,7 @@
 import { addHash, subtractHash } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
 import { damaged } from '../keys/record.ts'
-import type { Lease } from './lease.ts'
+import type { Lease, LeaseKind } from './lease.ts'
 import { decodeLease, encodeLease, hashLease, leaseKey } from './lease-record.ts'
 import { LeaseTable } from './lease-table.ts'
 
@@ -66,8 +66,8 @@ export class StoredLeases {
     this[isOrphaned ? 'orphaned' : 'automatic'].add(lease)
   }
 
-  /** The `limit` smallest ids above `after` of the leases that end after `logTime`, ascending. */
-  ids(logTime: number, after: number, limit: number): Float64Array {
+  /** The `limit` smallest ids above `after` of the leases that end after the time of their kind, ascending. */
+  ids(timeOf: (kind: LeaseKind) => number, after: number, limit: number): Float64Array {
     const found = new Float64Array(Math.min(this.size, 2 * limit))
     let count = 0
     let highest = Infinity
@@ -79,7 +79,8 @@ export class StoredLeases {
       }
       found[count++] = id
     }
-    for (const table of [this.ordinary, this.automatic, this.emptied, this.orphaned]) table.visitIds(logTime, visit)
+    for (const kind of ['ordinary', 'automatic', 'emptied', 'orphaned'] as const)
+      this[kind].visitIds(timeOf(kind), visit)
     return found.subarray(0, count).sort().subarray(0, limit)
   }
 

@@ -43,13 +43,14 @@ function expireAutomatic({ leases, space }: MachineParts, most: number, keysMax:
     if (kind === undefined) break
     keys += leases.endFirst(kind)
   }
-  for (let ends = 0; ends < most && emptied.nextDeadline <= leases.logTime; ends++) leases.endFirst('emptied')
+  for (let ends = 0; ends < most && emptied.nextDeadline <= leases.timeOf('emptied'); ends++) leases.endFirst('emptied')
   for (let ends = 0; ends < most && space.hasOrphansToEnd; ends++) leases.endFirst('orphaned')
 }
 
 /** Older releases keep automatic and orphaned leases in one table, so these end in one order: by deadline, then by id. */
-function firstDue({ stored: { automatic, orphaned }, logTime }: Leases): LeaseKind | undefined {
-  if (Math.min(automatic.nextDeadline, orphaned.nextDeadline) > logTime) return undefined
+function firstDue(leases: Leases): LeaseKind | undefined {
+  const { automatic, orphaned } = leases.stored
+  if (Math.min(automatic.nextDeadline, orphaned.nextDeadline) > leases.timeOf('automatic')) return undefined
   const order = automatic.nextDeadline - orphaned.nextDeadline || (automatic.first?.id ?? 0) - (orphaned.first?.id ?? 0)
   return order < 0 ? 'automatic' : 'orphaned'
 }

@@ -36,7 +36,7 @@ import { frameAt } from '../format/signed-codec.ts'
 import type { SignedQuery } from '../format/signed-codec.ts'
 import { FrameRun } from './frames.ts'
 import type { FrameContext } from './frames.ts'
-import { restoredFlags } from '../format/flags.ts'
+import { downtimeFlag, restoredFlags } from '../format/flags.ts'
 import { prices, surchargeOf } from '../fuel/prices.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
@@ -99,6 +99,9 @@ const machineRules = new OptionRules<MachineOptions>({
 
 /** Limits the entries that a BFT member asks for because its wall clock is ahead of the others. */
 const wallEntryEveryMs = 1000
+
+/** On BFT the stamps are medians of different votes, so a smaller difference between their steps is no downtime. */
+const bftDowntimeMsMin = 2000
 
 /** Log time is stored only with entries. While anything waits for it, this is the most that a crash of all members forgets. */
 const timeEntryEveryMs = 30_000
@@ -201,6 +204,7 @@ export class Machine {
     this.state.hasAccessFlag = () => this.activation.flagOn(flagNumbers.access)
     this.state.hasExpiryFlag = () => this.activation.flagOn(flagNumbers.expiry)
     this.state.hasQueuesFlag = () => this.activation.flagOn(flagNumbers.queues)
+    this.state.guardsDateConstructor = () => this.activation.flagOn(flagNumbers.safeDefaults)
     this.state.hasReclaimingFlag = () => this.activation.flagOn(flagNumbers.reclaiming)
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
@@ -331,12 +335,26 @@ export class Machine {
 
   /**
    * Whether the driver, whose clocks show these times, must propose an entry. Unlike {@link nextDeadline} it also notices
-   * delayed events that became due while log time stood still.
+   * what became due while log time stood still: delayed events, and on BFT expiring keys.
    */
   needsEntry(logTime: number, wallTime: number): boolean {
     const deadline = this.nextDeadline
     if (deadline !== undefined && Math.min(deadline, this.logTime + timeEntryEveryMs) <= logTime) return true
-    return this.streams.delayed.nextDueMs <= wallTime && logTime - this.logTime >= wallEntryEveryMs
+    if (logTime - this.logTime < wallEntryEveryMs) return false
+    return this.streams.delayed.nextDueMs <= wallTime || this.bftDowntimeMs(logTime, wallTime) > 0
+  }
+
+  /** How much further wall time has advanced since the last entry than log time; 0 if no expiring key would notice. */
+  uncountedMs(logTime: number, wallTime: number): number {
+    if (this.wallTime === 0 || this.leases.nextAutomaticDeadline === Infinity) return 0
+    return wallTime - this.wallTime - Math.max(0, logTime - this.logTime)
+  }
+
+  /** On BFT the stamps come from a quorum, so the machine finds downtime by itself. On Raft the leader reports it. */
+  private bftDowntimeMs(logTime: number, wallTime: number): number {
+    if (!this.makers.isBft || !this.activation.flagOn(downtimeFlag)) return 0
+    const downtimeMs = this.uncountedMs(logTime, wallTime)
+    return downtimeMs < bftDowntimeMsMin ? 0 : downtimeMs
   }
 
   /** Whether another call of `rest` may release more memory. */
@@ -407,6 +425,7 @@ export class Machine {
     this.position = 0
     this.executed = 0
     this.at = entryHeaderBytes
+    this.leases.addDowntime(this.bftDowntimeMs(logTime, wallTime))
     const previousLogTime = this.logTime
     this.logTime = Math.max(this.logTime, logTime)
     this.wallTime = wallTime

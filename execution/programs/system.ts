@@ -1,6 +1,6 @@
 /**
- * The built-in system program, with which the leader activates program versions and feature flags. Clients cannot
- * propose its commands.
+ * The built-in system program, with which the leader activates program versions and feature flags, and reports downtime. Clients
+ * cannot propose its commands.
  */
 import { ByteReader, emptyBytes } from '../../base/index.ts'
 import type { Activation } from './activation.ts'
@@ -64,5 +64,13 @@ export function activate(context: SystemContext, { bytes, at, end }: ByteReader)
   }
   activation.activate(changes)
   if (isNew && activation.flagOn(settingsFlag)) settings.useDefaultsOfNewCluster()
+  return okResult(emptyBytes)
+}
+
+/** Brings the ends of all expiring keys forward. The next entries sweep those that are overdue then. */
+export function addDowntime({ leases }: SystemContext, args: ByteReader): Uint8Array {
+  const downtimeMs = args.uint()
+  args.finish()
+  leases.addDowntime(downtimeMs)
   return okResult(emptyBytes)
 }

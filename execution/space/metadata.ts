@@ -1,10 +1,11 @@
 /**
- * The section of the state machine's metadata that holds settings, shortages, the allowance, the pending trim, fuel, and
- * what signed commands and a restore add.
+ * The section of the state machine's metadata that holds settings, shortages, the allowance, the pending trim, fuel, the downtime,
+ * and what signed commands and a restore add.
  */
 import { decodeValue, encodeValue } from '../../base/index.ts'
 import type { RestoreRecord } from '../format/restore-record.ts'
 import type { Buckets, StoredFuel } from '../fuel/buckets.ts'
+import type { Leases } from '../leases/leases.ts'
 import type { SignedSessions, SignedSessionsMetadata } from '../signed/sessions.ts'
 import type { Baselines } from './allowance.ts'
 import type { HistoryTrimmer, PendingTrim } from './history-trimmer.ts'
@@ -14,6 +15,7 @@ import type { Space } from './space.ts'
 
 interface StoredParts {
   readonly buckets: Buckets
+  readonly leases: Leases
   readonly settings: Settings
   readonly signedSessions: SignedSessions
   readonly space: Space
@@ -34,6 +36,7 @@ type Section = {
   readonly signedSessions?: SignedSessionsMetadata
   readonly unsignedRole?: string
   readonly restore?: RestoreRecord
+  readonly downtimeMs?: number
   readonly trim: PendingTrim | null
 }
 
@@ -44,8 +47,10 @@ export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole, restore 
   const shortages = space.shortages.stored
   const { baselines } = space.allowance
   const fuel = buckets.stored
+  const { downtimeMs } = parts.leases
   if (
     shortages.length === 0 &&
+    downtimeMs === 0 &&
     (settings.stored ?? trimmer.pending ?? baselines ?? fuel ?? signedSessions ?? unsignedRole ?? restore) === undefined
   )
     return undefined
@@ -57,6 +62,7 @@ export function encodeSpaceMetadata(parts: StoredParts, { unsignedRole, restore 
     ...(signedSessions && { signedSessions }),
     ...(unsignedRole !== undefined && { unsignedRole }),
     ...(restore && { restore }),
+    ...(downtimeMs > 0 && { downtimeMs }),
   })
 }
 
@@ -68,6 +74,7 @@ export function loadSpaceMetadata(parts: StoredParts, auth: AuthFields, bytes: U
   if (section === undefined) return
   auth.unsignedRole = section.unsignedRole
   auth.restore = section.restore
+  parts.leases.downtimeMs = section.downtimeMs ?? 0
   if (section.settings !== null) settings.load(section.settings)
   space.shortages.load(section.shortages)
   space.allowance.baselines = section.baselines

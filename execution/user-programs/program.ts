@@ -117,7 +117,7 @@ export interface GuardedCall {
   readonly hasProgramsFlag: boolean
   /** Whether the code behind `console` and the standard streams may use any API. It may with `lenientMethodsFlag`. */
   readonly hasUnguardedOutput?: boolean
-  /** See {@link Program.guardDateConstructor}. */
+  /** Whether the `constructor` of a date must be the guarded `Date`. */
   readonly guardDateConstructor?: boolean
 }
 
@@ -156,11 +156,8 @@ export interface Program {
   readonly methods: Readonly<Record<string, Method>>
   readonly queries?: Readonly<Record<string, Query>>
   /**
-   * Makes the `constructor` of a date the guarded `Date` in methods, so that both are equal and show the log's time. It can
-   * change results, so set or remove it only with a new `version`. Default false.
-   *
-   * Without it, `new date.constructor()` reads the machine's clock, and `date.constructor === Date` is false, so
-   * `dequal` finds all dates equal. With it, the constructor differs from a `Date` that was saved outside the method.
+   * A new program does not need this: in methods, the `constructor` of a date is always the guarded `Date`. The option is part of
+   * a stored version, and decides how calls from before flag 27 are replayed, so remove it only with a new `version`.
    */
   readonly guardDateConstructor?: boolean | undefined
   /** Set by `deployed`. Such a program only names the functions of a module, and no node runs it. */

@@ -48,7 +48,7 @@ export class TransactionLeases implements LeaseTransaction {
     if (ttlMs !== undefined) return { id, ttlMs, remainingMs: ttlMs }
     const lease = this.ended.has(id) ? undefined : this.leases.find(id)
     if (lease === undefined) return undefined
-    const remainingMs = this.renewed.has(id) ? renewalMs(lease) : lease.deadline - this.leases.logTime
+    const remainingMs = this.renewed.has(id) ? renewalMs(lease) : lease.deadline - this.leases.timeOf(lease.kind)
     return { id, ttlMs: lease.ttlMs, remainingMs }
   }
 

@@ -261,7 +261,7 @@ export class UserPrograms {
       times,
       hasProgramsFlag: state.hasProgramsFlag(),
       hasUnguardedOutput: state.hasLenientMethods(),
-      guardDateConstructor: this.programs.get(program)?.guardDateConstructor === true,
+      guardDateConstructor: state.guardsDateConstructor() || this.programs.get(program)?.guardDateConstructor === true,
     }
   }
 

@@ -43,9 +43,9 @@ describe.each([
     expect([(await nodes[1].store.range()).count, await nodes[1].leases.list()]).toEqual([0, []])
   })
 
-  test.each(['together', 'one by one'])('members that stop %s keep the time that they ran', async (how) => {
-    const { store } = await form(count, { consensus })
-    await store.put('k', 'v', { ttlMs: 60_000 })
+  test.each(['together', 'one by one'])('members that stop %s keep the time that a granted lease ran', async (how) => {
+    const { leases, store } = await form(count, { consensus })
+    await store.put('k', 'v', { lease: (await leases.grant({ ttlMs: 60_000 })).id })
     // Closing a node that has written makes an entry anyway.
     await Promise.all(nodes.map((node) => node.close()))
     const beforeMs = await remainingMs(await form(count, { consensus }), 'k')

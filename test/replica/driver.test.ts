@@ -50,7 +50,7 @@ function setUp() {
       ticked: (lateMs) => void late.push(lateMs),
       mayTick: () => true,
       maySend: () => true,
-      logTimeMs: () => 7,
+      timeMs: () => 7,
       isBusyBeyond: () => load.isBusy,
       hasWaiting: () => load.hasWaiting,
       failed: (error) => void told.push(`failed ${String(error)}`),

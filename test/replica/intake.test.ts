@@ -72,6 +72,7 @@ function setUp(leaderId: number) {
     ports,
     writer: writer as LogWriter,
     logClock: { now: () => 0 } as LogClock,
+    isHeld: () => false,
     core: core as unknown as RawNode,
     peers: peers as unknown as Peers,
     wake: () => undefined,

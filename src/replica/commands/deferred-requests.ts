@@ -69,7 +69,7 @@ export class DeferredRequests {
   /** Malformed arguments need no flag, and the machine refuses them. */
   private missingFlag({ bft, flag, flagOfArgs }: BuiltinMethod, bytes: Uint8Array, argsAt: number): number | undefined {
     const { isBft, memberStatus } = this.options
-    // The deferred flags come on together, and after that no transaction has to be decoded here.
+    // The newest flag comes on last, and after that no transaction has to be decoded here.
     if (flagOfArgs !== undefined && memberStatus.machine?.activation.flagOn(newestFlag) === true) return undefined
     const ofArgs = flagOfArgs && unlessRefused(() => flagOfArgs(new ByteReader(bytes, argsAt)))
     const needed = Math.max(flag, ofArgs ?? flag)

@@ -1,6 +1,6 @@
 /**
  * Stores the log time before a member stops. Only entries store it, so a quiet cluster would otherwise give the time since
- * its last entry back to every expiring key. Each member does it, because it may be the last one that the quorum needs.
+ * its last entry back to every granted lease. Each member does it, because it may be the last one that the quorum needs.
  */
 import { ByteWriter } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'

@@ -20,6 +20,14 @@ export function isDeferred(flag: number): boolean {
   return flag >= flagNumbers.reclaiming
 }
 
+/** The last flag of each earlier release that has deferred flags, oldest first. */
+const lastFlagsOfReleases: readonly number[] = [flagNumbers.jobOptions]
+
+/** The highest flag that comes on when this one is needed. What an earlier release could do leaves the way back to it open. */
+export function lastFlagWith(flag: number): number {
+  return lastFlagsOfReleases.find((last) => flag <= last) ?? Infinity
+}
+
 /** Caches decoded offers, because the leader compares them every turn while an activation is pending. */
 const offerCache = new WeakMap<Hello, ProgramSet>()
 

@@ -34,8 +34,8 @@ export interface DriverEvents {
   mayTick(): boolean
   /** Whether a message may leave. If not, it is dropped. */
   maySend(message: Message): boolean
-  /** The leader's log clock, in milliseconds; 0 when this node does not lead. */
-  logTimeMs(): number
+  /** The time for the frames that leave now, as `outbox.ts` describes it. */
+  timeMs(): number
   /** Whether this leader has commands that will still be pending when everything up to this index is committed. */
   isBusyBeyond(index: number): boolean
   /** Whether commands wait for {@link beforeReady}. */
@@ -147,8 +147,8 @@ export class Driver {
     while (this.core.hasReady()) this.processReady()
     const notifications = this.commitNotifier.due(this.events)
     if (notifications.length > 0) {
-      const logTimeMs = this.events.logTimeMs()
-      for (const message of notifications) this.post(message, logTimeMs)
+      const timeMs = this.events.timeMs()
+      for (const message of notifications) this.post(message, timeMs)
     }
     this.outbox.flush()
     const { committed } = this
@@ -192,13 +192,13 @@ export class Driver {
     if (ready.readStates.length > 0) this.wake()
     let append: Message | undefined
     const held: Message[] = []
-    const logTimeMs = this.events.logTimeMs()
+    const timeMs = this.events.timeMs()
     for (const message of ready.messages) {
       if (message.to === localAppendThread) append = message
       else if (message.to === localApplyThread) this.committed.push(message)
       else if (message.type === 'MsgSnap') this.events.sendSnapshot(message)
       else if (isVoteRequest(message.type)) held.push(message)
-      else this.send(message, logTimeMs)
+      else this.send(message, timeMs)
     }
     if (append !== undefined || held.length > 0) this.writer?.push(append, held)
   }
@@ -207,12 +207,12 @@ export class Driver {
   release(messages: readonly Message[]): void {
     if (messages.length === 0) return
     this.guarded(() => {
-      const logTimeMs = this.events.logTimeMs()
+      const timeMs = this.events.timeMs()
       let hasSent = false
       for (const message of messages) {
         if (message.to === this.core.id) this.step(message)
         else if (!this.acks.isRedundant(message)) {
-          this.send(message, logTimeMs)
+          this.send(message, timeMs)
           hasSent = true
         }
       }
@@ -221,12 +221,12 @@ export class Driver {
     })
   }
 
-  private send(message: Message, logTimeMs: number): void {
-    if (this.events.maySend(message) && !this.commitNotifier.hold(message)) this.post(message, logTimeMs)
+  private send(message: Message, timeMs: number): void {
+    if (this.events.maySend(message) && !this.commitNotifier.hold(message)) this.post(message, timeMs)
   }
 
-  private post(message: Message, logTimeMs: number): void {
+  private post(message: Message, timeMs: number): void {
     this.observer?.sent(message)
-    this.outbox.add(message, logTimeMs)
+    this.outbox.add(message, timeMs)
   }
 }

@@ -27,6 +27,10 @@ export class LogClock {
   /** Newest stamp that was applied. */
   private stampMs = 0
   private readAtMs: number
+  /** The time that the estimate has left out. It is unknown after a start. */
+  private leftOutMs = Infinity
+  /** An entry with a later stamp is from a leader that has dealt with that time. */
+  private leftOutAtMs = Infinity
 
   /** `busyCountsMs` is the most that a step counts which is no pause. */
   constructor(clock: Clock, pauseCountsMs: number, busyCountsMs = busyStepMsMax) {
@@ -40,9 +44,29 @@ export class LogClock {
   now(): number {
     const nowMs = this.clock.monotonicMs()
     const stepMs = Math.max(nowMs - this.readAtMs, 0)
-    this.estimateMs += Math.min(stepMs, stepMs > busyStepMsMax ? this.pauseCountsMs : this.busyCountsMs)
+    const countedMs = Math.min(stepMs, stepMs > busyStepMsMax ? this.pauseCountsMs : this.busyCountsMs)
+    if (countedMs < stepMs) this.leaveOut(stepMs - countedMs)
+    this.estimateMs += countedMs
     this.readAtMs = nowMs
     return Math.floor(this.estimateMs)
+  }
+
+  /** The most time that this clock can have missed since the last entry, as in a pause. It is infinite after a start. */
+  get missedMs(): number {
+    this.now()
+    return this.leftOutMs
+  }
+
+  /** The missed time has been counted as downtime, or need not be. */
+  forgetMissed(): void {
+    this.leftOutMs = 0
+    this.leftOutAtMs = 0
+  }
+
+  /** A leader's time makes up for what was left out, so `ms` can be negative. Small steps are the jitter of the network. */
+  private leaveOut(ms: number): void {
+    this.leftOutMs = Math.max(0, this.leftOutMs + ms)
+    if (ms > this.pauseCountsMs) this.leftOutAtMs = Math.max(this.leftOutAtMs, this.estimateMs)
   }
 
   /**
@@ -50,7 +74,11 @@ export class LogClock {
    */
   heard(logTimeMs: number, follows: boolean): void {
     this.now()
-    if (follows || logTimeMs < this.estimateMs) this.set(logTimeMs)
+    if (!follows && logTimeMs >= this.estimateMs) return
+    const backMs = this.estimateMs - logTimeMs
+    this.set(logTimeMs)
+    this.leaveOut(backMs)
+    if (this.leftOutAtMs === Infinity) this.leftOutAtMs = logTimeMs
   }
 
   private set(logTimeMs: number): void {
@@ -69,6 +97,7 @@ export class LogClock {
   /** An entry with this stamp was applied: log time is at least that. */
   applied(stampMs: number): void {
     this.stampMs = Math.max(this.stampMs, stampMs)
+    if (stampMs > this.leftOutAtMs) this.forgetMissed()
     if (stampMs > this.estimateMs) this.set(stampMs)
   }
 

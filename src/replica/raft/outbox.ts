@@ -3,7 +3,8 @@
  * turn.
  *
  * Appends use the bulk link and all other messages the control link, so that a megabyte of entries never delays a vote
- * or a heartbeat. Each frame of a leader carries its log time.
+ * or a heartbeat. Each frame begins with a time: a leader's log time, or the wall time of any other member as a negative
+ * number.
  */
 import { ByteReader, ByteWriter } from '../../../base/index.ts'
 import { decodeMessage, encodeMessage } from '../../../consensus/index.ts'
@@ -81,8 +82,7 @@ export class Outbox {
     this.asideBytesMin = asideBytesMin
   }
 
-  /** Adds a message; `logTimeMs` is the leader's log clock, or 0. */
-  add(message: Message, logTimeMs: number): void {
+  add(message: Message, timeMs: number): void {
     const channel: PeerChannel = message.type === 'MsgApp' ? 'bulk' : 'control'
     const key = `${message.to}${channel}`
     let pending = this.pending.get(key)
@@ -91,7 +91,7 @@ export class Outbox {
       this.pending.set(key, pending)
     }
     const { writer } = pending
-    if (pending.count === 0) writer.f64(logTimeMs)
+    if (pending.count === 0) writer.f64(timeMs)
     pending.count++
     const start = writer.length
     const before = pending.sizeBytes
@@ -114,15 +114,15 @@ function patchU32(writer: ByteWriter, at: number, value: number): void {
   for (let i = 0; i < 4; i++) writer.bytes[at + i] = (value >>> (8 * i)) & 0xff
 }
 
-/** Reads a frame of messages: its log time, then each message in order. Throws `MalformedFrame`. */
+/** Reads a frame of messages: its time, then each message in order. Throws `MalformedFrame`. */
 export function readMessages(payload: Uint8Array, each: (message: Message) => void): number {
   const reader = new ByteReader(payload)
-  const logTimeMs = reader.f64()
+  const timeMs = reader.f64()
   while (reader.remaining > 0) {
     const length = reader.u32()
     const start = reader.at
     reader.raw(length)
     each(decodeMessage(new ByteReader(payload, start, start + length)))
   }
-  return logTimeMs
+  return timeMs
 }

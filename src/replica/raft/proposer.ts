@@ -23,6 +23,8 @@ export interface ProposerOptions {
   readonly proposals: Proposals
   readonly ports: ReplicaPorts
   readonly logClock: LogClock
+  /** Whether nothing may get a stamp yet, because the stamps of the last entry are needed to count the downtime. */
+  readonly isHeld: () => boolean
   readonly writer: LogWriter
   readonly peers: Peers
   /** Whether a forwarded command may be proposed now. If not, `Intake` has failed or deferred it. */
@@ -75,6 +77,7 @@ export class Proposer {
     const { proposals, memberStatus } = this.options
     const { leaderId } = memberStatus
     if (memberStatus.isLeader) {
+      if (this.options.isHeld()) return
       this.proposeActivation()
       this.proposeWaiting()
       if (memberStatus.machine?.hasOverdueLeases === true) this.proposeTime(memberStatus.machine)

@@ -8,6 +8,7 @@ import type { CommittedRun, MemberPlan, Ordering, OrderingEvents, OrderingStatus
 import type { Proposals } from '../commands/proposals.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import { makeCore } from './core-config.ts'
+import { Downtime } from './downtime.ts'
 import { Driver } from './driver.ts'
 import { takeMessages } from './inbox.ts'
 import type { InboxParts } from './inbox.ts'
@@ -65,12 +66,16 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly options: RaftOptions
   readonly core: RawNode
   readonly receive = (message: Message): void => {
-    if (this.hasSameHistory(message) && this.participation.mayReceive(message)) this.driver.receive(message)
+    if (!this.hasSameHistory(message) || !this.participation.mayReceive(message)) return
+    if (message.type === 'MsgReadIndex' && this.holdsReads)
+      this.downtime.holdRead(message.from, () => this.driver.receive(message))
+    else this.driver.receive(message)
   }
   private readonly driver: Driver
   private readonly writer: LogWriter
   private readonly participation: Participation
   readonly logClock: LogClock
+  readonly downtime: Downtime
   private readonly members: MemberChanges
   private readonly proposer: Proposer
   private leaderId = 0
@@ -84,12 +89,21 @@ export class RaftOrdering implements Ordering, InboxParts {
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
     this.core = makeCore(data, ports, timing, options.newestSnapshot)
+    this.downtime = new Downtime({
+      memberStatus,
+      voters: () => this.configuration.confState.voters,
+      clock: ports.clock,
+      logClock: this.logClock,
+      isCaughtUp: () => memberStatus.machine?.appliedIndex === this.core.lastIndex,
+      propose: (args) => this.proposer.proposeOwn('system', 'addDowntime', args),
+    })
     const outbox = new Outbox(
       (to, channel, frame) => peers.sendParts(to, channel, frameKinds.raft, frame),
       (to) => this.core.reportUnreachable(to),
     )
     this.driver = new Driver(this.core, ports, timing.tickMs, outbox, {
       beforeReady: () => {
+        this.downtime.turn(this.isLeader)
         this.proposer.turn()
         events.turn()
       },
@@ -101,7 +115,7 @@ export class RaftOrdering implements Ordering, InboxParts {
       ticked: (lateMs) => this.ticked(lateMs),
       mayTick: () => this.participation.tick(),
       maySend: (message) => this.participation.maySend(message),
-      logTimeMs: () => (this.isLeader ? this.logClock.now() : 0),
+      timeMs: () => (this.isLeader ? this.logClock.now() : -Math.max(0, ports.clock.wallMs())),
       isBusyBeyond: (index) => this.isLeader && proposals.isBusyBeyond(index),
       hasWaiting: () => proposals.queued > 0,
       failed: (error) => events.failed(error),
@@ -129,6 +143,7 @@ export class RaftOrdering implements Ordering, InboxParts {
       ...common,
       proposals,
       logClock: this.logClock,
+      isHeld: () => this.downtime.isPending,
       writer: this.writer,
       admit: options.admit,
       offers: () => this.members.offers(),
@@ -207,11 +222,13 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   readIndex(context: Uint8Array): void {
-    this.core.readIndex(context)
+    if (this.holdsReads) this.downtime.holdRead(this.selfId, () => this.core.readIndex(context))
+    else this.core.readIndex(context)
   }
 
   proposeOwn(program: string, method: string, args: Uint8Array): number | undefined {
-    const index = this.isLeader ? this.proposer.proposeOwn(program, method, args) : undefined
+    const index =
+      this.isLeader && !this.downtime.isPending ? this.proposer.proposeOwn(program, method, args) : undefined
     if (index !== undefined) this.driver.wake()
     return index
   }
@@ -238,9 +255,9 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   entryApplied(machine: Machine): void {
+    if (this.isLeader && (machine.hasOverdueLeases || this.downtime.isActive)) this.driver.wake()
     this.logClock.applied(machine.logTime)
     this.members.applied(machine.appliedIndex, machine.appliedTerm)
-    if (this.isLeader && machine.hasOverdueLeases) this.driver.wake()
   }
 
   configure(machine: Machine, entry: Entry): void {
@@ -284,6 +301,10 @@ export class RaftOrdering implements Ordering, InboxParts {
 
   failChanges(error: NitroError): void {
     this.members.failAll(error)
+  }
+
+  private get holdsReads(): boolean {
+    return this.isLeader && this.downtime.holdsReads
   }
 
   /** Raises the alarm if a leader's message contradicts a committed entry. From then on, no message counts. */
@@ -339,7 +360,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (!this.isLeader) return
     const { machine } = memberStatus
     if (machine === undefined) return this.members.handOver()
-    this.proposer.proposeTime(machine)
+    if (!this.downtime.isPending) this.proposer.proposeTime(machine)
     this.members.tick()
   }
 }

@@ -240,7 +240,8 @@ function system({ gen, machine }, cosignable) {
     const stateVersion = gen.number(codec.stateVersionOf(machine, method, args))
     return codec.encodeCosigned({ method, membersVersion, stateVersion, args, signatures: [] })
   }
-  return { commands: { activate: () => encodeOffer(machine.activation.offer), cosigned }, queries: {} }
+  const addDowntime = () => codec.encodeDowntimeArgs(gen.number(1000))
+  return { commands: { activate: () => encodeOffer(machine.activation.offer), cosigned, addDowntime }, queries: {} }
 }
 
 function auth({ gen, value }) {

@@ -1,9 +1,9 @@
-/** The option `guardDateConstructor` of a program. */
+/** The constructor of dates in a program's methods. */
 import rfdc from 'rfdc'
 import { expect, test } from 'vitest'
 import { decodeValue, encodeValue } from '../../../base/index.ts'
 import { emptyProgramSet, nextActivation } from '../../../execution/format/program-set.ts'
-import { defineProgram, manifestOf } from '../../../execution/index.ts'
+import { defineProgram, flagsUpTo, manifestOf } from '../../../execution/index.ts'
 import { methodGuard } from '../../../src/node/containment/method-guard.ts'
 import { MachineHarness, call, payloadOf } from '../../execution/harness.ts'
 
@@ -12,12 +12,12 @@ const madeBefore = new Date(5)
 const programOf = (method, guardDateConstructor?) =>
   defineProgram({ name: 'user', version: 1, guardDateConstructor, methods: { method } })
 
-function run(method, guardDateConstructor?) {
-  const box = new MachineHarness({ guard: methodGuard, programs: [programOf(method, guardDateConstructor)] })
+function run(method, guardDateConstructor?, flags = flagsUpTo()) {
+  const box = new MachineHarness({ guard: methodGuard, programs: [programOf(method, guardDateConstructor)], flags })
   return decodeValue(payloadOf(box.run(call('user', 'method', encodeValue(null)))))
 }
 
-test('with the option, the ways in which libraries recognize dates work as outside of a method', () => {
+test('the ways in which libraries recognize dates work as outside of a method', () => {
   const inspect = () => {
     class Deadline extends Date {}
     return [new Date(5), madeBefore, structuredClone(madeBefore), new Deadline(5)].map((date) => [
@@ -29,26 +29,26 @@ test('with the option, the ways in which libraries recognize dates work as outsi
       new date.constructor(+date).getTime(),
     ])
   }
-  expect(run(inspect, true)).toEqual(inspect())
+  expect(run(inspect)).toEqual(inspect())
 })
 
-test("with the option, the constructor of a date shows the log's time", () => {
+test("the constructor of a date shows the log's time", () => {
   const drifts = (tx) => {
     const Clock = madeBefore.constructor
     return [+new Clock(), Clock.now(), Date.parse(Clock()), +new Date()].map((ms) => ms - tx.wallTime)
   }
-  expect(run(drifts, true)).toEqual([0, 0, 0, 0])
+  expect(run(drifts)).toEqual([0, 0, 0, 0])
 })
 
-test('with the option, a cloner keeps dates wherever it was made and wherever it is used', () => {
+test('a cloner keeps dates wherever it was made and wherever it is used', () => {
   const cloners = [rfdc(), rfdc({ circles: true })]
-  run(() => cloners.push(rfdc()), true)
+  run(() => cloners.push(rfdc()))
   const copy = () => cloners.map((clone) => JSON.stringify(clone({ dates: [madeBefore, new Date(5)] })))
   const expected = Array(3).fill(JSON.stringify({ dates: [madeBefore, madeBefore] }))
-  expect([run(copy, true), copy()]).toEqual([expected, expected])
+  expect([run(copy), copy()]).toEqual([expected, expected])
 })
 
-test('with the option, collections that hold Date find the constructor of a date, and are put back afterwards', () => {
+test('collections that hold Date find the constructor of a date, and are put back afterwards', () => {
   const list = [RegExp, Date]
   const maps = [new Map([[Date, 1]]), new WeakMap([[Date, 1]])]
   const all = [...maps, new Set(list), new WeakSet(list)]
@@ -60,14 +60,19 @@ test('with the option, collections that hold Date find the constructor of a date
       new Map([[Date, 1]]).delete(key),
     ])
   const before = Object.getOwnPropertyDescriptors(Map.prototype).get
-  expect(run(search, true)).toEqual(search())
+  expect(run(search)).toEqual(search())
   expect(Object.getOwnPropertyDescriptors(Map.prototype).get).toEqual(before)
 })
 
-test('the application and programs without the option keep the original constructor', () => {
-  run(() => null, true)
+test('the application keeps the original constructor', () => {
+  run(() => null)
   expect([Date === RealDate, madeBefore.constructor === RealDate]).toEqual([true, true])
-  expect(run(() => [madeBefore.constructor === RealDate, madeBefore.constructor === Date])).toEqual([true, false])
+})
+
+test('calls from before the flag are replayed with the guard only if their program asked for it', () => {
+  const isGuarded = () => madeBefore.constructor === Date
+  expect([undefined, true].map((option) => run(isGuarded, option, flagsUpTo(26)))).toEqual([false, true])
+  expect(run(isGuarded, false)).toBe(true)
 })
 
 test('a version is not activated while a member ignores its option', () => {

@@ -69,7 +69,7 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
     const cluster = await Deployment.of(consensus)
     for (let at = 1; at < cluster.nodes.length; at++) await cluster.restart(at)
     // The old member names the first flag that it lacks, and an updated one the last that it offers.
-    for (const [at, flag] of [24, 26].entries())
+    for (const [at, flag] of [24, 27].entries())
       await expect(cluster.nodes[at].admin.finishUpgrade()).rejects.toThrow(`flag ${flag} is not offered by a:`)
     await cluster.restart(0)
     expect(cluster.flags).toBe('off')
@@ -90,6 +90,20 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
     await cluster.follower.store.put('k', 'novel')
     await cluster.world.pass(1_000)
     expect([cluster.flags, (await cluster.follower.store.get('k')).version]).toEqual(['on', 2])
+  })
+
+  test('a need for a flag of the previous release leaves the newer flags off, until an operator asks', async () => {
+    declarePut()
+    const cluster = await Deployment.of(consensus)
+    await cluster.deploy()
+    const { admin, store } = cluster.follower
+    await store.put('k', 'novel')
+    await cluster.world.pass(5_000)
+    const active = () => ['flag 26', 'flag 27'].map((flag) => cluster.follower.status().active.includes(flag))
+    expect(active()).toEqual([true, false])
+    expect(cluster.follower.status()).toHaveProperty('rollbackUntilMs')
+    await admin.finishUpgrade()
+    expect(active()).toEqual([true, true])
   })
 })
 

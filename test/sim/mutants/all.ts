@@ -35,6 +35,7 @@ import { replay } from './replay.ts'
 import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { deferredFlags } from './deferred-flags.ts'
+import { downtime } from './downtime.ts'
 import { reclaiming } from './reclaiming.ts'
 import { reservedAndUnsigned } from './reserved-and-unsigned.ts'
 import { backups } from './backups.ts'
@@ -101,6 +102,7 @@ export const testedMutants: readonly TestedMutant[] = [
   ...reservedAndUnsigned,
   ...reclaiming,
   ...deferredFlags,
+  ...downtime,
   ...restoredCredentials,
   ...backups,
   ...stopping,

@@ -1,6 +1,6 @@
 /**
- * Implements the option `guardDateConstructor`: while a method runs, the global `Date` and the `constructor` of every date are
- * the same guarded function. Unlike the usual stub, it also has the name and the other properties of the original.
+ * While a method runs, the global `Date` and the `constructor` of every date are the same guarded function, so that libraries
+ * recognize dates. Unlike the usual stub, it also has the name and the other properties of the original.
  *
  * Libraries such as rfdc look a value's constructor up in a table, which they may have filled outside of methods. So collections
  * take the guarded function for the original.
