@@ -367,6 +367,11 @@ export class Machine {
     return this.leases.nextDeadline <= this.logTime || this.space.hasOrphansToEnd
   }
 
+  /** The sum of all downtime that has counted for expiring keys, in ms. */
+  get downtimeMs(): number {
+    return this.leases.downtimeMs
+  }
+
   get leaseCount(): number {
     return this.leases.count
   }

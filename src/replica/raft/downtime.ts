@@ -12,7 +12,7 @@ import type { MemberStatus } from '../members/member-status.ts'
 import type { LogClock } from './log-clock.ts'
 
 export interface DowntimeOptions {
-  readonly memberStatus: Pick<MemberStatus, 'machine' | 'selfId'>
+  readonly memberStatus: Pick<MemberStatus, 'machine'>
   readonly voters: () => readonly number[]
   readonly clock: Clock
   readonly logClock: LogClock
@@ -82,14 +82,10 @@ export class Downtime {
     propose(encodeDowntimeArgs(downtimeMs))
   }
 
-  /** The time that this member and a majority of the voters have reached, so that a minority of fast clocks expires nothing. */
+  /** This leader has heard a majority, or it could not have applied an entry of its term. So a minority of fast clocks ends no key. */
   private lowestWallMs(): number {
-    const { clock, memberStatus } = this.options
-    const voters = this.options.voters()
-    const ownMs = clock.wallMs()
-    const wallMsOf = (id: number): number =>
-      id === memberStatus.selfId ? ownMs : (this.wallOffsetsMs.get(id) ?? -Infinity) + clock.monotonicMs()
-    const latestFirst = voters.map(wallMsOf).sort((one, other) => other - one)
-    return Math.min(ownMs, latestFirst[voters.length >> 1] ?? -Infinity)
+    const { clock, voters } = this.options
+    const offsetsMs = voters().flatMap((id) => this.wallOffsetsMs.get(id) ?? [])
+    return Math.min(clock.wallMs(), clock.monotonicMs() + Math.min(...offsetsMs))
   }
 }

@@ -86,6 +86,8 @@ export interface LeaseFact {
   readonly id: number
   readonly ttlMs: number
   readonly sentAtMs: number
+  /** Whether a put with a time to live has made the lease. One fact of a lease says so for all. */
+  readonly isAutomatic?: boolean
 }
 
 /** A watch was opened. Its record grows as batches come. */

@@ -105,7 +105,7 @@ export function addCountingCheckers(checkers: Checkers, run: CheckedRun, exempt:
   checkers.add(new AcknowledgedKept(report('acknowledged is kept'), exempt))
   checkers.add(new ExactlyOnce(report('exactly once')))
   const history = checkers.add(new OneHistory(() => run.nowMs(), report('one history')))
-  const leases = checkers.add(new LeaseBound(history, run.skew, report('lease bound'), exempt))
+  const leases = checkers.add(new LeaseBound(history, run.skew, report('lease bound'), exempt, () => run.nowMs()))
   checkers.add(new EndedLeases(report('ended leases stay ended'), exempt, run.consensus === 'bft' ? leaseGraceMs : 0))
   checkers.add(new ReadsAgree(history, report('reads agree')))
   checkers.add(new TransactionsAtomic(history, report('transactions are atomic')))

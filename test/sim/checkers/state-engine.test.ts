@@ -179,7 +179,13 @@ test('a lease ends within its bound', () => {
     // Attached at 1,000 ms and gone at 3,000 ms.
     const { history } = world([[put('lease/7', 'v', 1, 1, 7)], [put('a', 'x', 2, 1)], [remove('lease/7')]])
     const found: string[] = []
-    const checker = new LeaseBound(history, 0.2, (what) => found.push(what), uncounted)
+    const checker = new LeaseBound(
+      history,
+      0.2,
+      (what) => found.push(what),
+      uncounted,
+      () => 0,
+    )
     checker.told({ kind: 'lease', client: 'c', what: 'renewed', id: 7, ttlMs: 1_201, sentAtMs })
     for (const fact of extra) checker.told(fact)
     checker.finished()

@@ -1,8 +1,11 @@
 /**
  * Checks "lease bound": if clocks drift by at most rho, a lease lives at least (TTL - 1 ms) / (1 + rho) of true time
  * after its last acknowledged renewal was sent, even if leaders change, and an expired lease is never renewed. The
- * simulation itself checks, after the faults, that leases expire at all.
+ * simulation itself checks, after the faults, that leases expire at all. Downtime is measured by wall clocks, which the
+ * simulator sets wrong, so an automatic lease may be shorter by the downtime that was counted during its life.
  */
+import type { Entry } from '../../../../consensus/index.ts'
+import type { Machine } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { Fact, LeaseFact } from '../facts.ts'
 import type { OneHistory } from './one-history.ts'
@@ -24,12 +27,20 @@ export class LeaseBound implements Checker {
   private readonly rho: number
   private readonly report: Report
   private readonly exempt: Exempt
+  private readonly nowMs: () => number
+  /** Each sum of downtime, with the true time at which a member first had it. */
+  private readonly downtimes = [{ atMs: -Infinity, sumMs: 0 }]
 
-  constructor(history: OneHistory, rho: number, report: Report, exempt: Exempt) {
+  constructor(history: OneHistory, rho: number, report: Report, exempt: Exempt, nowMs: () => number) {
     this.history = history
     this.rho = rho
     this.report = report
     this.exempt = exempt
+    this.nowMs = nowMs
+  }
+
+  applied(_node: string, _entry: Entry, { downtimeMs }: Machine): void {
+    if (downtimeMs > this.downtimeUntil(Infinity)) this.downtimes.push({ atMs: this.nowMs(), sumMs: downtimeMs })
   }
 
   told(fact: Fact): void {
@@ -48,17 +59,23 @@ export class LeaseBound implements Checker {
     if (!this.history.whole) return
     const ends = this.ends()
     const ending = new Set(this.facts.filter((one) => one.what === 'ending').map((one) => one.id))
+    const automatic = new Set(this.facts.filter((one) => one.isAutomatic === true).map((one) => one.id))
     for (const id of ends.keys()) if (!ending.has(id)) this.endedByTime++
     for (const { client, what, id, ttlMs, sentAtMs } of this.facts) {
       const endMs = ends.get(id)
       if (what === 'ending' || endMs === undefined) continue
       const told = `${client} had lease ${id} of ${ttlMs} ms ${what} by a request sent at ${sentAtMs.toFixed(1)} ms`
       if (sentAtMs > endMs) this.report(`${told}, when it had ended, at ${endMs.toFixed(1)} ms`)
-      const least = sentAtMs + (ttlMs - roundingMs) / (1 + this.rho)
+      const downtimeMs = automatic.has(id) ? this.downtimeUntil(endMs) - this.downtimeUntil(sentAtMs) : 0
+      const least = sentAtMs + (ttlMs - downtimeMs - roundingMs) / (1 + this.rho)
       if (endMs >= least) continue
       if (ending.has(id)) this.exempt('lease bound: the owner has asked to end the lease')
       else this.report(`${told}; it ended at ${endMs.toFixed(1)} ms, before ${least.toFixed(1)} ms`)
     }
+  }
+
+  private downtimeUntil(atMs: number): number {
+    return this.downtimes.findLast((one) => one.atMs <= atMs)?.sumMs ?? 0
   }
 
   /** For each lease, when its keys were first deleted on any node. */

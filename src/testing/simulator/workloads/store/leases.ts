@@ -84,7 +84,7 @@ async function slide(context: OperationContext): Promise<void> {
   )
   if (written === undefined || 'refused' in written) return
   const lease = { id: written.value.results[1]?.lease ?? 0, ttlMs: slidingTtlMs }
-  world.tell({ ...begun, what: 'granted', ...lease })
+  world.tell({ ...begun, what: 'granted', ...lease, isAutomatic: true })
   world.shared.leasesOf(client.name).push(lease)
 }
 
