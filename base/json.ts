@@ -6,7 +6,6 @@
  */
 import { NitroError } from './errors.ts'
 import { withPath, type ValuePath } from './value-path.ts'
-import { warnOnce } from './warnings.ts'
 
 type Container = Record<string, unknown>
 
@@ -40,25 +39,22 @@ export function largeIntegersOf(
  * infinite; that error has the path but not the digits, which may be secret.
  */
 export function parseExactJson(text: string): unknown {
-  return parse(text, (position) => {
-    throw new NitroError('InvalidArgument', problemAt(position))
-  })
+  return parse(text, refuse)
 }
 
-/** As {@link parseExactJson}, but refuses no number. A number that changes gives a warning, unless the caller has chosen `round`. */
-export function parseJsonWith(text: string, largeIntegers: LargeIntegers | 'warn'): unknown {
-  if (largeIntegers === 'round') return JSON.parse(text)
-  return parse(text, largeIntegers === 'bigint' ? keepDigits : warnOfRounding)
+/** As {@link parseExactJson}, but refuses no integer within the range of floating point. With `round` it refuses no number. */
+export function parseJsonWith(text: string, largeIntegers: LargeIntegers): unknown {
+  return largeIntegers === 'round' ? JSON.parse(text) : parse(text, keepDigits)
 }
 
 function keepDigits(position: Position): void {
   const { rounded, quoted, key } = position
-  if (Number.isFinite(rounded[key])) rounded[key] = BigInt(quoted[key] as string)
-  else warnOfRounding(position)
+  if (!Number.isFinite(rounded[key])) refuse(position)
+  rounded[key] = BigInt(quoted[key] as string)
 }
 
-function warnOfRounding(position: Position): void {
-  warnOnce('rounded number', () => `JSON is read with rounding: ${problemAt(position)}`)
+function refuse(position: Position): never {
+  throw new NitroError('InvalidArgument', problemAt(position))
 }
 
 function parse(text: string, onInexact: (position: Position) => void): unknown {

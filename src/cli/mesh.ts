@@ -3,7 +3,7 @@
  * values come from untrusted peers, and are escaped for printing.
  */
 import type { Command } from 'commander'
-import { NitroError, largeIntegersOf, parseJsonWith, silentLogger } from '../../base/index.ts'
+import { NitroError, isNitroError, largeIntegersOf, parseJsonWith, silentLogger } from '../../base/index.ts'
 import type { LargeIntegers, Logger, Value } from '../../base/index.ts'
 import { openMesh } from '../platform/mesh/index.ts'
 import type { Mesh, MeshMember, MeshOptions } from '../platform/mesh/index.ts'
@@ -94,7 +94,8 @@ async function publish(context: CliContext, command: Command): Promise<void> {
 function valueOf(json: string, largeIntegers: LargeIntegers): Value {
   try {
     return parseJsonWith(json, largeIntegers) as Value
-  } catch {
+  } catch (error) {
+    if (isNitroError(error)) throw error
     throw new NitroError('InvalidArgument', `the value is not JSON; a text needs quotes of its own: '"hello"'`)
   }
 }

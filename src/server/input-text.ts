@@ -1,5 +1,13 @@
 /** Reads text and JSON from files and standard input, with errors that name the source and the line. */
-import { InputDecoder, NitroError, concatBytes, decodeInput, messageOf, parseJsonWith } from '../../base/index.ts'
+import {
+  InputDecoder,
+  NitroError,
+  concatBytes,
+  decodeInput,
+  isNitroError,
+  messageOf,
+  parseExactJson,
+} from '../../base/index.ts'
 
 const headBytes = 4
 
@@ -25,12 +33,13 @@ export async function* decodeChunks(chunks: AsyncIterable<Uint8Array>, what: str
   yield decoder === undefined ? decodeInput(head, what) : decoder.end()
 }
 
-/** Parses JSON. Throws `InvalidArgument`, naming `what` and, if the JavaScript engine reports a position, the line. */
+/** Parses JSON without rounding integers. Throws `InvalidArgument`, naming `what` and, if the JavaScript engine reports a position, the line. */
 export function parseJson(text: string, what: string): unknown {
   if (text.trim() === '') throw new NitroError('InvalidArgument', `${what} is not JSON: it is empty`)
   try {
-    return parseJsonWith(text, 'warn')
+    return parseExactJson(text)
   } catch (error) {
+    if (isNitroError(error)) throw new NitroError('InvalidArgument', `${what}: ${error.message}`)
     const reason = messageOf(error)
     const at = / at position (\d+)/.exec(reason)?.[1]
     const line = at === undefined ? '' : `, line ${text.slice(0, Number(at)).split('\n').length}`

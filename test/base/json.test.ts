@@ -1,7 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { largeIntegersOf, parseExactJson, parseJsonWith } from '../../base/index.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 test('every integer keeps its digits, whatever strings are around it', () => {
   const strings = fc.string({ unit: fc.constantFrom('"', '\\', '\n', '1234567890123456789', '1e999', ' ') })
@@ -36,14 +35,9 @@ test('an integer is found at the top and at any depth', () => {
   expect(() => parseExactJson(deep)).toThrow('would lose digits')
 })
 
-test.each([
-  ['warn', '9007199254740993', 2 ** 53, 1],
-  ['bigint', '1e999', Infinity, 1],
-  ['round', '9007199254740993', 2 ** 53, 0],
-] as const)('with %s, %s is read as %d, with %d warnings', (how, text, number, count) => {
-  const warnings = captureWarnings()
-  expect(parseJsonWith(`[${text}, ${text}]`, how)).toEqual([number, number])
-  expect(warnings()).toHaveLength(count)
+test('a number becomes infinite or rounded only if the caller asks for rounding', () => {
+  expect(() => parseJsonWith('[1e999]', 'bigint')).toThrow('too large for floating point (at [0])')
+  expect(parseJsonWith('[1e999, 9007199254740993]', 'round')).toEqual([Infinity, 2 ** 53])
 })
 
 test('the option for large integers overrides the variable, and both are checked', () => {

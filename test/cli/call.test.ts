@@ -8,7 +8,6 @@ import { bytesOf, releaseKey, wantedKey } from '../../src/platform/runner/codec.
 import { ServiceError, createApp, many, service, type App } from '../../src/platform/service/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 const order = z.object({
   firstName: z.string().describe('who orders'),
@@ -151,11 +150,9 @@ describe('a call', () => {
     expect(await answer('shop free --json {"id":1234567890123456789}')).toEqual({ id: '1234567890123456789' })
   })
 
-  test('rounds a large integer within a flag, with a warning', () => {
-    const warnings = captureWarnings()
+  test('keeps the digits of a large integer within a flag', () => {
     const { input } = readFlags(['--ids', '[9007199254740993]'], { properties: { ids: { type: 'array' } } })
-    expect(input).toEqual({ ids: [2 ** 53] })
-    expect(warnings()).toEqual([expect.stringContaining('lose digits (at [0])')])
+    expect(input).toBe('{"ids":[9007199254740993]}')
   })
 
   test.each([
@@ -267,6 +264,6 @@ test('a schema that refers to itself has flags of any depth', () => {
     type: 'object',
     properties: { n: { type: 'number' }, next: { anyOf: [{ $ref: '#' }, { type: 'null' }] } },
   }
-  expect(readFlags(['--next.next.n', '1'], schema).input).toEqual({ next: { next: { n: 1 } } })
+  expect(readFlags(['--next.next.n', '1'], schema).input).toBe('{"next":{"next":{"n":1}}}')
   expect(() => readFlags(['--next.m', '1'], schema)).toThrow('did you mean --next.n?')
 })

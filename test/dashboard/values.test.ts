@@ -4,7 +4,7 @@ import { utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { withContext, diffLines, textSpliceOf } from '../../src/platform/dashboard/data/diff.ts'
-import { assign, fieldsOf, isEditable } from '../../src/platform/dashboard/data/fields.ts'
+import { assign, fieldsOf, isEditable, parseValue } from '../../src/platform/dashboard/data/fields.ts'
 import type { DocField } from '../../src/platform/dashboard/data/fields.ts'
 import { bytesIn, draftOf, dump, indented } from '../../src/platform/dashboard/data/values.ts'
 
@@ -89,6 +89,10 @@ describe('documents', () => {
     ])
     expect([fieldsOf(doc, 3).length, doc.commit()]).toEqual([3, undefined])
     expect([isEditable(field('raw')), isEditable(field('likes'))]).toEqual([false, true])
+  })
+
+  test('a large integer that somebody types keeps its digits', () => {
+    expect(parseValue('[9007199254740993]')).toEqual([9007199254740993n])
   })
 
   test('what others have added meanwhile stays, and a list that they have changed is not touched', () => {

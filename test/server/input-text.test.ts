@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { concatBytes, decodeInput, utf8 } from '../../base/index.ts'
-import { decodeChunks } from '../../src/server/index.ts'
+import { decodeChunks, parseJson } from '../../src/server/index.ts'
 
 const text = '{ "name": "Zürich 日本 😀" }\r\n\n{ "b": 1 }\n'
 
@@ -48,4 +48,10 @@ test('bytes that are no text are refused with their line, and other encodings by
     expect(() => decodeInput(bytes, 'input')).toThrow(message)
     for (const size of [1, 3, 1000]) await expect(joined(bytes, size)).rejects.toThrow(message)
   }
+})
+
+test('an integer that would lose digits is refused with its file and path', () => {
+  expect(() => parseJson('{"env":{"ID":9007199254740993}}', 'nitrostate.json')).toThrow(
+    'nitrostate.json: an integer beyond 2^53 would lose digits (at env.ID)',
+  )
 })

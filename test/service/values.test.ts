@@ -134,6 +134,26 @@ test('a large integer in a JSON body reaches the handler with all its digits', a
   expect(await (await post('show', '{"id":1234567890123456789}')).json()).toBe('bigint 1234567890123456789')
 })
 
+test('large numbers in the JSON of forms and queries are read as in bodies', async () => {
+  const input = z.object({ ids: z.array(z.unknown()) })
+  const orders = service('orders', { show: { input, output: z.string(), reads: true } })
+  const reader = createApp({ cluster: node, listen: '127.0.0.1:0', logger: silentLogger })
+  onTestFinished(() => reader.close())
+  await reader.handle(orders, { show: ({ ids: [id] }) => `${typeof id} ${String(id)}` }).start()
+  const url = `http://${reader.address}/orders/show`
+  const fields = new URLSearchParams({ ids: '[1234567890123456789]' })
+  const multipart = new FormData()
+  multipart.set('ids', '[1234567890123456789]')
+  const answers = [
+    await fetch(`${url}?${fields.toString()}`),
+    await fetch(url, { method: 'POST', body: fields }),
+    await fetch(url, { method: 'POST', body: multipart }),
+  ]
+  for (const answer of answers) expect(await answer.json()).toBe('bigint 1234567890123456789')
+  const infinite = await fetch(`${url}?ids=[1e999]`)
+  expect([infinite.status, await infinite.text()]).toEqual([400, expect.stringContaining('(at ids[0])')])
+})
+
 test('an app may round the large integers of bodies, files and variables', async () => {
   const digits = '1234567890123456789'
   const body = `{"id":${digits}}`

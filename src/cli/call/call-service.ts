@@ -169,9 +169,8 @@ async function bodyOf(
   if (json !== undefined && input !== undefined) {
     throw new NitroError('InvalidArgument', '--json gives the whole input: leave the other flags out')
   }
-  const whole = JSON.stringify(input ?? {})
-  if (contract?.manyInputs === true) return manyMessages(context, json ?? (input === undefined ? '-' : whole))
-  return json === undefined ? utf8(whole) : oneMessage(context, json, true)
+  if (contract?.manyInputs === true) return manyMessages(context, json ?? input ?? '-')
+  return json === undefined ? utf8(input ?? '{}') : oneMessage(context, json, true)
 }
 
 async function* parseMessages(messages: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {

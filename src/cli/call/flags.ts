@@ -4,13 +4,13 @@
  */
 import { NitroError, nearestName } from '../../../base/index.ts'
 import type { JsonSchema } from '../../platform/service/index.ts'
-import { valueOfFields } from '../../platform/service/tools.ts'
+import { jsonOfFields } from '../../platform/service/tools.ts'
 import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../platform/service/codec.ts'
 
 /** The parsed flags. */
 export interface Flags {
-  /** Undefined if no field was given as a flag. */
-  readonly input: unknown
+  /** The fields as JSON. Undefined if no field was given as a flag. */
+  readonly input: string | undefined
   /** The value of `--json`, unless the input has a field of that name. */
   readonly json: string | undefined
 }
@@ -54,7 +54,7 @@ export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
     const [first = '', ...below] = field.path
     fields.push([first + below.map((one) => `[${one}]`).join(''), isNegated ? 'false' : isBare ? 'true' : value()])
   }
-  return { input: fields.length === 0 ? undefined : valueOfFields(fields, schema), json }
+  return { input: fields.length === 0 ? undefined : jsonOfFields(fields, schema), json }
 }
 
 /**

@@ -75,8 +75,8 @@ export interface AppOptions<Log extends BasicLogger = Logger> {
   /** Encodings in addition to JSON, MessagePack, text and bytes. */
   readonly codecs?: readonly Codec[] | undefined
   /**
-   * What an integer in a JSON message or configuration becomes if a number would change its digits: a bigint, or the nearest number, as in
-   * release 0.2.0. Default: `NITROSTATE_LARGE_INTEGERS`, or else `bigint`.
+   * What an integer in a JSON message or configuration becomes if a number would change its digits: a bigint, or the nearest number.
+   * Default: `NITROSTATE_LARGE_INTEGERS`, or else `bigint`.
    */
   readonly largeIntegers?: 'bigint' | 'round' | undefined
   readonly plugins?: readonly Plugin[] | undefined

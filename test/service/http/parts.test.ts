@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { noteSecurity } from '../../../net/link/encryption.ts'
 import { EnvelopeSplitter, LineSplitter, envelope } from '../../../src/platform/service/http/framing.ts'
 import type { MessageSplitter } from '../../../src/platform/service/http/framing.ts'
-import { fieldsOf, valueOfFields } from '../../../src/platform/service/http/form-fields.ts'
+import { fieldsOf, jsonOfFields } from '../../../src/platform/service/http/form-fields.ts'
 import { credentialsOf } from '../../../src/platform/service/http/head.ts'
 import { Inbox } from '../../../src/platform/service/http/inbox.ts'
 import { partsOf } from '../../../src/platform/service/http/multipart.ts'
@@ -62,10 +62,22 @@ describe('forms', () => {
         fc.uniqueArray(fc.tuple(name, fc.string({ unit: 'grapheme' })), { selector: ([key]) => key }),
         (pairs) => {
           const form = new URLSearchParams(pairs)
-          expect(valueOfFields(fieldsOf(form.toString()), {})).toEqual(Object.fromEntries([...form]))
+          expect(JSON.parse(jsonOfFields(fieldsOf(form.toString()), {}))).toEqual(Object.fromEntries([...form]))
         },
       ),
     )
+  })
+
+  test('have booleans in the usual spellings, so that no schema coerces 0 to true', () => {
+    const schema = { additionalProperties: { type: 'boolean' } }
+    expect(jsonOfFields(fieldsOf('a=0&b=No&c=1&d=on&e=maybe'), schema)).toBe(
+      '{"a":false,"b":false,"c":true,"d":true,"e":"maybe"}',
+    )
+  })
+
+  test('keep a field that only begins with JSON as a string', () => {
+    const schema = { properties: { ids: { type: 'array' } } }
+    expect(JSON.parse(jsonOfFields([['ids', '[1],"admin":[true]']], schema))).toEqual({ ids: ['[1],"admin":[true]'] })
   })
 
   test('of any bytes give a value or an error that names the cause, and leave all prototypes alone', () => {
@@ -88,7 +100,7 @@ describe('forms', () => {
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         try {
-          const value = valueOfFields(fieldsOf(pieces.join('')), {}) as object
+          const value = JSON.parse(jsonOfFields(fieldsOf(pieces.join('')), {})) as object
           expect(Object.getPrototypeOf(value)).toBe(Object.prototype)
         } catch (error) {
           expect(error).toMatchObject({ code: 'InvalidArgument' })

@@ -17,6 +17,7 @@
  */
 import {
   emptyBytes,
+  isNitroError,
   isPlainObject,
   parseJsonWith,
   plainBytes,
@@ -51,13 +52,13 @@ export const roundingJson: Codec = {
   decode: (bytes) => (bytes.length === 0 ? undefined : parseJson(textOf(bytes), 'round')),
 }
 
-/** The value of a JSON text. Throws `InvalidArgument`, which names line and column. */
+/** The value of a JSON text. Throws `InvalidArgument`, which names line and column, or the path of an infinite number. */
 export function parseJson(text: string, largeIntegers: LargeIntegers = 'bigint'): unknown {
   let value: unknown
   try {
     value = parseJsonWith(text, largeIntegers)
-  } catch {
-    throw invalid(text)
+  } catch (error) {
+    throw isNitroError(error) ? error : invalid(text)
   }
   // Skip the check where possible: nesting depth is at most half the length, and only an escape can disguise
   // `__proto__`.

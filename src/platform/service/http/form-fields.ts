@@ -2,8 +2,10 @@
  * Converts HTML forms and query strings to the input of a service call: `a=1&a=2&address[city]=Bern` becomes `{ a:
  * ['1', '2'], address: { city: 'Bern' } }`. Strings are coerced where the endpoint's JSON Schema expects a number,
  * boolean or array. A string that can't be coerced is kept, so that validation reports it with its path.
+ *
+ * The result is JSON, into which the JSON of a field is copied unchanged. So the app reads its numbers like those of a body.
  */
-import { parseJsonWith } from '../../../../base/index.ts'
+import { booleanOf, isJson } from '../codecs/texts.ts'
 import type { JsonSchema } from '../definition/describe.ts'
 import { resolveReference } from '../definition/shape.ts'
 import { invalid } from './errors.ts'
@@ -23,12 +25,12 @@ interface Branch {
   isList: boolean
 }
 
-/** Makes the value. Throws `InvalidArgument`. */
-export function valueOfFields(fields: readonly Field[], schema: JsonSchema): unknown {
+/** Returns the input as JSON. Throws `InvalidArgument`. */
+export function jsonOfFields(fields: readonly Field[], schema: JsonSchema): string {
   if (fields.length > fieldsMax) throw invalid(`a form has at most ${fieldsMax} fields`)
   const root = branch()
   for (const [name, text] of fields) insertField(root, name, text)
-  return valueOf(root, schema, { root: schema, path: '' })
+  return jsonOf(root, schema, { root: schema, path: '' })
 }
 
 /** Reads `application/x-www-form-urlencoded` (https://url.spec.whatwg.org/#urlencoded-parsing). Throws `InvalidArgument`. */
@@ -86,7 +88,7 @@ interface Place {
   readonly path: string
 }
 
-function valueOf({ texts, below, isList }: Branch, schema: JsonSchema, place: Place): unknown {
+function jsonOf({ texts, below, isList }: Branch, schema: JsonSchema, place: Place): string {
   const { types, properties, additional, items } = shapeOf(schema, place.root)
   if (below.size > 0 || place.path === '') {
     if (texts.length > 0) throw invalid(`${place.path} has both a value and fields`, { path: place.path })
@@ -95,43 +97,38 @@ function valueOf({ texts, below, isList }: Branch, schema: JsonSchema, place: Pl
       path: place.path === '' ? word : `${place.path}.${word}`,
     })
     const isRow = below.size > 0 && place.path !== '' && [...below.keys()].every((word, at) => word === String(at))
-    if (isRow && !types.has('object')) return [...below].map(([word, one]) => valueOf(one, items, inner(word)))
+    if (isRow && !types.has('object')) return listOf([...below].map(([word, one]) => jsonOf(one, items, inner(word))))
     const entries = [...below].map(([word, one]) => {
       const known = Object.hasOwn(properties, word) ? properties[word] : additional
-      return [word, valueOf(one, known ?? {}, inner(word))]
+      return `${JSON.stringify(word)}:${jsonOf(one, known ?? {}, inner(word))}`
     })
-    return Object.fromEntries(entries)
+    return `{${entries.join(',')}}`
   }
   const [only = ''] = texts
-  if (texts.length > 1 || isList) return texts.map((text) => coerce(text, shapeOf(items, place.root).types))
+  if (texts.length > 1 || isList) return listOf(texts.map((text) => coerce(text, shapeOf(items, place.root).types)))
   const one = coerce(only, types)
-  const wantsList = types.has('array') && !types.has('string') && !Array.isArray(one)
-  return wantsList ? [coerce(only, shapeOf(items, place.root).types)] : one
+  const wantsList = types.has('array') && !types.has('string') && !one.startsWith('[')
+  return wantsList ? listOf([coerce(only, shapeOf(items, place.root).types)]) : one
 }
 
-/** Coerces a string to one of the types, or returns it unchanged. */
-function coerce(text: string, types: ReadonlySet<string>): unknown {
-  if (types.size === 0 || types.has('string')) return text
+function listOf(items: readonly string[]): string {
+  return `[${items.join(',')}]`
+}
+
+/** Returns a text as JSON of one of the types, or else as a JSON string. */
+function coerce(text: string, types: ReadonlySet<string>): string {
+  if (types.size === 0 || types.has('string')) return JSON.stringify(text)
   const isNumber = types.has('number') || types.has('integer')
   if (isNumber && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(text)) {
     const number = Number(text)
     const isExact = !/^-?\d+$/.test(text) || Number.isSafeInteger(number)
-    if (isExact && Number.isFinite(number)) return number
+    if (isExact && Number.isFinite(number)) return JSON.stringify(number)
   }
-  // Browsers send `on` for a ticked box.
-  if (types.has('boolean') && /^(?:true|on|false|off)$/i.test(text)) return /^(?:true|on)$/i.test(text)
-  if (types.has('null') && /^(?:null)?$/.test(text)) return null
+  const boolean = types.has('boolean') ? booleanOf(text) : undefined
+  if (boolean !== undefined) return String(boolean)
+  if (types.has('null') && /^(?:null)?$/.test(text)) return 'null'
   const isNested = (types.has('object') && text.startsWith('{')) || (types.has('array') && text.startsWith('['))
-  return isNested ? (jsonIn(text) ?? text) : text
-}
-
-/** The value of a JSON text; undefined if it is none. */
-function jsonIn(text: string): unknown {
-  try {
-    return parseJsonWith(text, 'warn')
-  } catch {
-    return undefined
-  }
+  return isNested && isJson(text) ? text : JSON.stringify(text)
 }
 
 interface Shape {

@@ -4,10 +4,9 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { TextDecoder } from 'node:util'
-import { emptyBytes } from '../../../../base/index.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { invalid, unsupported } from './errors.ts'
-import { fieldsOf, valueOfFields, wantsNested } from './form-fields.ts'
+import { fieldsOf, jsonOfFields, wantsNested } from './form-fields.ts'
 import { partsOf } from './multipart.ts'
 import type { Target } from './targets.ts'
 
@@ -69,11 +68,11 @@ export function inputOf(
     // start like this. Windows shells may keep the single quotes or strip the double ones, and then the codec reports
     // the syntax error.
     if (/^\s*'?[{[]/.test(text)) return { codec: json(), bytes: Buffer.from(text) }
-    return { codec: json(), bytes: encoded(valueOfFields(fieldsOf(text), schema)) }
+    return { codec: json(), bytes: Buffer.from(jsonOfFields(fieldsOf(text), schema)) }
   }
   if (name === 'multipart/form-data') {
     const bytes = Buffer.from(body.buffer, body.byteOffset, body.length)
-    return { codec: json(), bytes: encoded(valueOfFields(partsOf(bytes, boundary), schema)) }
+    return { codec: json(), bytes: Buffer.from(jsonOfFields(partsOf(bytes, boundary), schema)) }
   }
   const codec = codecOf(codecs, name)
   if (codec === undefined) {
@@ -93,7 +92,7 @@ export function inputOf(
 
 /** Reads a query. */
 export function queryInput(query: string, target: Target, codecs: readonly CodecTypes[]): Input {
-  return { codec: codecNamed(codecs, 'json'), bytes: encoded(valueOfFields(fieldsOf(query), target.about.input)) }
+  return { codec: codecNamed(codecs, 'json'), bytes: Buffer.from(jsonOfFields(fieldsOf(query), target.about.input)) }
 }
 
 const emptyObject = Buffer.from('{}')
@@ -144,8 +143,4 @@ export function detectCharset(body: Uint8Array): string | undefined {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && body.length % 2 === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && body.length % 2 === 0)) return 'utf-16be'
   return undefined
-}
-
-function encoded(value: unknown): Uint8Array {
-  return value === undefined ? emptyBytes : Buffer.from(JSON.stringify(value))
 }
