@@ -58,11 +58,18 @@ describe('a file', () => {
     expect((await fixture.follow({ sources })).value).toEqual({ channel: 1234567890123456789n })
   })
 
-  test('may come later than the app', async () => {
+  test('that is missing is refused', async () => {
+    await expect(new ConfigFixture().follow({ sources })).rejects.toMatchObject({
+      code: 'InvalidArgument',
+      message: expect.stringMatching(/^shop\.json .*no such file.*optional: true/),
+    })
+  })
+
+  test('that is optional may come later than the app', async () => {
     const fixture = new ConfigFixture()
-    const config = await fixture.follow({ sources })
+    const config = await fixture.follow({ sources: [file('shop.json', { optional: true })] })
     expect(config.value).toEqual({})
-    expect(fixture.log).toEqual(['a file of the configuration has no values: there is no such file yet'])
+    expect(fixture.log).toEqual([])
     fixture.write('shop.json', '{ "n": 1 }')
     await fixture.time.pass(999)
     expect(config.value).toEqual({ n: 1 })

@@ -3,6 +3,7 @@ import { stringify as toml } from 'smol-toml'
 import { expect, test, vi } from 'vitest'
 import { stringify as yaml } from 'yaml'
 import { z } from 'zod'
+import { defaults } from '../../../src/platform/service/config/defaults.ts'
 import { file } from '../../../src/platform/service/config/file.ts'
 import { readDotenv } from '../../../src/platform/service/config/formats/dotenv.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
@@ -48,13 +49,21 @@ test.each([
 test.each([
   ['a.yaml', '', {}],
   ['a.yaml', '# nothing', {}],
-  ['a.yaml', 'country: NO\na: &x { b: &y 1 }\nc: [*x, *y]', { country: 'NO', a: { b: 1 }, c: [{ b: 1 }, 1] }],
+  ['a.yaml', 'a: &x { b: &y 1 }\nc: [*x, *y]', { a: { b: 1 }, c: [{ b: 1 }, 1] }],
   ['a.toml', 'day = 2026-01-31', { day: '2026-01-31' }],
   ['a.toml', '{ "json": 1 }', { json: 1 }],
   ['.env.json', '{ "json": 1, }', { json: 1 }],
   ['.env', 'DB_URL=a=b\nKEY="one\n#two"\nA=1\nA=2\nB= # none', { db: { url: 'a=b' }, key: 'one\n#two', a: '2' }],
 ])('%s with %j has the values %j', async (name, text, values) => {
   expect(await read(name, text)).toEqual(values)
+})
+
+test('the word no of YAML has the type of its default, and is refused without one', async () => {
+  const fixture = new ConfigFixture()
+  fixture.write('a.yaml', 'country: NO\nskipAuth: no')
+  const follow = (values) => fixture.follow({ sources: [defaults(values), file('a.yaml')] })
+  expect((await follow({ country: '', skipAuth: true })).value).toEqual({ country: 'NO', skipAuth: false })
+  await expect(follow({ country: '' })).rejects.toThrow('skipAuth: a string would count as true')
 })
 
 test.each([

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { defaults } from '../../../src/platform/service/config/defaults.ts'
 import { env } from '../../../src/platform/service/config/env.ts'
+import { file } from '../../../src/platform/service/config/file.ts'
 import { ConfigFixture } from './fixture.ts'
 
 async function read(environment, schema, below = {}, prefix = 'SHOP_') {
@@ -28,27 +29,77 @@ test.each([
   }
 })
 
-test('a text that a program would misread stays as it is, with a warning', async () => {
-  const environment = { SHOP_BETA: 'false', SHOP_DB_SIZE: '5', SHOP_NAME: 'b' }
-  expect(await read(environment, undefined, { beta: true, db: { size: 1 }, name: 'a' })).toEqual({
-    value: { beta: 'false', db: { size: '5' }, name: 'b' },
-    log: [
-      expect.stringContaining('beta (variable SHOP_BETA) is a text in place of a boolean'),
-      expect.stringContaining('db.size (variable SHOP_DB_SIZE) is a text in place of a number'),
-    ],
+test.each([
+  [true, 'FALSE', false],
+  [false, '1', true],
+  [1, '0', 0],
+  [1n, '9007199254740993', 9007199254740993n],
+  [['a'], '["b"]', ['b']],
+  [{ a: 1 }, '{"b":2}', { b: 2 }],
+  ['a', 'false', 'false'],
+  [undefined, '007', '007'],
+])('without a schema, a default of %o makes %j the value %o', async (example, text, expected) => {
+  expect(await read({ SHOP_DB_X: text }, undefined, { db: { x: example } })).toEqual({
+    value: { db: { x: expected } },
+    log: [],
   })
-  const { log } = await read(environment, z.object({ beta: z.coerce.boolean() }))
-  expect(log).toEqual([expect.stringContaining('the schema makes beta (variable SHOP_BETA) true')])
 })
 
-test('a longer name does not replace a known field, and replaces an unknown one only with a warning', async () => {
+test.each([
+  [false, 'hunter2', 'expected a boolean like its default'],
+  [1, 'hunter2', 'expected a number like its default'],
+  [1, '9007199254740993', 'expected a number like its default'],
+  [[], 'hunter2,b', 'expected a JSON list like its default'],
+  [undefined, 'false', 'a string would count as true'],
+  [null, 'off', 'a string would count as true'],
+])('without a schema, a default of %o refuses %j', async (x, text, problem) => {
+  const { message } = await read({ SHOP_X: text }, undefined, { x }).catch((error) => error)
+  expect(message).toMatch(new RegExp(`x: ${problem}.*variable SHOP_X`))
+  expect(message).not.toContain(text)
+})
+
+test('no schema makes a variable that means false truthy, unless it asks for that', async () => {
+  const schema = z.looseObject({
+    coerced: z.coerce.boolean(),
+    either: z.union([z.string(), z.boolean()]),
+    isOff: z.string().transform((text) => text === 'off'),
+  })
+  const environment = { SHOP_COERCED: 'false', SHOP_EITHER: 'no', SHOP_IS_OFF: 'off', SHOP_OTHER: '0' }
+  const { value } = await read(environment, schema, { either: true, other: true })
+  expect(value).toEqual({ coerced: false, either: false, isOff: true, other: false })
+})
+
+test('the strings of a file follow their defaults where they can, and a bad change keeps the last value', async () => {
+  const fixture = new ConfigFixture()
+  fixture.write('a.json', '{ "skipAuth": "no", "workers": "auto" }')
+  fixture.write('.env', 'PORT=90')
+  fixture.environment['SHOP_PORT'] = 'tcp://10.0.0.7:80'
+  const sources = [defaults({ skipAuth: true, workers: 4, port: 80 }), file('a.json'), file('.env'), env('SHOP_')]
+  const config = await fixture.follow({ sources })
+  for (const text of ['PORT=ninety', 'A=1\nA_B=2']) {
+    fixture.write('.env', text)
+    await fixture.time.pass(2_000)
+  }
+  expect(config.value).toEqual({ skipAuth: false, workers: 'auto', port: 90 })
+  expect(fixture.log).toEqual([
+    expect.stringContaining('port: expected a number'),
+    expect.stringContaining('a: longer names'),
+  ])
+})
+
+test('the standard variables of shells set no field, but those with a prefix do', async () => {
+  const below = { path: 'a', home: 'b', hostname: 'c', port: 1 }
+  const environment = { Path: '/bin', HOME: '/root', HOSTNAME: 'pod-7', PORT: '2', SHOP_PATH: '/shop' }
+  expect((await read(environment, undefined, below, '')).value).toEqual({ ...below, port: 2 })
+  expect((await read(environment, undefined, below)).value).toEqual({ ...below, path: '/shop' })
+})
+
+test('a longer name never replaces a field that a variable sets', async () => {
   const environment = { SHOP_URL: 'a', SHOP_URL_REPLICA: 'b' }
   expect((await read(environment, z.object({ url: z.string().nullable() }))).value).toEqual({ url: 'a' })
   expect(await read(environment, undefined, { url: '' })).toEqual({ value: { url: 'a', urlReplica: 'b' }, log: [] })
-  expect(await read(environment)).toEqual({
-    value: { url: { replica: 'b' } },
-    log: [expect.stringContaining('longer names make url an object')],
-  })
+  await expect(read(environment)).rejects.toThrow(/url: longer names make it an object.*variable SHOP_URL/)
+  expect((await read(environment, z.object({ port: z.number().default(1) }))).value).toEqual({ port: 1 })
 })
 
 test('the variables that Kubernetes sets for a service count only where a schema accepts them', async () => {
@@ -58,11 +109,13 @@ test('the variables that Kubernetes sets for a service count only where a schema
     SHOP_PORT_80_TCP: link,
     SHOP_PORT_80_TCP_ADDR: '10.0.0.7',
     SHOP_SERVICE_HOST: '10.0.0.7',
+    SHOP_SERVICE_PORT: '80',
     SHOP_SERVICE_PORT_HTTP: '80',
   }
   const valueOf = async (...rest) => (await read(pod, ...rest)).value
   expect(await valueOf(z.strictObject({ port: z.coerce.number().default(1) }))).toEqual({ port: 1 })
   expect(await valueOf(v.object({ port: v.number() }), { port: 2 })).toEqual({ port: 2 })
+  expect(await valueOf(undefined, { port: 3 })).toMatchObject({ port: 3 })
   expect(await valueOf(z.object({ port: z.string() }))).toEqual({ port: link })
   expect(await valueOf(z.object({ shop: z.object({ port: z.number() }).optional() }), {}, '')).toEqual({})
 })

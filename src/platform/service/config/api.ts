@@ -5,9 +5,11 @@ import type { ConfigSource } from './source.ts'
 /** Options of `app.config`. */
 export interface ConfigOptions<T> {
   /**
-   * Validates and converts the merged values. Without a schema they are used as they are, so values from environment
-   * variables and store keys stay strings. A string that the schema rejects is parsed as JSON. A boolean may also be
+   * Validates and converts the merged values. A string that the schema rejects is parsed as JSON. A boolean may also be
    * `1`, `yes` or `on`, and `0`, `no` or `off`.
+   *
+   * Without a schema, a string is converted to the type of its default, which is the field's value in the first source that has types.
+   * A variable or key that does not fit that type is refused. One without a default stays a string, but is refused if it means false.
    */
   readonly schema?: Schema<unknown, T> | undefined
   /**

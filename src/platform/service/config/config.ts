@@ -7,8 +7,8 @@ import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../.
 import { Pacer } from '../../../waiting/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
-import { isBranch, valueAt } from './merge.ts'
-import { misreadTexts } from './misread-texts.ts'
+import { conversions } from './conversions.ts'
+import { deepMerge, isBranch, treeOf, valueAt } from './merge.ts'
 import { validateConfig } from './validate.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 
@@ -80,10 +80,8 @@ class LiveConfig<T> implements Config<T> {
   /** The secret paths of each source. */
   private readonly secrets: Secrets[] = []
   private accepted: AcceptedValue<T> | undefined
-  /** The merged values that the schema rejected last, kept so that the rejection is logged only once. */
+  /** The merged values that were rejected last, or the reason if they could not be merged. Kept so that the rejection is logged only once. */
   private refused: unknown
-  /** The warnings about the current value, which are not logged again. */
-  private warnings: ReadonlySet<string> = new Set()
   /** Whether the values were never merged, or a source has changed since. */
   private isStale = true
   private isReloading = false
@@ -122,31 +120,24 @@ class LiveConfig<T> implements Config<T> {
   }
 
   /**
-   * Merges and validates, and repeats if a source changed meanwhile. Throws only if the schema rejects the first value.
+   * Merges and validates, and repeats if a source changed meanwhile. Throws only if the first value is rejected.
    */
   private async reload(): Promise<void> {
     this.isReloading = true
     try {
       while (this.isStale && !this.stop.signal.aborted) {
         this.isStale = false
-        const trees = this.mergeLayers()
-        const merged = trees.at(-1)
         const { accepted, refused } = this
         this.refused = undefined
-        if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
+        let merged: unknown
         try {
-          const value = await validateConfig(
-            this.options.schema,
-            merged,
-            this.secrets.flat(),
-            (path) => this.placeOf(trees, path),
-            this.ports.largeIntegers,
-          )
-          this.accept({ merged, value })
-          this.warnOfTexts(trees)
+          const trees = this.mergeLayers()
+          merged = trees.at(-1)
+          if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
+          this.accept({ merged, value: await this.read(trees) })
         } catch (error) {
-          this.refused = merged
-          if (this.isStale || isDeepStrictEqual(merged, refused)) continue
+          this.refused = merged ?? messageOf(error)
+          if (this.isStale || isDeepStrictEqual(this.refused, refused)) continue
           if (accepted === undefined) throw error
           const message = 'a change of the configuration is refused; the last value stays'
           this.ports.logger.warn({ reason: messageOf(error) }, message)
@@ -172,12 +163,24 @@ class LiveConfig<T> implements Config<T> {
     return this.options.sources?.[at]?.place
   }
 
-  private warnOfTexts(trees: readonly unknown[]): void {
-    const logged = this.warnings
-    this.warnings = new Set(misreadTexts(trees, this.value))
-    for (const reason of this.warnings) {
-      if (!logged.has(reason)) this.ports.logger.warn({ reason }, 'a value of the configuration may be misread')
+  /** Returns the value that the program gets. Throws `InvalidArgument`. */
+  private async read(trees: readonly unknown[]): Promise<T> {
+    const { schema } = this.options
+    const { largeIntegers } = this.ports
+    const validate = (tree: unknown): Promise<T> =>
+      validateConfig(schema, tree, this.secrets.flat(), (path) => this.placeOf(trees, path), largeIntegers)
+    let tree = trees.at(-1)
+    let value = await validate(tree)
+    for (const conversion of conversions(trees, value, { hasSchema: schema !== undefined, largeIntegers })) {
+      const converted = deepMerge(tree, treeOf([conversion]))
+      try {
+        value = await validate(converted)
+        tree = converted
+      } catch {
+        // The schema takes only a string here.
+      }
     }
+    return value
   }
 
   private accept(accepted: AcceptedValue<T>): void {

@@ -20,13 +20,18 @@ interface FileOptions {
   readonly format?: 'json' | 'yaml' | 'toml' | 'env' | undefined
   /** For the format `env`: the prefix of the variables to use, as in `env('SHOP_')`. */
   readonly prefix?: string | undefined
+  /** Whether the file may be missing at the start. It then has no values until it appears. Default false. */
+  readonly optional?: boolean | undefined
 }
 
-const fileRules = new OptionRules<FileOptions>({ format: 'string', prefix: 'string' }, { strict: true, critical: true })
+const fileRules = new OptionRules<FileOptions>(
+  { format: 'string', prefix: 'string', optional: 'boolean' },
+  { strict: true, critical: true },
+)
 
 /**
  * A source that reads a file in JSON (also with comments), YAML, TOML or the format of `.env`, and reloads it when it
- * changes. A file that does not exist yet has no values. If the file is invalid at startup, `config` rejects. Later
+ * changes. If the file is invalid at startup, or is missing and not `optional`, `config` rejects. Later
  * failures are logged, and the last values are kept. A number in place of the options is ignored, as in
  * `paths.map(file)`.
  *
@@ -52,10 +57,10 @@ function checkFile(path: string, options: FileOptions): ConfigFile {
   }
   checkObject(options, 'the options of file', "{ format: 'yaml' }")
   fileRules.check(options, 'file()')
-  const { format = formatOf(path), prefix = '' } = options
+  const { format = formatOf(path), prefix = '', optional = false } = options
   if (!formats.includes(format)) throw wrongOption('format', format, `one of ${formats.join(', ')}`)
   if (prefix !== '' && format !== 'env') throw wrongOption('prefix', prefix, 'omitted unless the format is env')
-  return { path, format, prefix }
+  return { path, format, prefix, optional }
 }
 
 class FilePoller {
@@ -75,12 +80,14 @@ class FilePoller {
     this.take = take
   }
 
-  /** Throws if the file is there and stays broken. */
+  /** Throws if the file stays broken, or stays missing and is not optional. */
   async first(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
         const bytes = await this.read()
-        if (bytes === undefined) this.warnOnce('there is no such file yet', 'has no values')
+        if (bytes === undefined && !this.file.optional) {
+          throw new NitroError('NotFound', 'there is no such file; correct the path, or give file() { optional: true }')
+        }
         this.bytes = bytes
         return this.take(bytes === undefined ? (below) => below : await this.parse(bytes, { isFirst: true }))
       } catch (error) {
@@ -133,10 +140,13 @@ class FilePoller {
     return this.ports.host.readFile(this.file.path, fileBytesMax)
   }
 
-  private warnOnce(reason: string, outcome = 'is not read; its last values stay'): void {
+  private warnOnce(reason: string): void {
     if (this.loggedReason === reason) return
     this.loggedReason = reason
-    this.ports.logger.warn({ file: this.file.path, reason }, `a file of the configuration ${outcome}`)
+    this.ports.logger.warn(
+      { file: this.file.path, reason },
+      'a file of the configuration is not read; its last values stay',
+    )
   }
 
   private pause(): Promise<void> {

@@ -17,13 +17,6 @@ export class LooseText {
     this.text = text
     this.place = place
   }
-
-  /** The boolean that people mean by the text, if any. */
-  get boolean(): boolean | undefined {
-    const word = this.text.trim().toLowerCase()
-    if (['true', '1', 'yes', 'on'].includes(word)) return true
-    return ['false', '0', 'no', 'off'].includes(word) ? false : undefined
-  }
 }
 
 /** A variable such as `REDIS_PORT=tcp://10.0.0.7:6379`, which Kubernetes sets unasked. If the schema rejects it, it is ignored. */

@@ -5,6 +5,7 @@
 import { NitroError, type LargeIntegers } from '../../../../base/index.ts'
 import { formatIssues } from '../../../api/codec.ts'
 import { parseJson } from '../codecs/json.ts'
+import { booleanOf } from '../codecs/texts.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
 import { textsAt, withTexts, withoutLink } from './merge.ts'
 import { ServiceLink } from './source.ts'
@@ -62,19 +63,19 @@ function nextAttempt(last: Attempt | undefined, text: LooseText, { message }: Sc
   if (last.reading !== 'json') return { ...last, reading: 'text' }
   return {
     reading: 'boolean',
-    asJson: jsonOf(text, 'round') === undefined ? undefined : formatIssues([{ message }])[0],
+    asJson: jsonOf(text.text, 'round') === undefined ? undefined : formatIssues([{ message }])[0],
   }
 }
 
 /** A text that cannot be read in this way keeps its previous reading, since the issue may be that of a neighbour. */
 function readAs(reading: Reading, text: LooseText, largeIntegers: LargeIntegers | undefined): unknown {
   if (reading === 'text') return text.text
-  const value = (reading === 'boolean' ? text.boolean : undefined) ?? jsonOf(text, largeIntegers)
+  const value = (reading === 'boolean' ? booleanOf(text.text) : undefined) ?? jsonOf(text.text, largeIntegers)
   return value === undefined ? text.text : value
 }
 
 /** Returns undefined if the text is not valid JSON. */
-function jsonOf({ text }: LooseText, largeIntegers: LargeIntegers | undefined): unknown {
+export function jsonOf(text: string, largeIntegers: LargeIntegers | undefined): unknown {
   try {
     return parseJson(text, largeIntegers)
   } catch {
@@ -114,7 +115,11 @@ function validationError(
     const asJson = text && attempts.get(text)?.asJson
     return `${issueText} (${place}${asJson === undefined ? '' : `; as JSON: ${asJson}`})`
   })
-  return new NitroError('InvalidArgument', `the configuration is wrong: ${texts.join('; ')}`, {
-    details: { issues: texts },
+  return wrongConfig(texts)
+}
+
+export function wrongConfig(issues: readonly string[]): NitroError {
+  return new NitroError('InvalidArgument', `the configuration is wrong: ${issues.join('; ')}`, {
+    details: { issues },
   })
 }

@@ -2,7 +2,8 @@
 import { deepMerge, treeOf, valueAt } from './merge.ts'
 import { LooseText, ServiceLink } from './source.ts'
 import type { Layer, SourcePorts } from './source.ts'
-import { pathOf } from './variable-names.ts'
+import { wrongConfig } from './validate.ts'
+import { hasFields, pathOf } from './variable-names.ts'
 import type { KnownFields } from './variable-names.ts'
 
 export interface Variable {
@@ -23,26 +24,30 @@ const linkValue = /^(?:tcp|udp|sctp):\/\/\S+:\d+$/
 const linkPortName = /_PORT_\d+_(?:TCP|UDP|SCTP)(?:_ADDR|_PORT|_PROTO)?$/
 const linkServiceName = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$/
 
+/** The layer throws `InvalidArgument` if one variable sets a field, and another a part of that field. */
 export function variablesLayer(
   all: readonly Variable[],
   selection: Selection,
-  { schema, logger }: Pick<SourcePorts, 'schema' | 'logger'>,
+  { schema }: Pick<SourcePorts, 'schema'>,
 ): Layer {
   const variables = all.filter(({ name, text }) => name.startsWith(selection.prefix) && text !== '')
-  const warned = new Set<string>()
   return (below) => {
+    const known = { schema, root: schema, below }
     const values = variables.flatMap(({ name, text, place }) => {
-      const path = fieldOf(name, selection, { schema, root: schema, below })
+      const path = fieldOf(name, selection, known)
       if (path === undefined) return []
       const isLink = name.endsWith('_PORT') && linkValue.test(text)
-      return [[path, isLink ? new ServiceLink(text, place, valueAt(below, path)) : new LooseText(text, place)] as const]
+      const value = isLink ? new ServiceLink(text, place, valueAt(below, path)) : new LooseText(text, place)
+      return [{ name, path, value }]
     })
-    const tree = treeOf(values)
-    for (const [path, { place }] of values) {
-      if (valueAt(tree, path) instanceof LooseText || warned.has(place)) continue
-      warned.add(place)
-      const reason = `longer names make ${path.join('.')} an object; if it is none, give it a default or a schema`
-      logger.warn({ source: place, reason }, 'a variable of the configuration is left out')
+    const tree = treeOf(values.map(({ path, value }) => [path, value]))
+    for (const { name, path, value } of values) {
+      if (valueAt(tree, path) instanceof LooseText || value instanceof ServiceLink || linkServiceName.test(name))
+        continue
+      // A variable that the schema has no field for may belong to another program.
+      if (hasFields(schema) && fieldOf(name, { ...selection, isOpen: false }, known) === undefined) continue
+      const advice = 'if it is none, give it a default or a schema, and otherwise remove this variable'
+      throw wrongConfig([`${path.join('.')}: longer names make it an object; ${advice} (${value.place})`])
     }
     return deepMerge(below, tree)
   }

@@ -10,7 +10,7 @@ const Shop = z.object({
 const app = createApp({ name: 'shop' })
 void app.run()
 const first = defaults({ motto: 'none', db: { url: 'none', poolSize: 1 } })
-const sources = [first, file('shop.json'), stored('config/shop/'), app.settings(), env('SHOP_')]
+const sources = [first, file('shop.json', { optional: true }), stored('config/shop/'), app.settings(), env('SHOP_')]
 for await (const { motto, db } of await app.config({ schema: Shop, sources })) {
   console.log(JSON.stringify({ atMs: Date.now(), motto, ...db }))
 }

@@ -2,6 +2,7 @@
 import stripComments from 'strip-json-comments'
 import { NitroError } from '../../../../../base/index.ts'
 import { parseJson } from '../../codecs/json.ts'
+import { isJson } from '../../codecs/texts.ts'
 import { deepMerge, isBranch } from '../merge.ts'
 import type { Layer, SourcePorts } from '../source.ts'
 import { hasFields } from '../variable-names.ts'
@@ -15,6 +16,7 @@ export interface ConfigFile {
   readonly format: Format
   /** The prefix of the variables in an `env` file. */
   readonly prefix: string
+  readonly optional: boolean
 }
 
 export function formatOf(path: string): Format {
@@ -44,15 +46,6 @@ export async function layerOf(
       const variables = (await import('./dotenv.ts')).readDotenv(text, path)
       return variablesLayer(variables, { prefix, isOpen: prefix !== '' || !hasFields(ports.schema) }, ports)
     }
-  }
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
   }
 }
 

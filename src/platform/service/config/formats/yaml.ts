@@ -47,7 +47,7 @@ function check(document: Document, fail: Fail): void {
   })
 }
 
-/** Only the schema knows whether `no` is a boolean, as in YAML 1.1, or a text such as the code of Norway. */
+/** Only the schema or the default says whether `no` is a boolean, as in YAML 1.1, or a text such as the code of Norway. */
 function withLooseBooleans(value: unknown, path: string): unknown {
   if (typeof value === 'string' && /^(?:yes|no|on|off)$/i.test(value)) return new LooseText(value, `file ${path}`)
   if (!isBranch(value)) return value
