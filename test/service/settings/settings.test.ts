@@ -170,9 +170,22 @@ describe('secrets', () => {
   test('may be objects, which are set as a whole', async () => {
     await settings.set('aws', { id: 'i', key: utf8('k') }, { secret: true })
     expect(await settings.get('aws.id')).toBe('i')
-    await expect(settings.set('aws.id', 'j')).rejects.toThrow('aws is one secret, so it can only be set as a whole')
-    await settings.set('aws', 'none')
+    await expect(settings.set('aws.id', 'j')).rejects.toThrow('aws is one secret')
+    await expect(settings.delete('aws.id')).rejects.toThrow('can only be set or deleted as a whole')
+    await settings.set('aws', 'none', { secret: false })
     expect(await settings.get()).toEqual({ aws: 'none' })
+  })
+
+  test('are not replaced by plain text because somebody forgets the option', async () => {
+    await settings.set('db.password', 'old', { secret: true })
+    const refusal = 'db.password is a secret, and would be stored unencrypted'
+    await expect(settings.set('db.password', 'new')).rejects.toThrow(refusal)
+    await expect(settings.set('db', { ...(await settings.get<object>('db')), url: 'a' })).rejects.toThrow(refusal)
+    await settings.set('db.url', 'b')
+    expect(await settings.get()).toEqual({ db: { password: 'old', url: 'b' } })
+    await settings.delete('db.password')
+    await settings.set('db.password', 'none')
+    expect(await settings.get('db.password')).toBe('none')
   })
 })
 

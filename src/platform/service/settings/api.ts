@@ -43,5 +43,6 @@ export interface Settings extends ConfigSource {
 
 /** Options of {@link Settings.set}. */
 export interface SetOptions extends RequestOptions {
+  /** Whether to encrypt the value. If this is left out, a value that would replace a secret throws `InvalidArgument`. */
   readonly secret?: boolean | undefined
 }

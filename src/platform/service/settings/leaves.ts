@@ -62,16 +62,27 @@ export function replaced(leaves: Leaves, path: Path, by: readonly Leaf[]): Leave
   const next = new Map<string, Leaf>()
   for (const [name, leaf] of leaves) {
     if (isBelow(leaf.path, path)) continue
-    // A leaf above the path is replaced by the new object.
-    if (by.length > 0 && isBelow(path, leaf.path)) {
-      if ('value' in leaf.content) continue
-      const whole = leaf.path.join('.')
-      throw new NitroError('InvalidArgument', `${whole} is one secret, so it can only be set as a whole`)
+    if (isBelow(path, leaf.path)) {
+      if ('sealed' in leaf.content) {
+        const whole = leaf.path.join('.')
+        throw new NitroError('InvalidArgument', `${whole} is one secret, so it can only be set or deleted as a whole`)
+      }
+      // A leaf above the path is replaced by the new object.
+      if (by.length > 0) continue
     }
     next.set(name, leaf)
   }
   for (const leaf of by) next.set(nameOf(leaf.path), leaf)
   return next
+}
+
+/** Throws `InvalidArgument` if one of the plain leaves would take the place of a secret, or of a part of one. */
+export function checkNoSecretReplaced(leaves: Leaves, plain: readonly Leaf[]): void {
+  for (const { path, content } of leaves.values()) {
+    if ('value' in content || !plain.some((leaf) => isBelow(leaf.path, path))) continue
+    const advice = 'set it with secret: true (--secret), or delete it first if it is no secret any more'
+    throw new NitroError('InvalidArgument', `${path.join('.')} is a secret, and would be stored unencrypted; ${advice}`)
+  }
 }
 
 /** Whether `path` equals `above` or is below it. */

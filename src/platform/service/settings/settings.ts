@@ -12,7 +12,7 @@ import { childOf, deepMerge, treeOf } from '../config/merge.ts'
 import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
-import { checkedValue, isBelow, leavesOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
+import { checkNoSecretReplaced, checkedValue, isBelow, leavesOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
 import type { Leaf, Leaves, Path } from './leaves.ts'
 import {
   changeKey,
@@ -78,12 +78,16 @@ export class StoredSettings implements Settings {
     const path = pathOf(typed)
     checkObject(given, 'the third argument of set()', '{ secret: true }')
     setRules.check(given, 'set()')
-    const { secret = false, ...options } = given
+    const { secret, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
     // The value is copied before the first wait, because the caller may change it.
     if (!secret) {
       const added = leavesOf(path, value)
-      return this.change((leaves) => replaced(leaves, path, added), options)
+      return this.change((leaves) => {
+        const next = replaced(leaves, path, added)
+        if (secret === undefined) checkNoSecretReplaced(leaves, added)
+        return next
+      }, options)
     }
     const copy = checkedValue(path, value)
     const sealed = await this.cipher.seal(locationOf(await this.prefix(), path), copy)
