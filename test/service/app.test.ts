@@ -106,16 +106,17 @@ describe('options', () => {
     expect(await other.broadcast('news', 1)).toEqual({ delivered: 0, failed: 0 })
   })
 
-  test('a variable that was likely mistyped is named, others are not', () => {
+  test('a variable that was likely mistyped is refused, others are not', () => {
     const host = new TestHost()
     Object.assign(host.environment, {
-      NITROSTATE_APP_LISEN: '8080',
       NITROSTATE_APP_PORT: 'tcp://10.0.0.1:80',
       NITROSTATE_APP_NAME: 'a',
     })
-    const warnings: string[] = []
-    appOf({ logger: { ...silentLogger, warn: (_fields, message) => void warnings.push(message) } }, host)
-    expect(warnings).toEqual(['NITROSTATE_APP_LISEN is no variable of apps; did you mean NITROSTATE_APP_LISTEN?'])
+    appOf({}, host)
+    Object.assign(host.environment, { NITROSTATE_APP_RECORD: 'postgres://db/shop' })
+    expect(() => appOf({}, host)).toThrow(
+      'NITROSTATE_APP_RECORD is no variable of apps; did you mean NITROSTATE_APP_RECORDS?',
+    )
   })
 
   test('a range of ports gives the first free one, and an error if there is none', async () => {

@@ -3,7 +3,7 @@ import { runInThisContext } from 'node:vm'
 import { afterEach, expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import { connect, openNode } from '../../src/index.ts'
-import { createApp } from '../../src/platform/service/index.ts'
+import { createApp, stored } from '../../src/platform/service/index.ts'
 import { TrustWorld } from '../node/trust/world.ts'
 
 const world = new TrustWorld()
@@ -37,11 +37,17 @@ test('an app knows its namespace at once', async () => {
 test("an app logs to its own logger, else to its node's, else to that of its host", async () => {
   const lines = []
   const named = (name) => ({ ...silentLogger, child: undefined, warn: () => lines.push(name) })
-  const host = { environment: { NITROSTATE_APP_NAMESPCE: 'x' }, logger: named('host') }
+  const host = { environment: {}, logger: named('host') }
   const [withLogger, without] = [opens(await openNode({ logger: named('node') })), opens(await openNode())]
-  createApp({ cluster: withLogger, logger: named('own'), ports: { host } })
-  createApp({ cluster: withLogger, ports: { host } })
-  createApp({ cluster: without, ports: { host } })
+  for (const options of [
+    { cluster: withLogger, logger: named('own') },
+    { cluster: withLogger },
+    { cluster: without },
+  ]) {
+    // A setting that is no text gives a warning.
+    await options.cluster.store.put('config/a', Uint8Array.of(0xff))
+    await opens(createApp({ ...options, ports: { host } })).config({ sources: [stored('config/')] })
+  }
   expect(lines).toEqual(['own', 'node', 'host'])
 })
 

@@ -124,7 +124,7 @@ export function readOptions(
   const logger = guardedLogger(
     options.logger ?? (options.cluster as Partial<Node> | undefined)?.logger ?? defaultLogger,
   )
-  warnOfMistyped(environment, logger)
+  refuseMistyped(environment)
   const namespace = text('namespace')
   const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
   if (listen !== undefined) addressesOf(checkListen(listen))
@@ -195,15 +195,16 @@ function named(value: string, name: string): string {
 }
 
 /**
- * Warns only about near misses. Kubernetes sets other variables with this prefix if a service is named
+ * Refuses only near misses. Kubernetes sets other variables with this prefix if a service is named
  * `nitrostate-app`.
  */
-function warnOfMistyped(environment: Environment, logger: Logger): void {
+function refuseMistyped(environment: Environment): void {
   for (const name of Object.keys(environment)) {
     if (!name.startsWith(prefix)) continue
     const rest = name.slice(prefix.length)
     const nearest = variables.includes(rest) ? undefined : nearestName(rest, variables)
-    if (nearest !== undefined) logger.warn({}, `${name} is no variable of apps; did you mean ${prefix}${nearest}?`)
+    if (nearest !== undefined)
+      throw new NitroError('InvalidArgument', `${name} is no variable of apps; did you mean ${prefix}${nearest}?`)
   }
 }
 
