@@ -17,7 +17,6 @@
  */
 import {
   emptyBytes,
-  isNitroError,
   isPlainObject,
   parseJsonWith,
   plainBytes,
@@ -58,7 +57,7 @@ export function parseJson(text: string, largeIntegers: LargeIntegers = 'bigint')
   try {
     value = parseJsonWith(text, largeIntegers)
   } catch (error) {
-    throw isNitroError(error) ? error : invalid(text)
+    throw error instanceof SyntaxError ? invalid(text) : error
   }
   // Skip the check where possible: nesting depth is at most half the length, and only an escape can disguise
   // `__proto__`.
