@@ -146,3 +146,35 @@ test('the job of a dead worker can be cancelled while no worker runs (Sidekiq 31
   expect(await answer(queue.cancel('a'))).toBe(true)
   expect(await answer(queue.status())).toEqual(empty)
 })
+
+test('a job without a key fails ten seconds after its abort, and frees its worker; one with a key keeps its turn', async () => {
+  const { fixture, queue, answer } = await begin()
+  await answer(
+    queue.addMany([
+      { data: 'hangs', id: 'keyed', key: 'k' },
+      { data: 'hangs', id: 'plain' },
+      { data: 'same key', key: 'k' },
+      { data: 'other' },
+    ]),
+  )
+  const seen = []
+  const options = { concurrency: 2, timeoutMs: 500, attempts: 1 }
+  queue.work(({ data }) => (data === 'hangs' ? new Promise(() => undefined) : seen.push(data)), options)
+  await fixture.world.run(10_000)
+  expect(seen).toEqual([])
+  await fixture.world.run(2_000)
+  expect(seen).toEqual(['other'])
+  expect(await answer(queue.get('plain'))).toMatchObject({
+    state: 'failed',
+    reason: expect.stringContaining('timeoutMs'),
+  })
+  expect(await answer(queue.get('keyed'))).toMatchObject({ state: 'running' })
+})
+
+test('a handler that throws within its time limit fails its job', async () => {
+  const { fixture, queue, answer } = await begin()
+  await answer(queue.add(1, { id: 'a' }))
+  queue.work(() => Promise.reject(new Error('no mail')), { timeoutMs: 500, attempts: 1 })
+  await fixture.world.run(400)
+  expect(await answer(queue.get('a'))).toMatchObject({ state: 'failed', reason: expect.stringContaining('no mail') })
+})

@@ -117,7 +117,10 @@ export interface JobPage<In = unknown> {
 export interface WorkOptions {
   /** How many jobs this worker runs at a time, at most 1,000. Default 1. */
   readonly concurrency?: number | undefined
-  /** Aborts the handler's signal. The attempt then fails, once the handler has returned. Default: no limit. */
+  /**
+   * Aborts the handler's signal. The attempt fails once the handler has returned, or ten seconds later. A job with a `key`
+   * always waits for its handler, so that it does not overlap with the next one. Default: no limit.
+   */
   readonly timeoutMs?: number | undefined
   /** How often the handler may fail before a job without `attempts` of its own does. Default 20, which takes over eight hours. */
   readonly attempts?: number | undefined

@@ -1,9 +1,10 @@
 /** One attempt at a job: runs the handler with its context, and decides the outcome. */
-import { NitroError, fraction, isNitroError, stackOf } from '../../../../base/index.ts'
+import { NitroError, fraction, isNitroError, stackOf, timerMsMax } from '../../../../base/index.ts'
 import { commitArgs, encode, queueLimits } from '../../../../execution/format/queue-codec.ts'
 import type { Claim, JobRecord, Outcome, WholeJob } from '../../../../execution/format/queue-codec.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
 import type { Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
+import { inTime } from '../../../waiting/index.ts'
 import type { Context } from '../api.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { handlerResult, handlerTxn, withMarker } from '../handler-txn.ts'
@@ -20,6 +21,9 @@ import type { QueuePorts, QueueSpec } from './context.ts'
 import { FinalError } from './final-error.ts'
 import type { WorkSettings } from './input.ts'
 import { fromStored, toStored } from './inspector.ts'
+
+/** How long a handler may go on after its time limit has aborted it. */
+const graceMs = 10_000
 
 export interface Work extends QueuePorts, QueueSpec, WorkSettings {
   readonly handler: (job: Job, context: Context) => unknown
@@ -60,14 +64,15 @@ export class Attempt {
     this.aborter.abort(error)
   }
 
-  /** Resolves only when the handler has returned, and never rejects. If it `isLate` to call the handler, the job goes back. */
+  /** Resolves when the handler has returned or is given up, and never rejects. If it `isLate` to call the handler, the job goes back. */
   async run(isLate: () => boolean): Promise<Outcome> {
     const { clock, scheduler, handlerTimeoutMs: limitMs } = this.work
     this.deadlineMs = Math.min(this.deadlineMs, clock.monotonicMs() + (limitMs ?? Infinity))
     const timer = limitMs === undefined ? undefined : scheduler.after(limitMs, () => this.timeOut(limitMs))
     let thrown: { readonly error: unknown } | undefined
     try {
-      if (this.interruption === undefined) await withParentCall(this.context, () => this.callInSpan(isLate))
+      if (this.interruption === undefined)
+        await this.unlessHung(withParentCall(this.context, () => this.callInSpan(isLate)))
     } catch (error) {
       thrown = { error }
     }
@@ -118,6 +123,14 @@ export class Attempt {
     }
   }
 
+  /** Gives up a handler that ignores its time limit, unless its job has a key: the jobs of a key must not overlap. */
+  private unlessHung(handled: Promise<unknown>): Promise<unknown> {
+    const { scheduler, handlerTimeoutMs: limitMs } = this.work
+    if (limitMs === undefined || this.job.key !== '') return handled
+    const waitMs = Math.min(limitMs + graceMs, timerMsMax)
+    return inTime(scheduler, waitMs, handled, undefined, () => this.aborter.signal.reason as Error)
+  }
+
   private callInSpan(isLate: () => boolean): Promise<unknown> {
     const span = startConsumerSpan(this.work.name, '', this.context)
     span?.set({ 'messaging.message.id': fromStored(this.job.id) })
@@ -145,7 +158,7 @@ export class Attempt {
   private timeOut(limitMs: number): void {
     const reason = `the handler took longer than its timeoutMs of ${limitMs}`
     const fields = { queue: this.work.name, id: fromStored(this.job.id), reason }
-    this.work.logger.warn(fields, 'a job was aborted, and counts as running until its handler returns')
+    this.work.logger.warn(fields, 'a job was aborted')
     this.interrupt('failed', new NitroError('Timeout', reason, { executed: 'maybe' }))
   }
 
