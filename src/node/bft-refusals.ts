@@ -1,6 +1,6 @@
 /** The ways of changing members that only Raft has, each with the reason why BFT refuses it. */
 import { NitroError } from '../../base/index.ts'
-import type { ErrorCode, Logger } from '../../base/index.ts'
+import type { ErrorCode } from '../../base/index.ts'
 import type { NodeOptions } from './options.ts'
 
 export function noMachineInvites(): NitroError {
@@ -33,8 +33,8 @@ export function noMovesYet(): NitroError {
   )
 }
 
-/** Throws `ProtocolMismatch` for an invite. Release 0.2.0 accepted `learner` and ignored it, so that only warns. */
-export function checkJoiningBft({ invite, learner }: NodeOptions, logger: Logger): void {
+/** Throws `ProtocolMismatch` for an invite or a learner. */
+export function checkJoiningBft({ invite, learner }: NodeOptions): void {
   if (invite !== undefined) throw noMachineInvites()
-  if (learner === true) logger.warn({ reason: noLearners().message }, 'this node will vote, despite the option learner')
+  if (learner === true) throw noLearners()
 }

@@ -193,7 +193,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
   await checkFounding(options, encryption, ports.files)
   if (ports.files === nodeFiles) await warnOfRoot(options, ports.logger)
   if (options.consensus === 'bft') {
-    checkJoiningBft(options, ports.logger)
+    checkJoiningBft(options)
     await warnOfMissingOperator(options, ports)
   }
   await operator?.read()

@@ -87,10 +87,7 @@ test('learners and invites for machines are refused with their reasons', async (
   const [a] = await world.found()
   const { invite } = await a.trust.invite({ user: 'ada' })
   await expect(world.open('e', { invite })).rejects.toThrow('has no invites for machines, because')
-  const warnings: unknown[] = []
-  const logger = { ...silentLogger, warn: (fields: unknown) => void warnings.push(fields) }
-  await world.open('e', { join: ['a:1'], learner: true, logger })
-  expect(warnings).toContainEqual({ reason: expect.stringContaining('has no learners, because') })
+  await expect(world.open('e', { join: ['a:1'], learner: true })).rejects.toThrow('has no learners, because')
   await expect(a.admin.promoteMember('b')).rejects.toThrow('has no learners, because')
 })
 
