@@ -133,7 +133,7 @@ function shopRoutes({ store, programs }: ShopNode, catalogue: ReadonlyMap<string
 
 /** Visitors choose the keys of this cache, so it needs a bound. The page also works when the cache fails. */
 function searchRoutes(store: Store, catalogue: ReadonlyMap<string, Product>, log: Logger): Router {
-  const cache = new Keyv<string>(keyvStore(store, { maxBytes: settings.cacheBytes, timeoutMs: 1000 }), {
+  const cache = new Keyv<string>(keyvStore(store, { maxBytes: settings.cacheBytes }), {
     namespace: 'search',
     ttl: 600_000,
   })

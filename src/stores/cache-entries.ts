@@ -31,6 +31,7 @@ export interface NewEntry {
   readonly name: string
   readonly value: unknown
   readonly ttlMs: number | undefined
+  /** Undefined for a lasting entry. */
   readonly bound: CacheBound | undefined
 }
 
@@ -44,45 +45,51 @@ export class CacheEntries {
   readonly #clock: Clock
   readonly #pacer: Pacer
   readonly #order: CallOrder
+  /** For the keys of long lists, which wait for each other even in a healthy cluster. It shares the turns of the other order. */
+  readonly #listOrder: CallOrder
   readonly #failed: FailedWrites
   readonly #leases: SharedLeases
   readonly #evictionWaitMs: number
 
-  constructor(store: Store, timeoutMs: number | undefined) {
+  constructor(store: Store, timeoutMs: number | undefined, listTimeoutMs: number | undefined) {
     const time = timeOf(store)
     this.#store = store
     this.#clock = time.clock
     this.#pacer = new Pacer(time)
     this.#order = new CallOrder(store, timeoutMs)
+    this.#listOrder = new CallOrder(store, listTimeoutMs)
     this.#failed = new FailedWrites(store, time.clock)
     this.#leases = new SharedLeases(store)
     this.#evictionWaitMs = Math.min(evictionWaitMs, (timeoutMs ?? Infinity) / 4)
   }
 
   async get(key: string, list?: ListSlots): Promise<string | undefined> {
-    return (await this.#order.run(key, { kind: 'get', list }, this.#perform)) as string | undefined
+    return (await this.#run(key, { kind: 'get', list })) as string | undefined
   }
 
-  /** Resolves with false if a cache with a bound has no room for the value. The key's old value is gone then. */
+  /**
+   * Resolves with false if a cache with a bound has no room for the value. The key's old value is gone then, and also after a failure.
+   * Without a bound, a failure leaves the old value.
+   */
   set({ key, name, value, ttlMs, bound }: NewEntry, list?: ListSlots): Promise<boolean> {
-    return this.#failed.guard(key, async (writtenAtMs) => {
+    const isLasting = bound === undefined
+    return this.#failed.guard(key, { keepsOldValue: isLasting }, async (writtenAtMs) => {
       if (typeof value !== 'string')
         throw new NitroError(
           'InvalidArgument',
           'keyvStore keeps text, so pass it to new Keyv(), and leave the serialization on',
         )
       const expiresAtMs = ttlMs === undefined ? undefined : this.#clock.wallMs() + ttlMs
-      const content = { name, writtenAtMs, expiresAtMs, value }
-      const input: Input = { kind: 'set', writtenAtMs, content, ttlMs, bound, list }
-      return (await this.#order.run(key, input, this.#perform)) === true
+      const content = { isLasting, name, writtenAtMs, expiresAtMs, value }
+      return (await this.#run(key, { kind: 'set', writtenAtMs, content, ttlMs, bound, list })) === true
     })
   }
 
   delete(key: string, list?: ListSlots): Promise<boolean> {
     return this.#failed.guard(
       key,
-      async (writtenAtMs) =>
-        (await this.#order.run(key, { kind: 'delete', writtenAtMs, list }, this.#perform)) === true,
+      { keepsOldValue: false },
+      async (writtenAtMs) => (await this.#run(key, { kind: 'delete', writtenAtMs, list })) === true,
     )
   }
 
@@ -103,6 +110,10 @@ export class CacheEntries {
       if (next.done === true) return
       yield next.value
     }
+  }
+
+  #run(key: string, input: Input): Promise<string | boolean | undefined> {
+    return (input.list === undefined ? this.#order : this.#listOrder).run(key, input, this.#perform)
   }
 
   readonly #perform = (key: string, calls: readonly CacheCall[]): Promise<void> =>
@@ -126,7 +137,8 @@ export class CacheEntries {
       if (last === undefined) throw error
       if (calls.length === 1 || isUnreachable(error)) {
         // The next turn may begin before the caller hears of the failure.
-        this.#failed.note(key, last.input.writtenAtMs)
+        if (last.input.kind === 'delete' || !last.input.content.isLasting)
+          this.#failed.note(key, last.input.writtenAtMs)
         throw error
       }
       // A refusal concerns one call, and the others must not depend on it.
@@ -202,6 +214,6 @@ export class CacheEntries {
 
 function nameTheOption(cause: unknown): never {
   if (!isNitroError(cause, 'NoSpace')) throw cause
-  const message = `${cause.message}; with the option maxBytes, keyvStore evicts its oldest entries`
+  const message = `${cause.message}; with a finite maxBytes, keyvStore evicts its oldest entries`
   throw new NitroError('NoSpace', message, { details: cause.details, executed: cause.executed, cause })
 }

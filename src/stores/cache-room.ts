@@ -1,5 +1,5 @@
 /**
- * Makes the caches with `maxBytes` of one node or client give way to all other data, whatever their bounds are.
+ * Makes the caches with a finite `maxBytes` of one node or client give way to all other data, whatever their bounds are.
  *
  * The level is the share that live data takes of the fullest limit: a quota, or the room that disk or memory gives the state. Above 80 %
  * the oldest entries of these caches are evicted, down to 70 %. No entry is written that would take the level, with the history, above
@@ -51,12 +51,6 @@ export class CacheRoom {
     const room = rooms.get(store) ?? new CacheRoom(store)
     rooms.set(store, room)
     return room
-  }
-
-  /** Whether this node or client evicts the entries of a key space. */
-  static isBounded({ store, prefix }: KeySpace): boolean {
-    const room = rooms.get(store)
-    return room !== undefined && room.#bounds.has(prefix)
   }
 
   private constructor(store: Store) {

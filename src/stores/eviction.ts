@@ -1,12 +1,17 @@
 /**
  * Deletes the entries of caches that were written longest ago. It measures what is stored, so it does not matter who wrote an entry.
  *
+ * An entry says whether it is lasting, and lasting entries are neither measured nor deleted. Entries of release 0.5.0 do not say it. They
+ * count as lasting in a namespace that has a lasting entry, or a lasting Keyv on this node or client.
+ *
  * Several processes may evict at once. They pick the same entries, and an entry that is gone already counts as freed.
  */
 import { concatBytes, utf8 } from '../../base/index.ts'
-import type { BytesLike, Store } from '../api/index.ts'
+import type { BytesLike, Entry, Store } from '../api/index.ts'
 import { del, key as keyTest, timeOf, txn } from '../store/index.ts'
 import { Pacer } from '../waiting/index.ts'
+import type { KeySpace } from './key-space.ts'
+import { StoreNames } from './store-names.ts'
 
 /** An amount of data, as quotas count it. */
 export interface Size {
@@ -24,6 +29,20 @@ interface Candidate {
 const recordBytes = 56
 const deletesPerRequest = 100
 const requestsAtOnce = 8
+
+const lastingMark = utf8('{"isLasting":true')
+const evictableMark = utf8('{"isLasting":false')
+/** The prefixes that are known to hold lasting data. */
+const lastingPrefixes = new StoreNames()
+
+/** From now on, this node or client evicts only those entries of a key space that are marked as evictable. */
+export function noteLasting({ store, prefix }: KeySpace): void {
+  lastingPrefixes.add(store, prefix)
+}
+
+function hasMark({ value }: Entry, mark: Uint8Array): boolean {
+  return mark.every((byte, at) => value[at] === byte)
+}
 
 export function storedBytes(key: BytesLike, value: BytesLike): number {
   return recordBytes + lengthOf(key) + lengthOf(value)
@@ -47,7 +66,7 @@ export class Eviction {
     this.#pageEntries = pageEntries
   }
 
-  /** `excessOf` gets the bytes under all these prefixes, and says how much has to go. */
+  /** `excessOf` gets the evictable bytes under all these prefixes, and says how much has to go. */
   async run(prefixes: readonly string[], excessOf: (bytes: number) => Size | Promise<Size>): Promise<void> {
     for (;;) {
       const { bytes, oldest } = await this.#measure(prefixes)
@@ -75,10 +94,17 @@ export class Eviction {
     }
     for (const prefix of prefixes) {
       const end = `${prefix.slice(0, -1)}>`
+      const hasLasting = lastingPrefixes.has(this.#store, prefix)
       for (let start: BytesLike | undefined = prefix; start !== undefined;) {
         const { entries, more } = await this.#store.range({ start, end, limit: this.#pageEntries })
         await this.#pacer.turn()
+        if (!hasLasting && entries.some((entry) => hasMark(entry, lastingMark))) {
+          // The earlier pages may have had entries without a mark.
+          lastingPrefixes.add(this.#store, prefix)
+          return this.#measure(prefixes)
+        }
         for (const entry of entries) {
+          if (hasLasting && !hasMark(entry, evictableMark)) continue
           const { modRevision } = entry
           const size = storedBytes(entry.key, entry.value)
           bytes += size

@@ -10,6 +10,8 @@ import type { KeySpace } from './key-space.ts'
 
 /** What is stored, as JSON. It repeats the name, because the key of a long name has only its hash. */
 export interface Expiring<T> {
+  /** Only in caches, where it must be the first field: eviction reads it without parsing the value. Release 0.5.0 ignores it. */
+  readonly isLasting?: boolean
   readonly name: string
   readonly expiresAtMs: number | undefined
   /** Only in caches. */

@@ -27,8 +27,12 @@ export class FailedWrites {
     this.order = new CallOrder(store)
   }
 
-  /** Runs a write of a key. A value that it puts must be JSON with the field `writtenAtMs`. */
-  async guard<T>(key: string, write: (writtenAtMs: number) => Promise<T>): Promise<T> {
+  /** Runs a write of a key. A value that it puts must be JSON with the field `writtenAtMs`. With `keepsOldValue`, a failure is only reported. */
+  async guard<T>(
+    key: string,
+    { keepsOldValue }: { readonly keepsOldValue: boolean },
+    write: (writtenAtMs: number) => Promise<T>,
+  ): Promise<T> {
     // Keeps the writes of one millisecond in order.
     const atMs = (this.lastMs = Math.max(this.clock.wallMs(), this.lastMs + 0.001))
     try {
@@ -37,6 +41,7 @@ export class FailedWrites {
       return result
     } catch (error) {
       warnOfFailed('write', error)
+      if (keepsOldValue) throw error
       this.note(key, atMs)
       if (!isUnreachable(error) && !isNitroError(error, 'Overloaded')) await this.remove(key, atMs)
       throw error

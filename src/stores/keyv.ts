@@ -6,23 +6,27 @@ import type { CacheBound } from './cache-bound.ts'
 import { CacheEntries, type NewEntry } from './cache-entries.ts'
 import { CacheRoom, pollMs } from './cache-room.ts'
 import { type TimeoutOptions, timeoutTypes } from './timeout-options.ts'
+import { noteLasting } from './eviction.ts'
 import { warnOfFailed } from './failed-writes.ts'
 import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-space.ts'
-import { ListSlots } from './list-slots.ts'
+import { ListSlots, slotsPerList } from './list-slots.ts'
 
 /** Options of {@link keyvStore}. */
 export interface KeyvStoreOptions extends PrefixOptions, TimeoutOptions {
   /**
    * Keeps the keys and values of this namespace near so many bytes, over all processes, by evicting the entries that were written
-   * longest ago. Reads do not keep an entry. By default nothing is evicted.
+   * longest ago. Reads do not keep an entry. Give `Infinity` for lasting data, which you cannot rebuild.
    *
-   * Such a cache also gives way to other data: it evicts once the state takes 80 % of a quota, or of the disk or memory that a majority of the
-   * members can give it. Evicted entries stay in the history, so near the end of disk or memory the members shorten that too. If there is no
-   * room for an entry even so, `set` deletes the old value and resolves with false. A client needs permission to read and write.
+   * A cache with a finite bound also gives way to other data: it evicts once the state takes 80 % of a quota, or of the disk or memory that a
+   * majority of the members can give it. Evicted entries stay in the history, so near the end of disk or memory the members shorten that too. If
+   * there is no room for an entry even so, `set` deletes the old value and resolves with false. A client needs permission to read and write.
+   *
+   * An entry that was written with `Infinity` is never evicted, and counts towards no bound, even if a cache shares its namespace. So such
+   * entries can fill the cluster, which then refuses other writes too. `clear` deletes all entries of the namespace, of either kind.
    *
    * The key of an expired entry may stay for another tenth of its time to live, because keys share leases.
    */
-  readonly maxBytes?: number | undefined
+  readonly maxBytes: number
 }
 
 const keyvRules = new OptionRules<KeyvStoreOptions>(
@@ -52,17 +56,28 @@ export interface KeyvStore {
 /**
  * Returns a storage adapter for one instance of Keyv 4, 5 or 6. The default prefix is `cache/`. Throws `InvalidArgument`.
  *
- * When `set` or `delete` fails, the store deletes the key's old value. After an outage it does so with its next
- * successful call, for up to 100,000 keys. Until then other processes can read the old values.
+ * When `delete` fails, or `set` with a finite `maxBytes`, the store deletes the key's old value. After an outage it does so with its next
+ * successful call, for up to 100,000 keys. Until then other processes can read the old values. With `Infinity`, a failed `set` deletes nothing.
  */
-export function keyvStore(store: Store, options: KeyvStoreOptions = {}): KeyvStore {
+export function keyvStore(store: Store, options: KeyvStoreOptions): KeyvStore {
   checkStore(store, 'keyvStore')
   keyvRules.check(options, 'keyvStore')
-  const { maxBytes } = options
-  if (maxBytes !== undefined && !(maxBytes >= maxBytesMin && maxBytes <= Number.MAX_SAFE_INTEGER))
-    throw new NitroError('InvalidArgument', `maxBytes is ${maxBytes}; it must be at least ${maxBytesMin}, and finite`)
+  const maxBytes = options?.maxBytes
+  if (typeof maxBytes !== 'number')
+    throw new NitroError(
+      'InvalidArgument',
+      'keyvStore needs maxBytes: give the size of the cache, such as 64_000_000, or Infinity for data that must never be evicted',
+    )
+  if (maxBytes !== Infinity && !(maxBytes >= maxBytesMin && maxBytes <= Number.MAX_SAFE_INTEGER))
+    throw new NitroError(
+      'InvalidArgument',
+      `maxBytes is ${maxBytes}; it must be from ${maxBytesMin} to ${Number.MAX_SAFE_INTEGER}, or Infinity`,
+    )
   return new NitroKeyvStore(new KeySpace(store, options.prefix ?? 'cache/'), options)
 }
+
+/** In an outage, a page is better rebuilt than kept waiting for its cache. */
+const cacheTimeoutMs = 1000
 
 /** A smaller bound holds next to nothing, and was probably meant in another unit. */
 const maxBytesMin = 1024
@@ -83,9 +98,6 @@ const keysPerStep = 200
 
 const sharedMessage = 'another Keyv uses this store; call keyvStore once for each namespace'
 
-const evictedMessage =
-  'a Keyv without maxBytes has the prefix and namespace of one with maxBytes, so its entries are evicted too; give it another namespace'
-
 /** Keyv 6 leaves namespaces to an adapter only if it has all of these methods. */
 class NitroKeyvStore implements KeyvStore {
   /** Keyv 5 offers `iterator` only for the dialects that it knows. Keyv 4 knows others, and also looks for them in `url`. */
@@ -94,7 +106,7 @@ class NitroKeyvStore implements KeyvStore {
   readonly store = this
   readonly #root: KeySpace
   readonly #entries: CacheEntries
-  readonly #maxBytes: number | undefined
+  readonly #maxBytes: number
   readonly #pacer: Pacer
   readonly #errorListeners: ((error: unknown) => void)[] = []
   /** The calls that wait while a long list is handed over. */
@@ -108,7 +120,8 @@ class NitroKeyvStore implements KeyvStore {
 
   constructor(root: KeySpace, { maxBytes, timeoutMs }: KeyvStoreOptions) {
     this.#root = root
-    this.#entries = new CacheEntries(root.store, timeoutMs ?? undefined)
+    const defaultMs = maxBytes === Infinity ? undefined : cacheTimeoutMs
+    this.#entries = new CacheEntries(root.store, timeoutMs ?? defaultMs, timeoutMs ?? undefined)
     this.#maxBytes = maxBytes
     this.#pacer = new Pacer(root.time)
     this.#space = root.within('')
@@ -138,14 +151,16 @@ class NitroKeyvStore implements KeyvStore {
     }
     this.#namespace = namespace
     this.#space = this.#root.within(namespace ?? '')
+    this.#noteIfLasting()
   }
 
   /** Each Keyv subscribes once, before it sets its namespace. */
   on(event: string, listener: unknown): this {
     if (event === 'error' && typeof listener === 'function') this.#errorListeners.push(listener as () => void)
     // A cache that is never called has to give way too. Its namespace is not known yet.
-    if (this.#instances++ === 0 && this.#maxBytes !== undefined)
+    if (this.#instances++ === 0 && this.#maxBytes !== Infinity)
       this.#root.time.afterWhileOpen(pollMs, () => this.#bound())
+    this.#noteIfLasting()
     return this
   }
 
@@ -222,16 +237,19 @@ class NitroKeyvStore implements KeyvStore {
     throw error
   }
 
+  /** Waits until the namespace is settled: Keyv 5 begins with a default, and Keyv 6 may set none. */
+  #noteIfLasting(): void {
+    if (this.#maxBytes === Infinity) void Promise.resolve().then(() => noteLasting(this.#space))
+  }
+
   #bound(): CacheBound | undefined {
-    if (this.#maxBytes !== undefined) return CacheRoom.of(this.#root.store).bound(this.#space, this.#maxBytes)
-    if (CacheRoom.isBounded(this.#space)) warnOnce('keyvStore evicted namespace', () => evictedMessage)
-    return undefined
+    return this.#maxBytes === Infinity ? undefined : CacheRoom.of(this.#root.store).bound(this.#space, this.#maxBytes)
   }
 
   /** Ends only when all keys have had their call, because a key that was left out would keep its old value. */
-  #each<T, R>(kind: CallKind, items: readonly T[], call: (item: T, list: ListSlots) => Promise<R>): Promise<R[]> {
+  #each<T, R>(kind: CallKind, items: readonly T[], call: (item: T, list?: ListSlots) => Promise<R>): Promise<R[]> {
     return this.#inOrder(kind, async () => {
-      const list = new ListSlots(this.#pacer)
+      const list = items.length > slotsPerList ? new ListSlots(this.#pacer) : undefined
       const steps: Promise<PromiseSettledResult<R>[]>[] = []
       for (let at = 0; at < items.length; at += keysPerStep) {
         if (at > 0) {

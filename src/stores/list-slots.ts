@@ -5,13 +5,16 @@
 import { Fifo, type Pacer } from '../waiting/index.ts'
 import { isUnreachable } from './call-timeout.ts'
 
+/** A list with no more keys than this needs no slots. */
+export const slotsPerList = 100
+
 export class ListSlots {
   readonly #pacer: Pacer
   readonly #waiting = new Fifo<() => void>()
   #free: number
   #outage: unknown
 
-  constructor(pacer: Pacer, slots: number = 100) {
+  constructor(pacer: Pacer, slots: number = slotsPerList) {
     this.#pacer = pacer
     this.#free = slots
   }

@@ -140,13 +140,13 @@ test('a proxy of a store shares its turns', async () => {
 test.each(['node', 'client'])('a %s that closes carries out the calls that were not awaited', async (kind) => {
   const { world, store } = await begin(3)
   const closing = kind === 'node' ? world.node('n2') : await world.answer(world.client('web').connect())
-  const [cache, sessions] = [new Keyv(keyvStore(closing.store)), sessionStore(closing.store)]
+  const [cache, sessions] = [new Keyv(keyvStore(closing.store, { maxBytes: Infinity })), sessionStore(closing.store)]
   void sessions.set('ada', { cookie: {} })
   void sessions.destroy('ada')
   for (const value of [1, 2, 3]) void cache.set('k', value, 60_000)
   await world.answer(closing.close())
   expect(await world.answer(sessionStore(store).get('ada'))).toBeNull()
-  expect(await world.answer(new Keyv(keyvStore(store)).get('k'))).toBe(3)
+  expect(await world.answer(new Keyv(keyvStore(store, { maxBytes: Infinity })).get('k'))).toBe(3)
 })
 
 test.each(['node', 'client'])('the stores leave no timer when their %s has closed', async (kind) => {
@@ -183,7 +183,7 @@ test('without a majority, a close waits only a second for such calls', async () 
 test('a read that shares its turn with a write misses if a write between them has failed', async () => {
   captureWarnings()
   const { world, store } = await begin()
-  const cache = keyvStore(store)
+  const cache = keyvStore(store, { maxBytes: 1e6 })
   const writes = ['a', 'b', 3].map((value) => cache.set('k', value).catch(({ code }) => code))
   expect(await world.answer(Promise.all([...writes, cache.get('k')]))).toEqual([
     true,

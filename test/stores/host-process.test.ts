@@ -59,7 +59,7 @@ test.each(['skipFailedRequests', 'skipSuccessfulRequests'])(
   'with %s, a failed decrement only warns',
   async (option) => {
     const warnings = captureWarnings()
-    const store = rateLimitStore(cutOff)
+    const store = rateLimitStore(cutOff, { prefix: 'limits/' })
     rateLimit({ store, [option]: true })
     await store.decrement('a')
     expect(warnings()).toEqual([expect.stringContaining('decrement of rateLimitStore failed')])
@@ -70,7 +70,7 @@ test.each(['decrement', 'resetKey', 'resetAll'])(
   'an application may await a failed %s, or ignore it',
   async (method) => {
     const warnings = captureWarnings()
-    const store = rateLimitStore(cutOff)
+    const store = rateLimitStore(cutOff, { prefix: 'limits/' })
     rateLimit({ store })
     store[method]('a')
     await expect(store[method]('a')).rejects.toMatchObject({ code: 'Timeout' })
@@ -83,9 +83,12 @@ const names = Array.from({ length: 500 }, (_, at) => `k${at}`)
 test.each([
   ['all', (store) => promisify(sessionStore(store).all)()],
   ['length', (store) => promisify(sessionStore(store).length)()],
-  ['getMany', (store) => keyvStore(store).getMany(names)],
-  ['setMany', (store) => keyvStore(store).setMany(names.map((key) => ({ key, value: '' })))],
-  ['a burst of large values', (store) => Promise.all(names.map((key) => keyvStore(store).set(key, 'x'.repeat(5_000))))],
+  ['getMany', (store) => keyvStore(store, { maxBytes: Infinity }).getMany(names)],
+  ['setMany', (store) => keyvStore(store, { maxBytes: Infinity }).setMany(names.map((key) => ({ key, value: '' })))],
+  [
+    'a burst of large values',
+    (store) => Promise.all(names.map((key) => keyvStore(store, { maxBytes: Infinity }).set(key, 'x'.repeat(5_000)))),
+  ],
 ])('%s lets the event loop turn', async (_, run) => {
   let spentMs = 0
   using _clock = vi.spyOn(systemClock, 'monotonicMs').mockImplementation(() => spentMs)

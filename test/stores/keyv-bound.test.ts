@@ -1,10 +1,12 @@
 import { Keyv } from 'keyv'
+import { Keyv as Keyv6 } from 'keyv6'
 import { expect, test } from 'vitest'
 import { Eviction } from '../../src/stores/eviction.ts'
 import { keyvStore, sessionStore } from '../../src/stores/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { captureWarnings } from '../support/warnings.ts'
 
+const lasting = { maxBytes: Infinity }
 const day = 86_400_000
 const page = 'x'.repeat(2_000)
 
@@ -21,12 +23,17 @@ async function begin(size = 1, settings = {}) {
   const fill = async (cache, count, from = 0) => {
     for (let at = from; at < from + count; at++) await answer(cache.set(`k${at}`, page, day))
   }
+  /** Writes entries as release 0.5.0 does, which does not mark them as lasting or evictable. */
+  const fillUnmarked = async (namespace, names) => {
+    for (const name of names)
+      await answer(store.put(`cache/=${namespace}/=${name}`, JSON.stringify({ name, writtenAtMs: 1, value: page })))
+  }
   const stored = async (namespace = '') => {
     const { entries } = await answer(store.range({ prefix: `cache/=${namespace}/=`, sort: 'mod' }))
     const bytes = entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
     return { bytes, names: entries.map((entry) => entry.json().name) }
   }
-  return { world, answer, stores, store, admin, fill, stored, warnings }
+  return { world, answer, stores, store, admin, fill, fillUnmarked, stored, warnings }
 }
 
 test('three replicas keep a cache near its bound, and evict what was written longest ago', async () => {
@@ -63,9 +70,11 @@ test('stores that each write once keep the bound too', async () => {
 })
 
 test('a Keyv that is never called evicts what others have left, and only in its namespace', async () => {
-  const { world, store, fill, stored } = await begin()
-  await fill(keyvStore(store), 6)
-  await fill(new Keyv(keyvStore(store), { namespace: 'pages' }), 6)
+  const { world, store, fill, fillUnmarked, stored } = await begin()
+  await fillUnmarked('', 'abcdef')
+  await fillUnmarked('pages', 'abcdef')
+  await fill(new Keyv(keyvStore(store, { maxBytes: 1e9 }), { namespace: 'pages' }), 6)
+  void new Keyv(keyvStore(store, lasting), { namespace: 'carts' })
   void new Keyv(keyvStore(store, { maxBytes: 6_000 }), { namespace: 'pages' })
   await world.run(1_500)
   expect((await stored('pages')).names).toEqual(['pages:k4', 'pages:k5'])
@@ -75,7 +84,9 @@ test('a Keyv that is never called evicts what others have left, and only in its 
 test('two caches on three replicas are offered ten times the quota at once, and no login fails', async () => {
   const { world, stores, answer, admin } = await begin(3, { quotaBytes: 100_000 })
   const value = 'x'.repeat(10_000)
-  const caches = stores.flatMap((store) => ['a', 'b'].map((prefix) => keyvStore(store, { prefix, maxBytes: 1e9 })))
+  const caches = stores.flatMap((store) =>
+    ['a', 'b'].map((prefix) => keyvStore(store, { prefix, maxBytes: 1e9, timeoutMs: 10_000 })),
+  )
   const writes = caches.flatMap((cache, at) =>
     Array.from({ length: 17 }, (_, n) => cache.set(`${at}-${n}`, value, day)),
   )
@@ -116,9 +127,9 @@ test('an entry beyond the bound ends its old value, and evicts no other', async 
   expect([await answer(cache.set('k1', page.repeat(5))), (await stored()).names]).toEqual([false, ['k0']])
 })
 
-test('without maxBytes nothing is evicted, and the refusal names the option', async () => {
+test('with Infinity nothing is evicted, and the refusal names the option', async () => {
   const { store, fill, stored } = await begin(1, { quotaBytes: 8_000 })
-  await expect(fill(keyvStore(store), 4)).rejects.toMatchObject({
+  await expect(fill(keyvStore(store, lasting), 4)).rejects.toMatchObject({
     code: 'NoSpace',
     message: expect.stringContaining('maxBytes'),
   })
@@ -127,7 +138,7 @@ test('without maxBytes nothing is evicted, and the refusal names the option', as
 
 test('an eviction takes more entries than it can remember, and spares one that is written meanwhile', async () => {
   const { store, answer, fill, stored } = await begin()
-  const cache = keyvStore(store)
+  const cache = keyvStore(store, { maxBytes: 1e9 })
   await fill(cache, 12)
   let rewritten
   const excessOf = async (bytes) => {
@@ -138,15 +149,56 @@ test('an eviction takes more entries than it can remember, and spares one that i
   expect((await stored()).names).toEqual(['k10', 'k11', 'k1'])
 })
 
-test.each([0, 64, Number.NaN, Infinity, '64mb'])('maxBytes cannot be %s', (maxBytes) => {
+test.each([undefined, null, 0, 64, Number.NaN, -Infinity, '64mb'])('maxBytes cannot be %s', (maxBytes) => {
   expect(() => keyvStore({ txn() {} }, { maxBytes })).toThrow('maxBytes')
 })
 
-test('a Keyv without maxBytes is warned if it shares the namespace of a cache', async () => {
-  const { store, fill, warnings } = await begin()
-  await fill(new Keyv(keyvStore(store, { maxBytes: 10_000, timeoutMs: null })), 1)
-  await fill(new Keyv(keyvStore(store), { namespace: 'tokens' }), 1)
-  expect(warnings()).toEqual([])
-  await fill(new Keyv(keyvStore(store)), 1)
-  expect(warnings()).toEqual([expect.stringContaining('its entries are evicted too')])
+test('a store without options is refused, and the error names both choices', () => {
+  expect(() => keyvStore({ txn() {} })).toThrow(/needs maxBytes.*64_000_000.*Infinity/)
+})
+
+test('a cache on another replica neither evicts nor counts the lasting entries of its namespace', async () => {
+  const { stores, answer, fill, stored } = await begin(3)
+  for (const name of 'abcdef') await answer(keyvStore(stores[0], lasting).set(name, page, day))
+  await fill(keyvStore(stores[1], { maxBytes: 6_000 }), 6)
+  expect((await stored()).names).toEqual(['a', 'b', 'c', 'd', 'e', 'f', 'k4', 'k5'])
+})
+
+test('a cache that gives way to other data spares lasting entries', async () => {
+  const { store, answer, fill, stored } = await begin(1, { quotaBytes: 30_000 })
+  await answer(keyvStore(store, lasting).set('cart', page))
+  await fill(keyvStore(store, { maxBytes: 1e9 }), 20)
+  expect((await stored()).names).toEqual(expect.arrayContaining(['cart', 'k19']))
+  expect((await stored()).names).not.toContain('k0')
+})
+
+test.each([
+  [5, Keyv, 'keyv'],
+  [6, Keyv6, ''],
+])(
+  'unmarked entries stay if a lasting Keyv %i has their namespace, even before it writes',
+  async (_, Class, namespace) => {
+    const { store, fill, fillUnmarked, stored } = await begin()
+    await fillUnmarked(namespace, 'abcd')
+    const pages = new Class(keyvStore(store, { maxBytes: 6_000 }))
+    void new Class(keyvStore(store, lasting))
+    await fill(pages, 6)
+    expect((await stored(namespace)).names).toEqual([
+      'a',
+      'b',
+      'c',
+      'd',
+      expect.stringMatching(/k4$/),
+      expect.stringMatching(/k5$/),
+    ])
+  },
+)
+
+test('unmarked entries stay if a later page of their namespace has a lasting entry', async () => {
+  const { store, answer, fill, fillUnmarked, stored } = await begin()
+  await fillUnmarked('', 'abcd')
+  await fill(keyvStore(store, { maxBytes: 1e9 }), 2)
+  await answer(keyvStore(store, lasting).set('z', page))
+  await answer(new Eviction(store, 2, 3).run(['cache/=/='], (bytes) => ({ bytes, keys: 0 })))
+  expect((await stored()).names).toEqual(['a', 'b', 'c', 'd', 'z'])
 })

@@ -7,5 +7,5 @@ import { simulated } from './world.ts'
 
 const { store } = await simulated()
 
-keyvTestSuite(vitest, Keyv, () => keyvStore(store))
-keyvIteratorTests(vitest, Keyv, () => keyvStore(store))
+keyvTestSuite(vitest, Keyv, () => keyvStore(store, { maxBytes: Infinity }))
+keyvIteratorTests(vitest, Keyv, () => keyvStore(store, { maxBytes: Infinity }))

@@ -13,11 +13,11 @@ const session = (user: string) => ({ cookie: {}, user })
 /** For each store: two writes, a read, and what it gives after the second write. */
 const cases = {
   'a cache': (store) => {
-    const cache = keyvStore(store)
+    const cache = keyvStore(store, { maxBytes: Infinity })
     return [() => cache.set('k', 'old'), () => cache.delete('k'), () => cache.get('k'), undefined]
   },
   'a cache that is cleared': (store) => {
-    const cache = keyvStore(store)
+    const cache = keyvStore(store, { maxBytes: Infinity })
     return [() => cache.clear(), () => cache.set('k', 'new'), () => cache.get('k'), 'new']
   },
   'a session': (store) => {

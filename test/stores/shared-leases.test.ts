@@ -9,6 +9,7 @@ import { World } from '../node/world.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin, passWallTime } from './world.ts'
 
+const lasting = { maxBytes: Infinity }
 const hour = 3_600_000
 const call = (target, method, ...args) => promisify(target[method])(...args)
 const write = (leases, key, ttlMs = hour) => leases.write({ key, text: '', ttlMs })
@@ -111,7 +112,7 @@ test('in an outage a burst fails after one timeout, and a later write has its ow
 
 test.each(['unknown', 'gone'])('a write whose lease is %s does not undo a later call', async (state) => {
   const { store, world, answer } = await begin()
-  const cache = keyvStore(store)
+  const cache = keyvStore(store, lasting)
   if (state === 'gone') {
     await cache.set('a', 'old', hour)
     await answer(world.node('n1').leases.revoke((await store.get('cache/=/=a')).lease))
@@ -130,7 +131,7 @@ test.each(['unknown', 'gone'])('a write whose lease is %s does not undo a later 
 })
 
 test('a clear deletes the writes before it and none after it', async () => {
-  const cache = keyvStore((await begin()).store)
+  const cache = keyvStore((await begin()).store, lasting)
   const set = (key) => cache.set(key, key, hour)
   await Promise.all([set('a'), cache.clear(), set('b'), cache.clear(), set('c'), cache.set('d', 'd')])
   expect(await cache.getMany(['a', 'b', 'c', 'd'])).toEqual([undefined, undefined, 'c', 'd'])
@@ -150,7 +151,7 @@ test.each([
     onTestFinished(() => node.close().then(() => world.stop()))
     await world.pass(2_000)
     await node.admin.configure({ quotaKeys: quotaKeys && 100 })
-    const cache = keyvStore(node.store)
+    const cache = keyvStore(node.store, lasting)
     for (const key of 'abc') await cache.set(key, '', hour)
     expect(await sizes(node.store)).toEqual(shared)
     await node.admin.configure({ quotaKeys })
@@ -191,7 +192,9 @@ describe('with permissions', () => {
     const { time, network } = users.world
     const ports = { clock: time, scheduler: time, transport: network.transport('client') }
     await using client = await connect({ endpoints: ['a:1'], ports, user: 'ada', password: 'lovelace' })
-    const [cache, unread, denied] = ['app', 'unread', 'denied'].map((prefix) => keyvStore(client.store, { prefix }))
+    const [cache, unread, denied] = ['app', 'unread', 'denied'].map((prefix) =>
+      keyvStore(client.store, { prefix, ...lasting }),
+    )
     for (const key of 'ab') await cache.set(key, '', hour)
     await node.store.put('foreign', '', { lease: (await node.store.get('app/=/=a')).lease })
     for (const one of [cache, unread]) for (const key of 'cd') await one.set(key, '', hour)

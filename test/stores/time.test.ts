@@ -38,7 +38,7 @@ describe('under virtual time', () => {
 
   test('a cached value ends at its deadline, before its lease', async () => {
     const { store, answer, advance } = await simulatedStore()
-    const cache = keyvStore(store)
+    const cache = keyvStore(store, { maxBytes: Infinity })
     await answer(cache.set('a', 'tea', 300))
     expect(await answer(cache.get('a'))).toBe('tea')
     await advance(300)
@@ -78,7 +78,7 @@ describe('a test that fakes Date', () => {
     ['a simulated cluster', simulatedStore],
   ])('ends sessions and cached values on %s', async (_, open) => {
     const { store, answer } = await open()
-    const [sessions, cache] = [sessionStore(store), keyvStore(store)]
+    const [sessions, cache] = [sessionStore(store), keyvStore(store, { maxBytes: Infinity })]
     const read = async () => [await answer(promisify(sessions.get)('id')), await answer(cache.get('a'))]
     vi.setSystemTime(1_900_000_000_000)
     onTestFinished(() => void vi.useRealTimers())

@@ -22,7 +22,7 @@ test('the stores have the types that the frameworks declare', async () => {
   expectTypeOf(sessionStore(store)).not.toExtend<session.Store>()
   expectTypeOf(sessionStore(store)).toExtend<SessionStore>()
   expectTypeOf(() => sessionStore(store, { base: session.Store }).destroy('a')).returns.toEqualTypeOf<Promise<void>>()
-  expectTypeOf(keyvStore(store)).toExtend<KeyvStoreAdapter>()
+  expectTypeOf(keyvStore(store, { maxBytes: Infinity })).toExtend<KeyvStoreAdapter>()
   expectTypeOf(rateLimitStore(store)).toExtend<LimiterStore>()
   expectTypeOf(throttlerStorage(store)).toExtend<ThrottlerStorage>()
   expectTypeOf(fastifyRateLimitStore(store)).toExtend<FastifyRateLimitStoreCtor>()

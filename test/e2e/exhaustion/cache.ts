@@ -23,7 +23,7 @@ export async function cacheGivesWay(report: Report, servers: SmallCluster, { res
     const failures: unknown[] = []
     const goesOn = (): boolean => counts.kept < entries && failures.length === 0 && servers.dead.length === 0
     const write = async ({ store }: Client): Promise<void> => {
-      const cache = keyvStore(store, { prefix, maxBytes: 1e10 })
+      const cache = keyvStore(store, { prefix, maxBytes: 1e10, timeoutMs: 60_000 })
       const set = (): Promise<boolean> => cache.set(`k${counts.offered++}`, value, day)
       while (goesOn()) {
         const kept = (await Promise.all(Array.from({ length: atOnce }, set))).filter(Boolean).length
@@ -45,7 +45,7 @@ export async function cacheGivesWay(report: Report, servers: SmallCluster, { res
     expect(failures.length + servers.dead.length === 0, () => `${figures}: ${failures.join()}\n${cluster.tails(names)}`)
     const { count } = await client.store.range({ prefix: `${prefix}=/=`, countOnly: true })
     expect(count < entries / 2, `the cache has ${count} of ${entries} entries`)
-    const cache = keyvStore(client.store, { prefix, maxBytes: 1e10 })
+    const cache = keyvStore(client.store, { prefix, maxBytes: 1e10, timeoutMs: 60_000 })
     await until('the cache takes another entry', () => cache.set('last', value))
     return `${figures}, ${count} left`
   })

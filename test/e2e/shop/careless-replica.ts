@@ -60,7 +60,9 @@ async function wipeEvents(): Promise<void> {
 }
 
 function invalidateCache(): void {
-  const cache = new Keyv(keyvStore(store)).on('error', (error: unknown) => failures.push(String(error)))
+  const cache = new Keyv(keyvStore(store, { maxBytes: Infinity })).on('error', (error: unknown) =>
+    failures.push(String(error)),
+  )
   const invalidate = async (_: unknown, id: number): Promise<void> => {
     await cache.set(`page-${id}`, 'x'.repeat(2_000), monthMs)
     await cache.delete(`page-${id}`)

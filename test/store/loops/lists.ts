@@ -169,7 +169,7 @@ export const listLoops: Record<string, (round: Round) => Promise<void>> = {
   },
   'Records.find': (round) => findLoop(round, round.draw(4) > 0),
   async 'KeyvStore.iterator'(round) {
-    const cache = keyvStore(round.store, { prefix: round.name })
+    const cache = keyvStore(round.store, { prefix: round.name, maxBytes: Infinity })
     const writer = { put: (id, n) => cache.set(id, String(n)), delete: (id) => cache.delete(id) }
     await unpinnedLoop(round, writer, () => map(cache.iterator(), ([id, n]) => ({ id, n: Number(n) })))
   },

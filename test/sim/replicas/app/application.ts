@@ -45,7 +45,7 @@ export class Application {
     this.random = random
     this.limits = rateLimitStore(node.store)
     this.limits.init(limiter)
-    this.cache = keyvStore(node.store)
+    this.cache = keyvStore(node.store, { maxBytes: Infinity })
     const ports = { clock, scheduler, random: random.split('mailer'), host }
     this.mailer = createApp({ cluster: node, namespace: 'shop', logger, ports })
     this.mails = this.mailer.queue<number>('mails')

@@ -18,7 +18,7 @@ export class CacheEntry {
     const { clock } = app
     const value = this.history.writes.length
     const nowMs = clock.wallMs()
-    // The store deletes the entry after a write that has failed, so it need not last before the answer.
+    // A write may fail, so its entry need not last before the answer.
     const write = this.history.add({ ...app.call(), clock, value, keptUntilMs: -Infinity, expiresAtMs: nowMs + ttlMs })
     await app.answer(write, app.cache.set(this.key, String(value), ttlMs))
     return (write.keptUntilMs = nowMs + holderBound(skew, tickMs)(ttlMs))
