@@ -49,10 +49,10 @@ export async function openOurs({ root, options }: NodeBackend): Promise<Stores> 
   return {
     sessions: (framework) =>
       stores.sessionStore(store, framework === 'express' ? { base: session.Store } : lazily) as Sessions,
-    expressLimiter: (limiter) => stores.rateLimitStore(store, limiter),
+    expressLimiter: (limiter) => stores.rateLimitStore(store, { ...limiter, prefix: 'rate-limits/' }),
     fastifyLimiter: (limiter) => ({
       store: Object.hasOwn(stores, 'fastifyRateLimitStore')
-        ? stores.fastifyRateLimitStore(store, limiter)
+        ? stores.fastifyRateLimitStore(store, { ...limiter, prefix: 'fastify-rate-limits/' })
         : countersOf(store),
     }),
     lock: (name) => node.sync.lock(name, { ttlMs: lockMs }),

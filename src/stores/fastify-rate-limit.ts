@@ -2,6 +2,7 @@
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type Count, type Counter, Counters } from './counters.ts'
+import { claimDefaultCounters } from './default-counters.ts'
 import { shortestLeaseMs } from './expiry.ts'
 import { KeySpace, checkStore } from './key-space.ts'
 import { type LimiterOptions, limiterRules } from './limiter-options.ts'
@@ -21,17 +22,24 @@ export interface FastifyRateLimitStore {
 interface Settings {
   readonly max?: unknown
   readonly timeWindow?: unknown
+  readonly keyGenerator?: unknown
   readonly continueExceeding?: unknown
   readonly exponentialBackoff?: unknown
   readonly routeInfo?: { readonly method?: string | readonly string[]; readonly url?: string }
 }
 
+const equalLimiterMessage =
+  'two limiters with the same max, timeWindow and keyGenerator would count together; call fastifyRateLimitStore with its own prefix for each registration, and put the limit of a route into its config.rateLimit, or create the limiter once if they should share their counts'
+
 /**
  * Returns the class to pass as `store` to `@fastify/rate-limit`. The default prefix is `fastify-rate-limits/`. Throws `InvalidArgument`.
  *
  * A route with a limit of its own counts apart. Other limiters count together if they have the same prefix, `max` and `timeWindow`,
- * where all functions count as the same. A limiter with such a function stays exact. Windows of less than a second begin at multiples
- * of their length on the local clock.
+ * where all functions count as the same. Without a `prefix`, the second such limiter on a node or client throws `InvalidArgument`, unless
+ * its `keyGenerator` has other code.
+ *
+ * A limiter whose `max` or `timeWindow` is a function stays exact. Windows of less than a second begin at multiples of their length on the
+ * local clock.
  */
 export function fastifyRateLimitStore(
   store: Store,
@@ -50,9 +58,12 @@ export function fastifyRateLimitStore(
     constructor(settings: Settings) {
       this.#settings = settings
       this.#space = root.within(limiterName(settings))
+      if (typeof options.prefix !== 'string' && settings.routeInfo?.url === undefined)
+        claimDefaultCounters(store, this.#space.prefix + String(settings.keyGenerator), equalLimiterMessage)
     }
 
-    incr(key: string, done: Done, windowMs: number, max: number): void {
+    incr(key: string, done: Done, third: number, fourth?: number): void {
+      const [windowMs, max] = windowAndMax(this.#settings, third, fourth)
       answer(done, async () => local.hit(this.#counter(key, windowMs), 1, limitOf(this.#settings, windowMs, max)))
     }
 
@@ -80,6 +91,15 @@ function limiterName({ max, timeWindow, routeInfo }: Settings): string {
   const text = (value: unknown): string => (typeof value === 'number' ? String(value) : 'some')
   const route = routeInfo?.url === undefined ? '' : `${String(routeInfo.method)} ${routeInfo.url} `
   return `${routeInfo === undefined ? 'global-' : route}${text(max)}-in-${text(timeWindow)}`
+}
+
+/**
+ * From version 10 on, the plugin passes the window and the limit to `incr`. Earlier versions have only fixed windows, and pass the limit
+ * first. Version 9 adds `ban`, which is -1 by default.
+ */
+function windowAndMax({ timeWindow }: Settings, third: number, fourth = -1): [windowMs: number, max: number] {
+  if (typeof timeWindow !== 'number') return [third, fourth]
+  return [timeWindow, third === timeWindow && fourth >= 0 ? fourth : third]
 }
 
 function limitOf(settings: Settings, windowMs: number, max: number): Limit {

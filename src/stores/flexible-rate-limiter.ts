@@ -6,6 +6,7 @@ import { NitroError, OptionRules } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type Count, type Counter, Counters } from './counters.ts'
+import { claimDefaultCounters } from './default-counters.ts'
 import { KeySpace, checkStore } from './key-space.ts'
 import { type LimiterOptions, limiterRules } from './limiter-options.ts'
 import { type Limit, LocalCounts } from './local-counts.ts'
@@ -27,6 +28,14 @@ interface RedisLimiter {
   consume(key: unknown, points: unknown, options: object): Promise<unknown>
 }
 
+interface RedisSettings {
+  readonly keyPrefix?: unknown
+  readonly customIncrTtlLuaScript?: unknown
+}
+
+const secondLimiterMessage =
+  "this node or client has a limiter without a keyPrefix already, and they would count together; give each further one its own, such as { keyPrefix: 'logins' }"
+
 const rules = new OptionRules<FlexibleRateLimiterOptions<never, unknown>>(
   { ...limiterRules.types, base: 'function' },
   { critical: true, strict: true },
@@ -39,6 +48,8 @@ const consumes = Symbol('consumes')
  * Returns a class to use in place of `RateLimiterRedis` of rate-limiter-flexible. It takes the same settings, apart from those for the
  * connection, and gives the same answers: points are whole numbers, and durations are rounded to whole seconds. Limiters count together if they
  * have the same `prefix` and `keyPrefix`. The default prefix is `flexible-rate-limits/`. Throws `InvalidArgument`.
+ *
+ * The class throws it for `customIncrTtlLuaScript`, and for the second limiter without a `keyPrefix` under one prefix of a node or client.
  */
 export function flexibleRateLimiter<Settings, Limiter>(
   store: Store,
@@ -55,8 +66,14 @@ export function flexibleRateLimiter<Settings, Limiter>(
   const counterOf = (key: unknown, ms: number): Counter => new Counters(order, space, storedMs(ms)).of(String(key))
 
   class NitroStateLimiter extends Base {
-    constructor(settings: object) {
+    constructor(settings: RedisSettings) {
       super({ ...settings, storeClient: {} })
+      if (settings.customIncrTtlLuaScript)
+        throw new NitroError(
+          'InvalidArgument',
+          'flexibleRateLimiter runs no Lua; remove customIncrTtlLuaScript, and use penalty, reward or block for what it did',
+        )
+      if (settings.keyPrefix === undefined) claimDefaultCounters(store, space.prefix, secondLimiterMessage)
     }
 
     override consume(key: unknown, points: unknown, given?: object): Promise<unknown> {

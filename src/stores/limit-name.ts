@@ -12,22 +12,17 @@ export interface LimitOptions {
   readonly handler?: (request: object, response: object, next: () => void) => unknown
 }
 
-/** Returns undefined if the limit is not known in advance. */
-export function limitName(options: LimitOptions): string | undefined {
-  if (options.limit !== 0) return numberText(options.limit ?? options.max)
+/** The name is part of the keys. A limit that is not known in advance is `some`, or `0` with express-slow-down. */
+export function limitName(options: LimitOptions): string {
+  if (options.limit !== 0) return numberText(options.limit ?? options.max) ?? 'some'
   const delayAfter = numberText(options.delayAfter ?? askForDelayAfter(options))
-  return delayAfter && `delay-${delayAfter}`
+  return delayAfter === undefined ? '0' : `delay-${delayAfter}`
 }
 
 /** The number of hits above which the limiter refuses. Undefined for a function, and for express-slow-down, which only delays. */
 export function refusalLimit({ limit, max }: LimitOptions): number | undefined {
   const most = Number(numberText(limit ?? max))
   return most > 0 ? most : undefined
-}
-
-/** The name that release 0.4.0 gives. Limiters that agree in it may share a store. */
-export function releasedLimitName({ limit }: LimitOptions): string {
-  return typeof limit === 'number' ? String(limit) : 'some'
 }
 
 /** A limit that comes from the environment is a string. */

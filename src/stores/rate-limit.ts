@@ -3,8 +3,9 @@ import { NitroError, isNitroError, messageOf, warnOnce } from '../../base/index.
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type Count, Counters } from './counters.ts'
+import { claimDefaultCounters } from './default-counters.ts'
 import { leaseMs } from './expiry.ts'
-import { type LimitOptions, limitName, refusalLimit, releasedLimitName } from './limit-name.ts'
+import { type LimitOptions, limitName, refusalLimit } from './limit-name.ts'
 import { KeySpace, checkStore } from './key-space.ts'
 import { type LimiterOptions, limiterRules } from './limiter-options.ts'
 import { LocalCounts } from './local-counts.ts'
@@ -39,15 +40,15 @@ interface Settings extends LimitOptions {
 /** Keeps the end of an endless window a valid date. */
 const longestMs = leaseMs(Infinity)
 
-/** For each store, the prefixes that limiters with an unknown limit count under. */
-const unknownLimits = new WeakMap<Store, Set<string>>()
+const secondStoreMessage =
+  "this node or client has a rateLimitStore without a prefix already, and equal limiters would count together; give each further one its own, such as { prefix: 'rate-limits/login/' }"
 
 /**
- * Returns a store for one limiter of express-rate-limit or express-slow-down. Limiters count together if they have the same prefix, window and limit. The
- * default prefix is `rate-limits/`. Throws `InvalidArgument`.
+ * Returns a store for one limiter of express-rate-limit or express-slow-down. The default prefix is `rate-limits/`. Throws `InvalidArgument`,
+ * also for the second store without a `prefix` on one node or client. A second limiter that is given the same store throws it too.
  *
- * All limits that are functions count as the same, with a warning. The limit of express-slow-down is `delayAfter`; if that is a
- * function, version 3 calls it once at the start with an empty request, and its errors are ignored.
+ * Limiters count together if they have the same prefix, window and limit, where all functions count as the same limit. The limit of
+ * express-slow-down is `delayAfter`; if that is a function, version 3 calls it once at the start with an empty request, and its errors are ignored.
  *
  * A window begins with a caller's first request, and stands still while the cluster is down. Windows of less than a second begin at
  * multiples of their length on the local clock.
@@ -58,13 +59,16 @@ export function rateLimitStore(store: Store, options: LimiterOptions = {}): Rate
   const root = new KeySpace(store, options.prefix ?? 'rate-limits/')
   const order = new CallOrder(store, options.timeoutMs ?? undefined)
   const local = new LocalCounts(root.time, options)
+  if (typeof options.prefix !== 'string') claimDefaultCounters(store, root.prefix, secondStoreMessage)
   let most: number | undefined
   let initialized: Counters | undefined
-  let sharedPrefix: string | undefined
   let limiterDecrements = false
   const counters = (): Counters => {
     if (initialized !== undefined) return initialized
-    throw new NitroError('InvalidArgument', 'the store has no window; pass it to rateLimit({ windowMs, store })')
+    throw new NitroError(
+      'InvalidArgument',
+      'the store has no window; pass it to rateLimit({ windowMs, store }), or to slowDown of express-slow-down 2 or later',
+    )
   }
   const timed = (): ((count: Count) => RateLimitHits) => {
     // The limiter takes no hit back after `resetTime`, so that time must not lie in the next window.
@@ -74,34 +78,18 @@ export function rateLimitStore(store: Store, options: LimiterOptions = {}): Rate
       resetTime: new Date(beforeMs + Math.min(remainingMs, longestMs)),
     })
   }
-  return {
+  const limiterStore: RateLimitStore = {
     get prefix() {
       return (initialized?.space ?? root).prefix
     },
     init(limiter: Settings) {
+      if (initialized !== undefined) refuseSecondLimiter()
       const { windowMs, skipFailedRequests, skipSuccessfulRequests } = limiter
-      const name = limitName(limiter)
-      const shared = root.within(`${releasedLimitName(limiter)}-in-${windowMs}`)
-      const own = name === undefined ? shared : root.within(`${name}-in-${windowMs}`)
-      if (initialized === undefined) {
-        initialized = new Counters(order, own, windowMs)
-        sharedPrefix = shared.prefix
-        most = refusalLimit(limiter)
-        if (name === undefined) noteUnknownLimit(own)
-      } else if (initialized.space.prefix !== own.prefix) {
-        const advice = 'another limiter uses this store; call rateLimitStore once for each'
-        if (sharedPrefix !== shared.prefix) throw new NitroError('InvalidArgument', advice)
-        warnOnce('rateLimitStore shared', () => `limiters with different limits count together, because ${advice}`)
-        initialized = new Counters(order, shared, windowMs)
-        most = undefined
-      }
-      if (local.isOn && most === undefined)
-        warnOnce(
-          'rateLimitStore stays exact',
-          () =>
-            'refuseLocally and countInBackground have no effect unless the store serves one fixed limit of express-rate-limit',
-        )
-      limiterDecrements ||= Boolean(skipFailedRequests || skipSuccessfulRequests)
+      initialized = new Counters(order, root.within(`${limitName(limiter)}-in-${windowMs}`), windowMs)
+      most = refusalLimit(limiter)
+      limiterDecrements = Boolean(skipFailedRequests || skipSuccessfulRequests)
+      // express-rate-limit 8 only logs what `init` throws. But every version first looks the method up, and catches nothing there.
+      Object.defineProperty(limiterStore, 'init', { enumerable: false, get: refuseSecondLimiter })
     },
     async get(key) {
       const hitsOf = timed()
@@ -127,17 +115,14 @@ export function rateLimitStore(store: Store, options: LimiterOptions = {}): Rate
         await counters().clear()
       }),
   }
+  return limiterStore
 }
 
-function noteUnknownLimit({ store, prefix }: KeySpace): void {
-  const prefixes = unknownLimits.get(store) ?? new Set()
-  if (prefixes.has(prefix))
-    warnOnce(
-      'rateLimitStore unknown limits',
-      () =>
-        'limiters with the same window count together if their limits are functions; give each rateLimitStore a prefix',
-    )
-  unknownLimits.set(store, prefixes.add(prefix))
+function refuseSecondLimiter(): never {
+  throw new NitroError(
+    'InvalidArgument',
+    'another limiter uses this store; call rateLimitStore once for each, with its own prefix',
+  )
 }
 
 /** The limiter's types allow callers to ignore these promises. A caller that awaits one still gets its rejection. */

@@ -1,5 +1,5 @@
 /** The storage for `@nestjs/throttler`. */
-import { OptionRules } from '../../base/index.ts'
+import { NitroError, OptionRules } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type TimeoutOptions, timeoutTypes } from './timeout-options.ts'
@@ -31,6 +31,9 @@ export interface ThrottlerStorage {
  * `blockDuration`, or with 0 until the window ends. A block lasts at least a second, unless the window is shorter.
  *
  * Limits are always exact, because the storage cannot tell which of them are functions. Each value of such a function has its own counter.
+ *
+ * Versions before 6 need a `ttl` of at least 1,000, or the request fails with `InvalidArgument`. That is because version 4, which is not
+ * supported, makes the same call as version 5 but means seconds.
  */
 export function throttlerStorage(store: Store, options: PrefixOptions & TimeoutOptions = {}): ThrottlerStorage {
   checkStore(store, 'throttlerStorage')
@@ -39,6 +42,12 @@ export function throttlerStorage(store: Store, options: PrefixOptions & TimeoutO
   const order = new CallOrder(store, options.timeoutMs ?? undefined)
   return {
     async increment(key, ttlMs, limit, blockMs, throttler) {
+      // Versions before 6 pass no limit.
+      if (limit === undefined && ttlMs > 0 && ttlMs < 1000)
+        throw new NitroError(
+          'InvalidArgument',
+          `ttl is ${ttlMs}, which may mean seconds; upgrade to @nestjs/throttler 6, and give it in milliseconds`,
+        )
       const counters = new Counters(order, root.within(`${throttler}-${limit}-in-${ttlMs}`), ttlMs)
       const block = blockMs > 0 ? { from: Math.floor(limit) + 1, ms: blockMs } : undefined
       const { hits, remainingMs } = await counters.of(key).add(1, { block })

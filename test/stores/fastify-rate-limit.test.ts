@@ -44,7 +44,8 @@ async function site(settings, store?) {
 
 async function begin(settings, options = {}) {
   const parts = await limiterWorld()
-  const replica = () => site(settings, driven(fastifyRateLimitStore(parts.store, options), parts.answer))
+  const replica = () =>
+    site(settings, driven(fastifyRateLimitStore(parts.store, { prefix: 'limits/', ...options }), parts.answer))
   return { ...parts, replica, send: await replica() }
 }
 
@@ -107,4 +108,40 @@ test('a failure of the cluster fails the request, unless skipOnError is set', as
   const skipping = await site({ skipOnError: true }, driven(fastifyRateLimitStore(store), answer))
   using _ = failing()
   expect([await send(), await skipping()]).toEqual([expect.stringContaining('down'), '200 2 0'])
+})
+
+// fastify/fastify-rate-limit#357 has added the window to the arguments.
+test.each([
+  ['7 and 8', [2]],
+  ['9', [2, -1]],
+  ['9 with ban', [2, 0]],
+  ['10 and 11', [60_000, 2]],
+])('the call of version %s gets the window and the limit right', async (_, rest) => {
+  const { store, answer, pass } = await limiterWorld()
+  const limiter = new (fastifyRateLimitStore(store))({ max: () => 2, timeWindow: 60_000, continueExceeding: true })
+  const hit = async () => {
+    await pass(10_000)
+    const { current, ttl } = await answer<{ current: number; ttl: number }>(
+      new Promise((done) => limiter.incr('k', (_error, count) => done(count), ...rest)),
+    )
+    return `${current} for ${Math.round(ttl / 1000)}`
+  }
+  expect(await times(3, hit)).toEqual(['1 for 60', '2 for 50', '3 for 60'])
+})
+
+test('without a prefix, a limiter that would count together with another is refused when it is created', async () => {
+  const { store } = await limiterWorld()
+  const register = async (options?) => {
+    const app = fastify()
+    onTestFinished(() => app.close())
+    await app.register(rateLimit, { max: 100, store: fastifyRateLimitStore(store, options) })
+    return { app }
+  }
+  const { app } = await register()
+  await register({ prefix: 'admin/' })
+  await expect(register()).rejects.toThrow('would count together')
+  app.rateLimit({ max: 5 })
+  app.rateLimit({ max: 6 })
+  app.rateLimit({ max: 5, keyGenerator: (request) => `reset ${request.ip}` })
+  expect(() => app.rateLimit({ max: 5 })).toThrow('config.rateLimit')
 })

@@ -5,7 +5,8 @@ import { limiterWorld, times } from './limiter-world.ts'
 
 async function begin(settings, options = {}) {
   const parts = await limiterWorld()
-  const another = () => new (flexibleRateLimiter(parts.store, { base: RateLimiterRedis, ...options }))(settings)
+  const another = () =>
+    new (flexibleRateLimiter(parts.store, { base: RateLimiterRedis, ...options }))({ keyPrefix: 'logins', ...settings })
   const told = (call) => parts.answer(outcome(call))
   return { ...parts, limiter: another(), another, told }
 }
@@ -110,7 +111,7 @@ test('refusing locally does not skip blockOnConsumed', async () => {
 test('the insurance takes over when the cluster fails, and a union takes the limiter', async () => {
   const insuranceLimiter = new RateLimiterMemory({ points: 1, duration: 0 })
   const { limiter, told, answer, failing } = await begin({ points: 5, duration: 100, insuranceLimiter })
-  expect(await answer(new RateLimiterUnion(limiter).consume('k'))).toMatchObject({ rlflx: { remainingPoints: 4 } })
+  expect(await answer(new RateLimiterUnion(limiter).consume('k'))).toMatchObject({ logins: { remainingPoints: 4 } })
   const failure = failing()
   onTestFinished(() => failure.mockRestore())
   expect(await times(2, () => told(limiter.consume('k')))).toEqual(['1 for ever', 'refused 2 for ever'])
@@ -120,4 +121,20 @@ test('another base and a fraction of a point are refused', async () => {
   const { store, limiter } = await begin({ points: 5, duration: 100 })
   expect(() => flexibleRateLimiter(store, { base: RateLimiterMemory })).toThrow('base must be RateLimiterRedis')
   await expect(limiter.consume('k', 0.5)).rejects.toThrow('whole number')
+})
+
+test('a script of Lua is refused', async () => {
+  await expect(begin({ points: 5, duration: 100, customIncrTtlLuaScript: 'return {1, 1}' })).rejects.toThrow(
+    'remove customIncrTtlLuaScript',
+  )
+})
+
+// animir/node-rate-limiter-flexible#53
+test('a second limiter without a keyPrefix is refused under the same prefix', async () => {
+  const { store } = await limiterWorld()
+  const create = (prefix?) =>
+    new (flexibleRateLimiter(store, { base: RateLimiterRedis, prefix }))({ points: 5, duration: 100 })
+  create()
+  create('other')
+  expect(() => create()).toThrow('without a keyPrefix')
 })

@@ -11,7 +11,7 @@ import { limiterWorld, times } from './limiter-world.ts'
 async function begin(limit: unknown, options: object, { size = 1, windowMs = 600_000 } = {}) {
   const parts = await limiterWorld(size)
   const replica = (store = parts.store) => {
-    const limiter = rateLimitStore(store, options)
+    const limiter = rateLimitStore(store, { prefix: 'rate-limits/', ...options })
     limiter.init({ windowMs, limit })
     const increment = async (key = 'k') => (await limiter.increment(key)).totalHits
     return { limiter, increment, hit: (key = 'k') => parts.answer(increment(key)) }
@@ -22,7 +22,10 @@ async function begin(limit: unknown, options: object, { size = 1, windowMs = 600
 
 /** Gives the result of `consume`, whether the hit is admitted or refused. */
 function consumer(store, options: object, settings: object) {
-  const limiter = new (flexibleRateLimiter(store, { base: RateLimiterRedis, ...options }))(settings)
+  const limiter = new (flexibleRateLimiter(store, { base: RateLimiterRedis, ...options }))({
+    keyPrefix: 'logins',
+    ...settings,
+  })
   return () => limiter.consume('k').catch((refusal) => refusal)
 }
 
@@ -37,12 +40,11 @@ describe('by default', () => {
     expect((await answer(Promise.all(later))).filter(Boolean)).toEqual([3, 1, 2, 1])
   })
 
-  test('a limit that is a function stays exact, with a warning', async () => {
-    const warnings = captureWarnings()
+  test('a limit that is a function stays exact', async () => {
     const { hit, revision } = await begin(() => 1, { refuseLocally: true })
     const before = await revision()
     await times(4, () => hit())
-    expect([await revision(), warnings()]).toEqual([before + 4, [expect.stringContaining('no effect')]])
+    expect(await revision()).toBe(before + 4)
   })
 
   test.each(['refuseLocally', 'countInBackground'])('the storage for NestJS does not take %s', (option) => {

@@ -91,3 +91,9 @@ test('callers, throttlers and prefixes count apart', async () => {
     first,
   ])
 })
+
+test('the call of version 5 is counted, unless its ttl looks like the seconds of version 4', async () => {
+  const storage = throttlerStorage((await begin()).store)
+  expect(await storage.increment('ann', 60_000)).toMatchObject({ totalHits: 1, timeToExpire: 60 })
+  await expect(storage.increment('ann', 60)).rejects.toThrow('upgrade to @nestjs/throttler 6')
+})

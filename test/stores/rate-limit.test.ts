@@ -2,13 +2,13 @@ import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import { describe, expect, test, vi } from 'vitest'
 import { rateLimitStore } from '../../src/stores/index.ts'
-import { captureWarnings } from '../support/warnings.ts'
 import { begin, serve } from './world.ts'
 
+const named = { prefix: 'limits/' }
 const limited = (...limiters) => serve(express().use(...limiters, (_, response) => response.end()))
 
 function counting(store, windowMs = 5_000) {
-  const counters = rateLimitStore(store)
+  const counters = rateLimitStore(store, named)
   rateLimit({ windowMs, store: counters })
   return { counters, hit: async (key = 'k') => (await counters.increment(key)).totalHits }
 }
@@ -29,7 +29,7 @@ test('different limiters on one route count apart, and the library has no compla
   const logger = { error: vi.fn(), warn: vi.fn() }
   const limits = [{ limit: 3 }, { limit: 2 }, { limit: 2, windowMs: 9_000 }]
   const send = await limited(
-    ...limits.map((limit) => rateLimit({ ...limit, logger, store: rateLimitStore(store) })),
+    ...limits.map((limit) => rateLimit({ ...limit, logger, store: rateLimitStore(store, named) })),
     rateLimit({ limit: 2, logger, store: rateLimitStore(store, { prefix: 'other' }) }),
   )
   for (const status of [200, 200, 429]) expect((await send()).status).toBe(status)
@@ -86,12 +86,39 @@ test('resetKey resets one caller, and resetAll all of them', async () => {
   expect(await hitAll()).toEqual([1, 1, 1])
 })
 
-test('a store needs exactly one valid window', async () => {
+test('a store needs a valid window', async () => {
   const { store } = await begin()
   await expect(rateLimitStore(store).increment('k')).rejects.toThrow('no window')
-  expect(() => rateLimitStore(store).init({ windowMs: NaN })).toThrow('0 or more')
-  expect(() => counting(store).counters.init({ windowMs: 1 })).toThrow('once for each')
+  expect(() => rateLimitStore(store, named).init({ windowMs: NaN })).toThrow('0 or more')
 })
+
+// express-rate-limit/express-rate-limit#395
+test('a node refuses a second store without a prefix, and the first keeps its keys', async () => {
+  const { stores, store } = await begin(3)
+  const logins = rateLimitStore(store)
+  expect(() => rateLimitStore(store)).toThrow('give each further one its own')
+  const others = [rateLimitStore(store, { prefix: 'rate-limits/reset/' }), rateLimitStore(stores[1])]
+  const hits = []
+  for (const counters of [logins, ...others]) {
+    rateLimit({ windowMs: 5_000, limit: 5, store: counters })
+    hits.push((await counters.increment('k')).totalHits)
+  }
+  expect([hits, logins.prefix]).toEqual([[1, 1, 2], 'rate-limits/=5-in-5000/='])
+})
+
+// express-rate-limit/rate-limit-redis#171
+test.each([{}, { limit: 9 }, { windowMs: 1 }])(
+  'a second limiter with %o cannot be created on a store',
+  async (other) => {
+    const counters = rateLimitStore((await begin()).store)
+    const copy = { ...counters }
+    rateLimit({ store: counters })
+    expect(() => rateLimit({ ...other, store: counters })).toThrow('once for each')
+    expect(() => copy.init({ windowMs: 1 })).toThrow('once for each')
+    expect(() => JSON.stringify(counters)).not.toThrow()
+    expect((await counters.increment('k')).totalHits).toBe(1)
+  },
+)
 
 const slowDown = { limit: 0, requestPropertyName: 'slowDown' }
 
@@ -107,26 +134,17 @@ describe.each([
   test('only limiters with the same limit count together', async () => {
     const { store } = await begin()
     const hits = []
-    for (const limit of [100, 5, 100]) hits.push((await init(rateLimitStore(store), limit).increment('k')).totalHits)
+    for (const limit of [100, 5, 100])
+      hits.push((await init(rateLimitStore(store, named), limit).increment('k')).totalHits)
     expect(hits).toEqual([1, 1, 2])
-  })
-
-  test('limiters may share a store, with a warning, and then count apart from others', async () => {
-    const { store } = await begin()
-    const warnings = captureWarnings()
-    await init(rateLimitStore(store), 100).increment('k')
-    expect((await init(init(rateLimitStore(store), 100), 5).increment('k')).totalHits).toBe(1)
-    expect(warnings()).toEqual([expect.stringContaining('once for each')])
   })
 })
 
-test('limiters whose limits are functions warn if they count together', async () => {
-  const { store } = await begin()
-  const warnings = captureWarnings()
-  const create = (prefix) => rateLimit({ limit: () => 5, store: rateLimitStore(store, { prefix }) })
-  for (const prefix of ['a', 'b']) create(prefix)
-  rateLimitStore(store).init({ windowMs: 5_000, ...slowDown, handler: async (request) => request.user.plan })
-  expect(warnings()).toEqual([])
-  create('a')
-  expect(warnings()).toEqual([expect.stringContaining('give each rateLimitStore a prefix')])
+test.each([
+  ['express-rate-limit', { limit: () => 5 }, 'some'],
+  ['express-slow-down', { ...slowDown, handler: async (request) => request.user.plan }, '0'],
+])('a limit of %s that is a function has a fixed name in the keys', async (_, options, name) => {
+  const counters = rateLimitStore((await begin()).store)
+  counters.init({ windowMs: 5_000, ...options })
+  expect(counters.prefix).toBe(`rate-limits/=${name}-in-5000/=`)
 })

@@ -1,0 +1,12 @@
+/** Refuses a limiter that would count together with another only because nobody has named them. */
+import { NitroError } from '../../base/index.ts'
+import type { Store } from '../api/index.ts'
+import { StoreNames } from './store-names.ts'
+
+const claimed = new StoreNames()
+
+/** Throws `InvalidArgument` with this message if a limiter on the same node or client has claimed the name. */
+export function claimDefaultCounters(store: Store, name: string, message: string): void {
+  if (claimed.has(store, name)) throw new NitroError('InvalidArgument', message)
+  claimed.add(store, name)
+}
