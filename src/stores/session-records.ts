@@ -5,12 +5,17 @@ import { type StoreTime, key } from '../store/index.ts'
 import { CallOrder } from './call-order.ts'
 import { type Expiring, allUnexpired, leaseMs } from './expiry.ts'
 import type { KeySpace } from './key-space.ts'
+import { type Changes, changedNames, fieldsOf, merge } from './session-merge.ts'
 import { type Decision, type Found, type SessionCall, SessionTurns, destroyed } from './session-turns.ts'
 import { type ExpiringWrite, SharedLeases } from './shared-leases.ts'
 
 /** The fields of a session that the frameworks manage. */
 interface Session {
-  readonly cookie?: { readonly expires?: Date | string | false | null; readonly originalMaxAge?: number | null }
+  readonly cookie?: {
+    readonly expires?: Date | string | false | null
+    readonly originalMaxAge?: number | null
+    toJSON?(): Record<string, unknown>
+  }
   readonly __fastifySessionMetadata?: { readonly generation: string }
   /** Version 9 of `@fastify/session` repeats the cookie's expiry here. */
   readonly expires?: unknown
@@ -29,13 +34,17 @@ interface Seen {
   readonly maxAgeMs: number
   /** See {@link withoutExpiry}. Undefined if the request has only renewed the session. */
   readonly content: string | undefined
+  /** A revision at which the key held exactly this version, if one is known. */
+  readonly revision?: number | undefined
 }
 
 /** A session as it was at the time of a call. Its caller may change it while the call waits for its turn. */
 interface Snapshot {
   readonly key: string
   readonly text: string
-  readonly version: Seen
+  readonly version: Seen & { readonly content: string }
+  /** The fields that the request has changed since its last successful save. Undefined if the whole session is written. */
+  readonly changes?: Changes
 }
 
 /** For how long a mark replaces a destroyed session. */
@@ -72,7 +81,7 @@ export class SessionRecords {
     const decide = (found: Found): Decision => {
       const record = found.record()
       if (record === undefined) return { finish: () => null }
-      this.#seen.set(record.value, versionOf(id, record))
+      this.#seen.set(record.value, versionOf(id, record, found.revision))
       return { finish: () => record.value }
     }
     return this.#run(this.#space.key(id), { decide })
@@ -104,11 +113,18 @@ export class SessionRecords {
     if (seen !== undefined) this.#seen.set(copy, seen)
   }
 
+  /** Whether a request has changed its session since it read it or began to save it. A new session needs more than its cookie. */
+  needsSave(id: string, session: Session): boolean {
+    const known = this.#unsaved.get(session)?.version ?? this.#seenAs(id, session)
+    return known ? known.content !== withoutExpiry(session) : JSON.stringify({ ...session, cookie: undefined }) !== '{}'
+  }
+
   /** A session that is known to have been stored is only replaced. Any other is written unless it was just destroyed. */
   async set(id: string, session: Session): Promise<void> {
     if (!this.#hasChanged(id, session)) return this.touch(id, session, this.#savesLazily)
     const snapshot = this.#beginSave(id, session)
     const seen = this.#seenAs(id, session)
+    if (seen && snapshot.changes) return this.#update(session, seen, snapshot, snapshot.changes)
     // The key outlasts the session, so after the known deadline only a read tells whether another request has renewed it.
     const mayHaveEnded = (): boolean => seen !== undefined && seen.expiresAtMs <= this.#clock.wallMs()
     await this.#run(snapshot.key, {
@@ -133,6 +149,8 @@ export class SessionRecords {
   async replace(id: string, generation: string, session: Session): Promise<void> {
     if (!this.#hasChanged(id, session)) return this.touch(id, session, this.#savesLazily, generation)
     const snapshot = this.#beginSave(id, session)
+    const seen = this.#seenAs(id, session)
+    if (seen && snapshot.changes) return this.#update(session, seen, snapshot, snapshot.changes, generation)
     await this.#run(snapshot.key, {
       decide: (found) => (isOf(generation, found.record()) ? this.#save(session, snapshot) : { finish: throwEnded }),
       withoutRead: () => {
@@ -156,10 +174,12 @@ export class SessionRecords {
     const expiresAtMs = this.#deadline(renewal)
     const maxAgeMs = maxAgeOf(session)
     const slackMs = Math.min((expiresAtMs - this.#clock.wallMs()) / 10, longestSkippedTouchMs)
-    // express-session computes the age anew from the clock, so it drifts by milliseconds.
-    const hasSameAge = (other: Seen): boolean => Math.abs(maxAgeMs - other.maxAgeMs) < 100
+    const hasSameAge = (other: Seen): boolean => isSameAge(maxAgeMs, other.maxAgeMs)
     const isRecent = (other: Seen): boolean => isLazy && Math.abs(expiresAtMs - other.expiresAtMs) < slackMs
-    const onlyRenews = seen !== undefined && hasSameAge(seen) && !this.#unsaved.has(session)
+    // A save that is under way renews the session too.
+    const saving = this.#unsaved.get(session)?.version
+    if (saving !== undefined && hasSameAge(saving) && isRecent(saving)) return
+    const onlyRenews = seen !== undefined && hasSameAge(seen) && saving === undefined
     // Fastify computes the expiry when a request begins, so a slow request has an earlier one than its successors.
     const isLater = (other: Seen): boolean =>
       onlyRenews && seen.expiresAtMs - slackMs < expiresAtMs && expiresAtMs < other.expiresAtMs
@@ -205,6 +225,41 @@ export class SessionRecords {
     return this.#order.run(name, call, this.#turns.perform)
   }
 
+  /** Applies a request's changes to the stored session. Throws `Conflict` after the write if it has left some of them out. */
+  async #update(
+    session: Session,
+    seen: Seen,
+    snapshot: Snapshot,
+    changes: Changes,
+    generation?: string,
+  ): Promise<void> {
+    const { id, revision } = seen
+    const decide = (found: Found): Decision => {
+      const record = found.record()
+      if (generation !== undefined && !isOf(generation, record)) return { finish: throwEnded }
+      if (record === undefined) return {}
+      const { value, dropped } = merge(changes, record.value)
+      const current = versionOf(id, record)
+      // A mere renewal yields to a later one, and to a cookie that another request has changed.
+      const writesCookie = changes.names.has('cookie')
+        ? dropped.length === 0
+        : current.expiresAtMs <= snapshot.version.expiresAtMs &&
+          isSameAge(current.maxAgeMs, seen.maxAgeMs) &&
+          fieldsOf(current.content).get('cookie') === changes.before.get('cookie')
+      const { cookie } = (JSON.parse(snapshot.text) as Expiring<Session>).value
+      return {
+        write: this.#writeOf(this.#snapshot(id, writesCookie && cookie ? { ...value, cookie } : value)),
+        finish: () => (dropped.length > 0 ? throwConflict(dropped) : this.#saved(session, snapshot)),
+      }
+    }
+    // Most often nobody else has written, and then there is nothing to merge.
+    const withoutRead = async (): Promise<boolean> =>
+      revision !== undefined &&
+      seen.expiresAtMs > this.#clock.wallMs() &&
+      this.#saveNow(session, snapshot, 'if', key(snapshot.key).mod.eq(revision))
+    await this.#run(snapshot.key, { decide, withoutRead })
+  }
+
   async #each(visit: (id: string, session: unknown) => unknown): Promise<void> {
     await this.#order.settled(this.#space.prefix)
     for await (const [id, session] of allUnexpired(this.#space, 'object')) visit(id, session)
@@ -245,9 +300,26 @@ export class SessionRecords {
   }
 
   #beginSave(id: string, session: Session): Snapshot {
-    const snapshot = this.#snapshot(id, session)
+    const whole = this.#snapshot(id, session)
+    const changes = this.#changesOf(session, whole.version)
+    const snapshot = changes ? { ...whole, changes } : whole
     this.#unsaved.set(session, snapshot)
     return snapshot
+  }
+
+  /** Undefined unless the session is a framework's, and has been read or written before. */
+  #changesOf(session: Session, version: Snapshot['version']): Changes | undefined {
+    const seen = this.#seenAs(version.id, session)
+    if (seen?.content === undefined || typeof session.save !== 'function') return undefined
+    const [before, after] = [fieldsOf(seen.content), fieldsOf(version.content)]
+    const names = new Set(changedNames(before, after))
+    // An earlier save may yet take effect, so a change that has been taken back since then counts too.
+    const earlier = this.#unsaved.get(session)
+    if (earlier !== undefined)
+      for (const name of earlier.changes?.names ?? changedNames(before, fieldsOf(earlier.version.content)))
+        names.add(name)
+    if (!isSameAge(version.maxAgeMs, seen.maxAgeMs)) names.add('cookie')
+    return { before, after, names }
   }
 
   #save(session: Session, snapshot: Snapshot): Decision {
@@ -261,19 +333,23 @@ export class SessionRecords {
     when: 'if' | 'unless',
     ...conditions: Condition[]
   ): Promise<boolean> {
-    const isWritten = (await this.#leases.write({ ...this.#writeOf(snapshot), when, conditions })) !== undefined
-    if (isWritten) this.#saved(session, snapshot)
-    return isWritten
+    const written = await this.#leases.write({ ...this.#writeOf(snapshot), when, conditions })
+    if (written !== undefined) this.#saved(session, snapshot, written.revision)
+    return written !== undefined
   }
 
-  #saved(session: Session, snapshot: Snapshot): void {
-    this.#seen.set(session, snapshot.version)
+  #saved(session: Session, snapshot: Snapshot, revision?: number): void {
+    this.#seen.set(session, { ...snapshot.version, revision })
     if (this.#unsaved.get(session) === snapshot) this.#unsaved.delete(session)
   }
 }
 
-function versionOf(id: string, { value, expiresAtMs = Infinity }: Expiring<Session>): Seen {
-  return { id, expiresAtMs, maxAgeMs: maxAgeOf(value), content: withoutExpiry(value) }
+function versionOf(
+  id: string,
+  { value, expiresAtMs = Infinity }: Expiring<Session>,
+  revision?: number,
+): Snapshot['version'] {
+  return { id, expiresAtMs, maxAgeMs: maxAgeOf(value), content: withoutExpiry(value), revision }
 }
 
 /** The fields that a touch replaces. A framework passes a `Date` that it has renewed; a text comes straight from the store. */
@@ -285,7 +361,7 @@ function renewalOf({ cookie }: Session, { clock, dateAheadMs }: StoreTime): Sess
 
 /** The JSON of a session, without the dates and the age that a touch renews. A fixed expiry stays. */
 function withoutExpiry(session: Session): string {
-  const cookie = JSON.parse(JSON.stringify(session.cookie ?? {})) as Record<string, unknown>
+  const cookie: Record<string, unknown> = session.cookie?.toJSON?.() ?? session.cookie ?? {}
   // Only version 9 of `@fastify/session` stores `maxAge`.
   const expires = (cookie['originalMaxAge'] ?? cookie['maxAge']) ? undefined : cookie['expires']
   return JSON.stringify({
@@ -305,6 +381,16 @@ function isOf(generation: string, record: Expiring<Session> | undefined): boolea
 
 function throwEnded(): never {
   throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' })
+}
+
+function throwConflict(names: readonly string[]): never {
+  const message = `another request has changed the session, so the changes of ${names.join(', ')} were not stored; reload the session and repeat them`
+  throw new NitroError('Conflict', message, { retryable: false, executed: 'maybe' })
+}
+
+/** express-session computes the age anew from the clock, so it drifts by milliseconds. */
+function isSameAge(oneMs: number, otherMs: number): boolean {
+  return Math.abs(oneMs - otherMs) < 100
 }
 
 function maxAgeOf({ cookie }: Session): number {

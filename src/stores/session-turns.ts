@@ -18,6 +18,8 @@ export const destroyed = ''
 export interface Found {
   /** A key with a value may outlast its session. */
   readonly key: 'missing' | 'destroyed' | 'value'
+  /** When the key was last written. Undefined if that write belongs to this turn. */
+  readonly revision?: number | undefined
   /** Gives a new copy of the record, unless the session has ended. */
   record(): Expiring<object> | undefined
 }
@@ -83,6 +85,7 @@ export class SessionTurns {
     const entry = await this.#store.get(key)
     let found: Found = {
       key: entry === undefined ? 'missing' : entry.value.length === 0 ? 'destroyed' : 'value',
+      revision: entry?.modRevision,
       record: () => unexpired(entry, 'object', this.#clock),
     }
     let last: ExpiringWrite | undefined

@@ -1,7 +1,17 @@
 /** The store for express-session and `@fastify/session`. */
-import { NitroError, OptionRules, isError, messageOf, stackOf, systemWarn, warnOnce } from '../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  isError,
+  isNitroError,
+  messageOf,
+  stackOf,
+  systemWarn,
+  warnOnce,
+} from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import { KeySpace, type PrefixOptions, checkStore } from './key-space.ts'
+import { ExpressSessions, type StoreClass } from './session-express.ts'
 import { SessionRecords, originField } from './session-records.ts'
 
 /** Options of {@link sessionStore}. */
@@ -25,7 +35,10 @@ export interface SessionStoreOptions<Base extends object = object> extends Prefi
 export interface SessionStore {
   /** Gives the session, or null if there is none. */
   get<Session>(id: string, done: (error: unknown, session?: Session | null) => void): void
-  /** Saves a session as JSON, unless it has been destroyed. A framework's session that has not changed is only renewed. */
+  /**
+   * Saves a session as JSON, unless it has been destroyed. Of a framework's session, only the changed fields are applied, as
+   * {@link sessionStore} describes, and without any it is only renewed. Any other object replaces the whole session.
+   */
   set(id: string, session: object, done?: (error?: unknown) => void): void
   /** For Fastify: replaces a session of this generation, or fails with the code `ENOENT`. */
   compareAndSet(id: string, generation: string, session: object, done?: (error?: unknown) => void): void
@@ -61,8 +74,8 @@ export interface SessionPromises {
 
 type Callback<T> = (error: unknown, result?: T) => unknown
 
-interface ExpressStore {
-  createSession(request: unknown, session: object): object
+interface FastifyRequest {
+  readonly log?: { error(fields: object, message: string): void }
 }
 
 const rules = new OptionRules<SessionStoreOptions>(
@@ -75,6 +88,16 @@ const rules = new OptionRules<SessionStoreOptions>(
  *
  * The calls on one session take effect in their order, awaited or not, among all session stores of one node or client. A node or client
  * that closes waits up to a second for them.
+ *
+ * A response waits until its changes of the session are stored. If that fails, the client gets a 500. With Express that response is
+ * empty, and the error still reaches your error handler. What a handler changes after its headers is stored at the end of the response,
+ * and a failure then closes the connection. That also holds for `unset: 'destroy'` if the body is streamed, or compressed by a later
+ * middleware. If you call `save`, `destroy` or `regenerate` yourself, check their errors.
+ *
+ * A request writes only the top-level fields that it has added, changed or deleted. If another request has meanwhile replaced the value
+ * of a field that this one left alone, other than `cookie`, only the deletions apply. To set a field to `null` or `{}` counts as one. The
+ * response is then sent as it is, and `Conflict` goes to the callback of Express's `save`, or else to its error handler. With Fastify it
+ * goes to the request's log.
  *
  * The id of a destroyed session cannot be used for five minutes. With Express or `renewLazily`, an unchanged session is renewed only
  * after a minute or a tenth of its `maxAge`, whichever is less, so it may end that much early. Deadlines follow the clocks of your
@@ -93,32 +116,39 @@ export function sessionStore<Base extends object = object>(
   if (ttlMs <= 0) throw new NitroError('InvalidArgument', `ttlMs is ${ttlMs}; it must be above 0`)
   const space = new KeySpace(store, options.prefix ?? 'sessions/')
   const records = new SessionRecords(space, ttlMs, Boolean(options.base ?? options.renewLazily))
+  const express = new ExpressSessions(records)
+  const saved = (save: Promise<void>, session: object): Promise<void> =>
+    express.hold(logConflict(save, session), session)
   const methods: SessionStore = {
     get: (id, done) => callBack(records.get(id), options.base || !done ? done : withOrigin(records, done)),
-    set: (id, session, done) => callBack(records.set(id, session), done),
-    compareAndSet: (id, generation, session, done) => callBack(records.replace(id, generation, session), done),
+    set: (id, session, done) => callBack(saved(records.set(id, session), session), done),
+    compareAndSet: (id, generation, session, done) =>
+      callBack(saved(records.replace(id, generation, session), session), done),
     touch: (id, session, done) => callBack(records.touch(id, session), done),
-    destroy: (id, done) => callBack(records.destroy(id), done),
+    destroy: (id, done) => callBack(express.hold(records.destroy(id)), done),
     all: (done) => callBack(records.all(), done),
     ids: (done) => callBack(records.ids(), done),
     length: (done) => callBack(records.count(), done),
     clear: (done) => callBack(records.clear(), done),
   }
+  if (options.base && !('createSession' in Object(options.base.prototype))) refuseBase()
   // The first thing that express-session calls is `on`.
-  const instance = options.base ? expressStore(options.base, records) : { on: refuseBase }
+  const instance = options.base ? express.storeOf(options.base as unknown as StoreClass) : { on: refuseBase }
   return Object.assign(instance as Base, methods as SessionPromises & SessionStore)
 }
 
-function expressStore(base: abstract new () => object, records: SessionRecords): object {
-  if (!('createSession' in Object(base.prototype))) refuseBase()
-  class NitroSessionStore extends (base as new () => ExpressStore) {
-    override createSession(request: unknown, session: object): object {
-      const copy = super.createSession(request, session)
-      records.copied(session, copy)
-      return copy
-    }
-  }
-  return new NitroSessionStore()
+/**
+ * Fastify answers any error of a save with a 500, so a conflict goes to the request's log instead. A session keeps its request under a
+ * symbol that it does not export.
+ */
+function logConflict(save: Promise<void>, session: object): Promise<void> {
+  return save.catch((error: unknown) => {
+    if (!isNitroError(error, 'Conflict')) throw error
+    const symbol = Object.getOwnPropertySymbols(session).find(({ description }) => description === 'request')
+    const log = symbol && (Reflect.get(session, symbol) as FastifyRequest).log
+    if (!log) throw error
+    log.error({ err: error }, error.message)
+  })
 }
 
 /** Stands for the version of a session that `get` has given out. */
