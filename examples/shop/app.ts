@@ -100,14 +100,14 @@ function shopRoutes({ store, programs }: ShopNode, catalogue: ReadonlyMap<string
   routes.get('/reports', async (request, response) => {
     response.send(reportsPage(request.session, await valuesOf(reportsOf(store).list())))
   })
-  routes.post('/basket', async (request, response) => {
+  routes.post('/basket', (request, response) => {
     const { user, basket = [] } = request.session
     if (user === undefined) return response.redirect(303, '/login')
     const product = field(request, 'product', /^.+$/)
     const quantity = Number(field(request, 'quantity', /^\d{1,2}$/))
     const lines = [...basket.filter((line) => line.product !== product), { product, quantity }]
     request.session.basket = lines.filter((line) => line.quantity > 0 && catalogue.has(line.product))
-    await saveAndRedirect(request, response, '/')
+    response.redirect(303, '/')
   })
   routes.get('/orders', async (request, response) => {
     const { user } = request.session
@@ -122,7 +122,7 @@ function shopRoutes({ store, programs }: ShopNode, catalogue: ReadonlyMap<string
     try {
       if (lines.length > 0) await programs.checkout.place({ user: user.id, id, lines })
       request.session.basket = []
-      await saveAndRedirect(request, response, '/orders')
+      response.redirect(303, '/orders')
     } catch (error) {
       if (!isNitroError(error, 'ProgramError') || error.details['code'] !== 'SoldOut') throw error
       response.status(409).send(cataloguePage(request.session, catalogue, 'We do not have that many in stock.'))
@@ -154,13 +154,7 @@ function searchRoutes(store: Store, catalogue: ReadonlyMap<string, Product>, log
 async function logIn(request: Request, response: Response, user: User): Promise<void> {
   await promisify(request.session.regenerate).call(request.session)
   request.session.user = user
-  await saveAndRedirect(request, response, '/')
-}
-
-/** By itself, express-session saves after it has sent the headers, when a browser already follows the redirect. */
-async function saveAndRedirect(request: Request, response: Response, path: string): Promise<void> {
-  await promisify(request.session.save).call(request.session)
-  response.redirect(303, path)
+  response.redirect(303, '/')
 }
 
 function field(request: Request, name: string, pattern: RegExp): string {
