@@ -218,6 +218,7 @@ tools_shop() { install_rclone; }
 suite_shop() {
   alone "the example shop" "on_node 24 with_prometheus $e2e shop --short browser load report signups cache careless monitoring"
   alone "the shop loses all its disks" "PATH='$scratch/rclone/bin:$PATH' on_node 24 $e2e shop restore"
+  beside "logins with a redirect, on Express and Fastify" "on_node 24 $e2e sessions"
 }
 search_shop() {
   repeat 8 "2,000 users, and twenty deploys" "on_node 24 $e2e shop load report"

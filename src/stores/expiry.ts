@@ -1,6 +1,6 @@
 /**
- * Values with a deadline in wall time. A lease alone would keep them too long: it lasts at least a second, stands still while the
- * cluster is down, and comes back with a backup.
+ * Values with a deadline in wall time. A lease alone would keep them too long: it lasts at least a second, ends late, and
+ * is shared by many keys.
  */
 import { type Clock, warnOnce } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'

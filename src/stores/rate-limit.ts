@@ -50,7 +50,7 @@ const secondStoreMessage =
  * Limiters count together if they have the same prefix, window and limit, where all functions count as the same limit. The limit of
  * express-slow-down is `delayAfter`; if that is a function, version 3 calls it once at the start with an empty request, and its errors are ignored.
  *
- * A window begins with a caller's first request, and stands still while the cluster is down. Windows of less than a second begin at
+ * A window begins with a caller's first request. Windows of less than a second begin at
  * multiples of their length on the local clock.
  */
 export function rateLimitStore(store: Store, options: LimiterOptions = {}): RateLimitStore {

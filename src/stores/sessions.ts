@@ -96,6 +96,7 @@ const rules = new OptionRules<SessionStoreOptions>(
  *
  * A request writes only the top-level fields that it has added, changed or deleted. If another request has meanwhile replaced the value
  * of a field that this one left alone, other than `cookie`, only the deletions apply. To set a field to `null` or `{}` counts as one. The
+ * same holds if this request replaces a field with a name such as `user`, `accountId` or `passport`, and another has added a field. The
  * response is then sent as it is, and `Conflict` goes to the callback of Express's `save`, or else to its error handler. With Fastify it
  * goes to the request's log.
  *

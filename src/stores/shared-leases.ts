@@ -3,7 +3,7 @@
  *
  * Deadlines fall into buckets, which are at most a twentieth of the time to live wide. The first write of a bucket adds that width to
  * its time to live, and the next ones attach their keys to its automatic lease. So a lease ends after each deadline of its bucket,
- * by at most two widths. An outage only makes it later.
+ * by at most two widths.
  */
 import { type Clock, isNitroError } from '../../base/index.ts'
 import type { Condition, Store, WriteOptions } from '../api/index.ts'

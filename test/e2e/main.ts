@@ -16,6 +16,7 @@ const scripts: Readonly<Record<string, string>> = {
   replicas: 'identical replicas found a cluster, are scaled and rolled, and lose disks and addresses',
   tutorial: 'the programs of the README, and each step of the tutorial; needs Node 24 and curl',
   shop: 'the example shop with 2,000 users, through rolling deploys and killed leaders; needs chromium and prometheus',
+  sessions: '1,000 logins and logouts with a redirect on three replicas, on Express and on Fastify',
   chat: 'a Socket.IO chat through a rolling deploy and a killed leader; needs chromium and network namespaces',
   thirdparty: 'Parse Server and Better Auth through a rolling deploy and a killed leader; needs PostgreSQL',
   damage: 'every file of a node is damaged',

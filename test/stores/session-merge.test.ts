@@ -94,6 +94,23 @@ describe.each([
     expect(await stored()).toEqual({})
   })
 
+  test.each([
+    ['that it has read', { user: 'ann' }],
+    ['who has logged in meanwhile', { theme: 'dark' }],
+  ])('a slow login does not inherit the second factor of the user %s', async (_, fields) => {
+    const { overlap, stored, errors } = await visitor(start, fields)
+    const ann = { user: 'ann', hasSecondFactor: true }
+    await overlap((one) => [(one.user = 'bob'), delete one.hasSecondFactor], assign(ann))
+    expect(await stored()).toEqual({ ...fields, ...ann })
+    await vi.waitFor(() => expect(errors).toEqual(['Conflict']))
+  })
+
+  test('a first login keeps what another request has added', async () => {
+    const { overlap, stored, errors } = await visitor(start, { page: 'home' })
+    await overlap(assign({ user: 'ann', page: 'login' }), assign({ cart: 'tea' }))
+    expect([await stored(), errors]).toEqual([{ user: 'ann', page: 'login', cart: 'tea' }, []])
+  })
+
   test('a logout that empties a field is no conflict', async () => {
     const { overlap, stored, errors } = await visitor(start, { user: 'ann', passport: { user: 1 }, views: 1 })
     await overlap((one) => [(one.user = null), delete one.passport.user], assign({ views: 2 }))
