@@ -7,7 +7,6 @@ import { z } from 'zod'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { ServiceError, createApp, env, file, service, type App } from '../../src/platform/service/index.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 const cycle: Record<string, unknown> = {}
 Object.assign(cycle, { left: cycle, right: cycle })
@@ -16,6 +15,7 @@ const details = {
   until: new Date(0),
   seal: Buffer.of(1, 2, 3),
   absent: undefined,
+  caught: new Error('private'),
   stock: new Map<string, unknown>([
     ['tea', 2],
     ['milk', Promise.resolve(1)],
@@ -24,7 +24,8 @@ const details = {
 }
 const arrived = {
   until: '1970-01-01T00:00:00.000Z',
-  stock: { tea: 2, milk: "[not sent: a Promise can't be sent as a detail of an error]" },
+  stock: { tea: 2, milk: "[not sent: a Promise can't be sent as a detail of an error; await it first]" },
+  caught: "[not sent: an Error can't be sent as a detail of an error]",
   cycle: expect.stringContaining('contains itself'),
 }
 
@@ -36,7 +37,8 @@ beforeAll(async () => {
   await node.ready()
   app = createApp({ name: 'shop', cluster: node, listen: '127.0.0.1:0', logger: silentLogger }).handle({
     show: ({ id }: { id: bigint }) => `${typeof id} ${id}`,
-    pattern: () => /a/,
+    pattern: () => ({ found: /a/ }),
+    returnError: () => new Error('private'),
     refuse() {
       throw new ServiceError('Taken', 'it is taken', { details })
     },
@@ -68,27 +70,24 @@ test.each<[string, (value: unknown) => Promise<unknown>]>([
   ['a broadcast', (value) => app.broadcast('orders', value)],
   ['a stream', (value) => app.stream('orders').append(value)],
   ['a record', (value) => app.records('orders').put('1', value)],
-])('%s warns of a part that is emptied, and refuses to lose the whole value', async (_what, send) => {
-  const warnings = captureWarnings()
-  await send({ db })
-  await send({ other: db })
-  await expect(send(/a/)).rejects.toMatchObject({ code: 'NotCanonical' })
-  expect(warnings()).toEqual([expect.stringContaining('(at db.patterns[0])')])
+  ['a job', (value) => app.queue('orders').add(value)],
+])('%s refuses a part that would be lost, with its path', async (_what, send) => {
+  await expect(send({ db })).rejects.toMatchObject({
+    code: 'NotCanonical',
+    message: expect.stringContaining('(at db.patterns[0])'),
+  })
+  await expect(send({ preview: 'hi 😀'.slice(0, 4) })).rejects.toThrow('cut strings between characters')
 })
 
-test('a record with an indexed text that is cut inside an emoji can be found and deleted', async () => {
-  const warnings = captureWarnings()
-  const posts = app.records('posts', { indexes: ['preview'] })
-  const find = async () => {
-    const values: unknown[] = []
-    for await (const { value } of posts.find({ order: 'preview' })) values.push(value)
-    return values
-  }
-  await posts.put('a', { preview: 'hi 😀'.slice(0, 4) })
-  expect(await find()).toEqual([{ preview: 'hi \ufffd' }])
-  await posts.delete('a')
-  expect(await find()).toEqual([])
-  expect(warnings()).toEqual([expect.stringContaining('toWellFormed()')])
+test('a channel refuses a message that is cut inside an emoji', async () => {
+  await node.channels.publish('previews', 'hi 😀')
+  await expect(node.channels.publish('previews', 'hi 😀'.slice(0, 4))).rejects.toThrow('cut strings between characters')
+})
+
+test('a job keeps the name and message of an error', async () => {
+  const mails = app.queue('mails')
+  const { id } = await mails.add({ error: new TypeError('declined') })
+  expect((await mails.get(id))?.data).toEqual({ error: { name: 'TypeError', message: 'declined' } })
 })
 
 test.each<[string, () => Promise<unknown>]>([
@@ -109,6 +108,11 @@ test('a contract without a time limit can be described in JSON', async () => {
 test('an answer that would be emptied fails the call', async () => {
   await expect(app.call('shop', 'pattern')).rejects.toMatchObject({ code: 'HandlerFailed' })
   expect(await (await post('pattern')).json()).toMatchObject({ reason: 'HandlerFailed' })
+})
+
+test('a handler that returns an error fails the call, and does not show its message', async () => {
+  const failure = await app.call('shop', 'returnError').catch((error: unknown) => error)
+  expect(failure).toMatchObject({ code: 'HandlerFailed', message: expect.not.stringContaining('private') })
 })
 
 test('details of an error reach an app, with a note for each part that could not be sent', async () => {

@@ -1,10 +1,10 @@
-/** Each built-in type, at a random path and in each format, arrives as docs/reference/values.md says or is reported with that path. */
+/** Each built-in type, at a random path and in each format, arrives as docs/reference/values.md says or is refused with that path. */
 import { createSecretKey } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { runInNewContext } from 'node:vm'
 import * as fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
-import { decodeValue, type Value } from '../../../base/index.ts'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { decodeValue, runningProgram, type Value } from '../../../base/index.ts'
 import { ownValue } from '../../../crdt/codec/values.ts'
 import { encodeWithin } from '../../../net/gossip/values.ts'
 import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
@@ -12,7 +12,6 @@ import { json } from '../../../src/platform/service/codecs/json.ts'
 import { msgpack } from '../../../src/platform/service/codecs/msgpack.ts'
 import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
 import { bytes, text } from '../../../src/platform/service/codecs/raw.ts'
-import { captureWarnings } from '../../support/warnings.ts'
 
 const place = { service: 'shop', endpoint: 'echo', side: 'input' } as const
 const through = (codec: Codec) => (value: unknown) => codec.decode(codec.encode(value, place), place)
@@ -37,7 +36,7 @@ class Private {
   }
 }
 
-/** What arrives in each format. A format that is missing refuses the value, or warns of it. */
+/** What arrives in each format. A format that is missing refuses the value. */
 interface Sample {
   value: unknown
   msgpack?: unknown
@@ -67,7 +66,12 @@ const sendable: fc.Arbitrary<Sample>[] = [
     converted(new Empty(), {}),
     { ...converted(runInNewContext('({ inner: {} })'), { inner: {} }), canonical: { inner: {} } },
     { value: runInNewContext('new Map([[1, 2]])'), msgpack: new Map([[1, 2]]), json: { 1: 2 } },
-    converted(Object.assign(new Error('declined'), { code: 7 }), { code: 7, message: 'declined' }),
+    converted(Object.assign(new Error('declined'), { code: 7 }), { code: 7, name: 'Error', message: 'declined' }),
+    converted(new TypeError('wrong'), { name: 'TypeError', message: 'wrong' }),
+    converted(new AggregateError([1]), { name: 'AggregateError', message: '' }),
+    converted(new DOMException('late', 'TimeoutError'), { name: 'TimeoutError', message: 'late' }),
+    converted(runInNewContext('new RangeError("far")'), { name: 'RangeError', message: 'far' }),
+    converted(new Error('cut 😀'.slice(0, 5)), { name: 'Error', message: 'cut \ufffd' }),
   ].map((sample) => fc.constant(sample)),
 ]
 
@@ -86,10 +90,7 @@ const typedArrays = [
 const unsendable: unknown[] = [
   () => 1,
   Symbol('a'),
-  new Error('declined'),
-  new TypeError('wrong'),
-  new AggregateError([1]),
-  new DOMException('aborted'),
+  new Date(Number.NaN),
   Promise.resolve(1),
   /a/,
   Object.assign(/a/, { note: 1 }),
@@ -138,12 +139,6 @@ function nested(path: (string | number)[], leaf: unknown) {
   return { root: path.reduceRight(wrap, leaf) }
 }
 
-/** MessagePack refuses functions, and so a stream, which has one in its fields. */
-function isRefused(format: string, value: unknown): boolean {
-  if (format === 'canonical' || ArrayBuffer.isView(value)) return true
-  return format === 'msgpack' && (typeof value !== 'object' || value instanceof Readable)
-}
-
 describe.each([
   ['MessagePack', 'msgpack', through(msgpack)],
   ['JSON', 'json', through(json)],
@@ -151,24 +146,16 @@ describe.each([
   ['a document', 'canonical', (value: unknown) => ownValue(value as Value)],
   ['presence', 'canonical', (value: unknown) => decodeValue(encodeWithin(value, 'presenceBytes'))],
 ] as const)('in %s', (_name, format, send) => {
-  test('each built-in type arrives with its content, or is reported with its path', () => {
-    const warnings = captureWarnings()
+  test('each built-in type arrives with its content, or is refused with its path', () => {
     for (const [seed, samples] of [
       ...sendable,
       ...unsendable.map((value) => fc.constant<Sample>({ value })),
     ].entries()) {
       const property = fc.property(samples, paths, (sample, path) => {
-        warnings()
         const sent = nested(path, sample.value)
         const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`)).join('')
-        if (format in sample) {
-          expect(send(sent)).toEqual(nested(path, sample[format]))
-          expect(warnings()).toEqual([])
-        } else if (isRefused(format, sample.value)) expect(() => send(sent)).toThrow(`(at root${steps}`)
-        else {
-          send(sent)
-          expect(warnings()[0]).toContain(`(at root${steps})`)
-        }
+        if (format in sample) expect(send(sent)).toEqual(nested(path, sample[format]))
+        else expect(() => send(sent)).toThrow(`(at root${steps}`)
       })
       fc.assert(property, { seed, numRuns: 20 })
     }
@@ -183,8 +170,30 @@ describe.each([
   })
 })
 
-test.each<[string, Codec, unknown, unknown]>([
-  ["Infinity can't be sent as JSON (at a[0])", json, { a: [Infinity] }, { a: [null] }],
+test.each([json, msgpack])('an error whose fields $name cannot carry arrives as its name and message', (codec) => {
+  const circular = new Error('declined')
+  const errors = [
+    Object.assign(new Error('declined'), { body: 'a'.repeat(100_000), retry: Promise.resolve() }),
+    Object.assign(new Error('declined'), { toJSON: () => ({ config: { adapter() {} } }) }),
+    Object.assign(circular, { left: circular, right: circular }),
+  ]
+  for (const error of errors)
+    expect(through(codec)(['first', error, 'last'])).toEqual(['first', { name: 'Error', message: 'declined' }, 'last'])
+})
+
+test("a program's method gets the results and messages that its log was written with", () => {
+  runningProgram.method = {}
+  onTestFinished(() => void (runningProgram.method = undefined))
+  const coded = Object.assign(new Error('declined'), { code: 7 })
+  const sent = through(json)([coded, Number.NaN, new Date(Number.NaN)])
+  expect(sent).toEqual([{ code: 7, message: 'declined' }, null, null])
+  expect(() => through(msgpack)([new Error('declined')])).toThrow(/^an Error can't be sent as MessagePack \(at \[0]\)$/)
+  expect(() => through(msgpack)(Object.assign(coded, { retry() {} }))).toThrow('(at retry)')
+})
+
+test.each<[string, Codec, unknown]>([
+  ["Infinity can't be sent as JSON; write null or a string (at a[0])", json, { a: [Infinity] }],
+  ["NaN can't be sent as JSON", json, { a: Number.NaN }],
   [
     'two keys of the same name',
     json,
@@ -192,28 +201,14 @@ test.each<[string, Codec, unknown, unknown]>([
       [1, 1],
       ['1', 2],
     ]),
-    { 1: 2 },
   ],
-  [
-    "a function can't be sent as JSON (at save)",
-    json,
-    { id: 1, save() {}, all: [Symbol('a')] },
-    { id: 1, all: [null] },
-  ],
-  ["a RegExp can't be sent as JSON", json, { a: { toJSON: () => ({ b: /a/ }) } }, { a: { b: {} } }],
-  ['send error.message', json, [{ reason: new Error('private') }], [{ reason: {} }]],
-  ['await it first', msgpack, { a: Promise.resolve(1) }, { a: {} }],
-  ['(at tea[1])', msgpack, new Map([['tea', new Set([1, /a/])]]), new Map([['tea', new Set([1, {}])]])],
-  ['lone surrogate', msgpack, '\ud83d', '\ufffd'],
-  ["can't be sent as text", text, '\ud83d', '\ufffd'],
-  ["can't be sent as bytes", bytes, '\ud83d', Uint8Array.of(0xef, 0xbf, 0xbd)],
-])('the rest arrives, and the sender is warned once: %s', (message, codec, value, arrived) => {
-  const warnings = captureWarnings()
-  for (let i = 0; i < 2; i++) expect(through(codec)(value)).toEqual(arrived)
-  expect(warnings()).toEqual([expect.stringContaining(message)])
-})
-
-test.each<[string, Codec, unknown]>([
+  ['send only data (at save)', json, { id: 1, save() {} }],
+  ["a RegExp can't be sent as JSON", json, { a: { toJSON: () => ({ b: /a/ }) } }],
+  ['await it first', msgpack, { a: Promise.resolve(1) }],
+  ['(at tea[1])', msgpack, new Map([['tea', new Set([1, /a/])]])],
+  ['lone surrogate', msgpack, '\ud83d'],
+  ["can't be sent as text", text, '\ud83d'],
+  ["can't be sent as bytes", bytes, '\ud83d'],
   ['a key that has no string form', json, new Map([[Object.create(null), 1]])],
   ['a field named __proto__', msgpack, JSON.parse('{"__proto__":1}')],
   [

@@ -28,7 +28,6 @@ describe('JSON', () => {
       map: new Map([[1, new Set(['a'])]]),
       link: new URL('http://127.0.0.1/'),
       absent: undefined,
-      nothing: Number.NaN,
     }
     expect(JSON.parse(written(value))).toStrictEqual({
       at: '2026-01-31T12:00:00.000Z',
@@ -36,7 +35,6 @@ describe('JSON', () => {
       big: '1180591620717411303424',
       map: { 1: ['a'] },
       link: 'http://127.0.0.1/',
-      nothing: null,
     })
   })
 

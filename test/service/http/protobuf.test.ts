@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
 import type { MessagePlace } from '../../../src/platform/service/codecs/codec.ts'
-import { captureWarnings } from '../../support/warnings.ts'
 
 const source = `
 syntax = "proto3";
@@ -80,22 +79,19 @@ describe('an enum', () => {
     ['parts.tea', (state) => ({ parts: { tea: state } })],
     ['any.state', (state) => ({ any: { '@type': 'type.googleapis.com/shop.Order', state } })],
     ['["[shop.next_state]"]', (state) => ({ '[shop.next_state]': state })],
-  ])('at %s takes its own names, and leaves out others with a warning', (path, order) => {
+  ])('at %s takes its own names, and refuses others', (path, order) => {
     expect(states.decode(states.encode(order('PAID'), place), place)).toMatchObject(order('PAID'))
-    const warnings = captureWarnings()
-    expect(JSON.stringify(states.decode(states.encode(order('paid'), place), place))).not.toMatch(/paid/i)
-    expect(warnings()).toEqual([expect.stringContaining(`(OPEN, PAID) can't be sent as Protocol Buffers (at ${path})`)])
+    const refusal = `(OPEN, PAID) can't be sent as Protocol Buffers; use a name from the .proto file (at ${path})`
+    expect(() => states.encode(order('paid'), place)).toThrow(refusal)
     const request = Buffer.from(JSON.stringify(order('paid')))
-    expect(() => states.protoJson.decode(request, place)).toThrow(`no value "paid"; it has OPEN, PAID (at ${path})`)
+    expect(() => states.protoJson.decode(request, place)).toThrow(refusal)
   })
 })
 
-test('an Any without its type is sent empty, with a warning', () => {
+test('an Any without its type is refused', () => {
   const boxes = protobuf(`syntax = "proto3"; import "google/protobuf/any.proto";
     message Order { int32 id = 1; google.protobuf.Any box = 2; } service OrderDesk { rpc PlaceOrder (Order) returns (Order); }`)
-  const warnings = captureWarnings()
-  expect(boxes.decode(boxes.encode({ id: 1, box: { a: 1 } }, place), place)).toEqual({ id: 1, box: {} })
-  expect(warnings()).toEqual([expect.stringContaining('@type')])
+  expect(() => boxes.encode({ id: 1, box: { a: 1 } }, place)).toThrow('@type')
 })
 
 test('what was not sent has its default value, unless it can be absent', () => {

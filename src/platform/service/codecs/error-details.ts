@@ -4,12 +4,12 @@
  */
 import { RefusedValue, isBytes, plainBytes } from '../../../../base/index.ts'
 import type { ErrorDetails } from '../../../../base/index.ts'
+import { refuseBareError } from './instances.ts'
 import { hasParts, mapParts, plainLevel } from './plain-data.ts'
 import { tooDeep, unsendable } from './errors.ts'
-import { checkWellFormed, type Encoding } from './losses.ts'
+import { checkWellFormed } from './losses.ts'
 
 const format = 'a detail of an error'
-const encoding: Encoding = { format, root: undefined, isStrict: true }
 
 /** Never throws. Details that are not an object become the field `value`. */
 export function sendableDetails(details: unknown): ErrorDetails {
@@ -26,13 +26,14 @@ function convert(value: unknown, ancestors: readonly unknown[]): unknown {
   const depth = ancestors.length
   try {
     if (ancestors.includes(value)) throw tooDeep(format)
-    const level = plainLevel(value, encoding, depth)
-    if (typeof level === 'string') checkWellFormed(level, encoding)
+    refuseBareError(value, format)
+    const level = plainLevel(value, format, depth)
+    if (typeof level === 'string') checkWellFormed(level, format)
     if (level === Infinity || level === -Infinity) throw unsendable(String(level), format)
     // A Buffer has a `toJSON`, which would write it as a list of numbers.
     if (isBytes(level)) return plainBytes(level)
     if (!hasParts(level)) return Number.isNaN(level) ? null : level
-    for (const name of Object.keys(level)) checkWellFormed(name, encoding)
+    for (const name of Object.keys(level)) checkWellFormed(name, format)
     const enclosing = [...ancestors, value]
     return mapParts(level, (part) => convert(part, enclosing))
   } catch (thrown) {

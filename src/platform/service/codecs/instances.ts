@@ -1,24 +1,58 @@
 /**
  * Decides how the message codecs encode class instances. An instance is sent as its own enumerable fields, and is
- * reported if its content is stored elsewhere and is lost.
+ * refused if its content is stored elsewhere and is lost.
  */
-import { builtInTag, isError } from '../../../../base/index.ts'
+import { builtInTag, isError, text, utf8 } from '../../../../base/index.ts'
 import { unsendable } from './errors.ts'
-import { reportLoss, type Encoding } from './losses.ts'
+import { isInMethod, lossOf } from './losses.ts'
 
-/** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` for a typed array, and as `reportLoss`. */
-export function fieldsOfInstance(value: object, encoding: Encoding): object {
+/** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` if its content would be lost. */
+export function fieldsOfInstance(value: object, format: string): object {
   const tag = builtInTag(value)
   const hasFields = Object.keys(value).length > 0
-  // The message of an error is an own field, too, but not an enumerable one.
-  if (hasFields && (tag === 'Error' || isError(value))) return { ...value, message: (value as Error).message }
+  if (tag === 'Error' || isError(value)) {
+    // The message of an error is an own field, too, but not an enumerable one.
+    if (!isInMethod()) return { ...value, ...nameAndMessage(value as Error) }
+    if (hasFields) return { ...value, message: (value as Error).message }
+  }
   if (!hidesContent(value, tag, hasFields)) return value
   const className = (value as { readonly constructor?: { readonly name?: string } }).constructor?.name
   const name = tag === 'Object' ? className || tag : tag
   const what = `${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`
-  if (ArrayBuffer.isView(value)) throw unsendable(what, encoding.format)
-  reportLoss('then' in value ? 'promise' : isError(value) ? 'error' : 'instance', what, value, encoding)
-  return value
+  if (ArrayBuffer.isView(value)) throw unsendable(what, format)
+  throw lossOf('then' in value ? 'promise' : 'instance', what, format)
+}
+
+/**
+ * Refuses an error that a handler has caught and passes on to its caller, because its message may be private. One with fields, such
+ * as a code, is meant as data.
+ */
+export function refuseBareError(value: unknown, format: string): void {
+  if (isError(value) && !('toJSON' in value) && Object.keys(value).length === 0) throw unsendable('an Error', format)
+}
+
+/** Only the outermost error gets a second attempt, because errors that refer to each other would take exponential time. */
+let isInError = false
+
+/**
+ * Encodes an error, or only its name and message if `encode` fails on its other parts, such as the request of an HTTP client. A refusal
+ * would lose the job or event that reports the error.
+ */
+export function encodeError<T>(error: Error, encode: (value: object) => T): T {
+  if (isInError || isInMethod()) return encode(error)
+  isInError = true
+  try {
+    return encode(error)
+  } catch {
+    return encode(nameAndMessage(error))
+  } finally {
+    isInError = false
+  }
+}
+
+/** A message may have been cut inside a character. */
+function nameAndMessage({ name, message }: { readonly name: unknown; readonly message: unknown }): object {
+  return { name, message: text(utf8(String(message))) }
 }
 
 function hidesContent(value: object, tag: string, hasFields: boolean): boolean {

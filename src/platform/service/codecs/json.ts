@@ -2,14 +2,14 @@
  * The `json` codec for service messages: JSON in UTF-8. Types that JSON lacks are encoded as shown below. Decoding does
  * not restore them, because the text has no type information, but a schema can, for example with `z.coerce.date()`.
  *
- *   Date                a string such as 2026-01-31T12:00:00.000Z; null if invalid
+ *   Date                a string such as 2026-01-31T12:00:00.000Z
  *   Uint8Array          base64
  *   bigint              a decimal string
  *   Map, Set            an object with string keys; an array
- *   NaN, Infinity       null
+ *   Error               its name, message and own fields
  *   undefined           omitted in objects, null in arrays
  *
- * `losses.ts` reports values that lose data. An integer whose digits a number can't preserve is decoded as a
+ * NaN, the infinities and invalid dates are refused. An integer whose digits a number can't preserve is decoded as a
  * bigint.
  *
  * A top-level `undefined` is an empty message as input, and `null` as output, because browsers can't parse an empty
@@ -17,6 +17,7 @@
  */
 import {
   emptyBytes,
+  isError,
   isPlainObject,
   parseJsonWith,
   plainBytes,
@@ -25,20 +26,19 @@ import {
 } from '../../../../base/index.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
+import { encodeError } from './instances.ts'
 import { jsonErrorPosition } from './json-error-position.ts'
 import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
 import { depthMax, malformed, tooDeep } from './errors.ts'
-import { reportLoss, type Encoding } from './losses.ts'
+import { isInMethod, lossOf } from './losses.ts'
 
 export const json: Codec = {
   name: 'json',
   types: ['application/json'],
   encode(value, { side, endpoint }) {
     // A contract may have Infinity as a timeout or a bound. In its description, null says that there is no limit.
-    const infinity = endpoint === describeEndpoint ? 'null' : 'warn'
-    const text = JSON.stringify(
-      isPlain(value, 0) ? value : plain(value, 0, { format: 'JSON', root: value }, infinity),
-    ) as string | undefined
+    const isDescription = endpoint === describeEndpoint
+    const text = JSON.stringify(isPlain(value, 0) ? value : plain(value, 0, isDescription)) as string | undefined
     if (text !== undefined) return Buffer.from(text)
     return side === 'input' ? emptyBytes : Buffer.from('null')
   },
@@ -109,10 +109,16 @@ function isPlain(value: unknown, depth: number): boolean {
 }
 
 /** Returns a copy in which the types that JSON lacks are converted. */
-function plain(value: unknown, depth: number, encoding: Encoding, infinity: 'null' | 'warn'): unknown {
-  const level = plainLevel(value, encoding, depth)
-  if (infinity === 'warn' && (level === Infinity || level === -Infinity)) {
-    reportLoss('infinity', String(level), level, encoding)
-  }
-  return hasParts(level) ? mapParts(level, (part) => plain(part, depth + 1, encoding, infinity)) : jsonScalar(level)
+function plain(value: unknown, depth: number, isDescription: boolean): unknown {
+  if (isError(value)) return encodeError(value, (error) => plainParts(error, depth, isDescription))
+  return plainParts(value, depth, isDescription)
+}
+
+function plainParts(value: unknown, depth: number, isDescription: boolean): unknown {
+  const level = plainLevel(value, 'JSON', depth)
+  if (hasParts(level)) return mapParts(level, (part) => plain(part, depth + 1, isDescription))
+  // A method gets null for NaN.
+  const isLost = level === Infinity || level === -Infinity || (Number.isNaN(level) && !isInMethod())
+  if (isLost && !isDescription) throw lossOf('number', String(level), 'JSON')
+  return jsonScalar(level)
 }

@@ -9,21 +9,23 @@
  *   bigint                     an integer of 64 bits if no number could hold it, otherwise an extension: so it stays a bigint
  *   Uint8Array, ArrayBuffer    bytes
  *   Date, Map, Set, undefined  extensions
+ *   Error                      its name, message and own fields
  *   object                     its own fields, without those that are undefined; the result of `toJSON` if its class has one
  */
 import {
   RefusedValue,
   isArrayBuffer,
   isBytes,
+  isError,
   isNativeMap,
   isNativeSet,
   isPlainObject,
 } from '../../../../base/index.ts'
 import { isDate } from './dates.ts'
-import { fieldsOfInstance } from './instances.ts'
+import { encodeError, fieldsOfInstance } from './instances.ts'
 import { extension } from './msgpack-types.ts'
 import { depthMax, tooDeep, unsendable } from './errors.ts'
-import { checkWellFormed, type Encoding } from './losses.ts'
+import { checkWellFormed } from './losses.ts'
 
 const two32 = 0x1_0000_0000
 const pieceBytes = 32 * 1024
@@ -34,9 +36,7 @@ const scratch = new DataView(new ArrayBuffer(8))
 /** Up to this length a loop over ASCII is faster than a call of the platform's encoder. */
 const shortMax = 16
 
-class Encoder implements Encoding {
-  readonly format = format
-  root: unknown
+class Encoder {
   private bytes = new Uint8Array(pieceBytes)
   /** The same memory, for the platform's fastest writer of texts. */
   private buffer = Buffer.from(this.bytes.buffer)
@@ -49,7 +49,6 @@ class Encoder implements Encoding {
     // A getter or toJSON of a value may encode another one.
     if (this.isBusy) return new Encoder().encode(value)
     this.isBusy = true
-    this.root = value
     try {
       this.value(value, 0)
       const message = this.bytes.subarray(this.from, this.at)
@@ -58,7 +57,6 @@ class Encoder implements Encoding {
     } finally {
       if (this.bytes.length > pieceBytes) this.begin(pieceBytes)
       this.at = this.from
-      this.root = undefined
       this.isBusy = false
     }
   }
@@ -94,13 +92,18 @@ class Encoder implements Encoding {
     if (isNativeSet(value)) return this.nested(extension.set, [...value], depth)
     if (isDate(value)) return this.time(value)
     if (ArrayBuffer.isView(value)) throw unsendable(`a ${value.constructor.name}`, format)
+    if (!isError(value)) return this.instance(value, depth)
+    const start = this.at - this.from
+    encodeError(value, (error) => {
+      this.at = this.from + start
+      this.instance(error, depth)
+    })
+  }
+
+  private instance(value: object, depth: number): void {
     const { toJSON } = value as { readonly toJSON?: () => unknown }
-    if (typeof toJSON === 'function') {
-      const converted = toJSON.call(value)
-      if (value === this.root) this.root = converted
-      return this.value(converted, depth + 1)
-    }
-    this.fields(fieldsOfInstance(value, this) as Record<string, unknown>, depth)
+    if (typeof toJSON === 'function') return this.value(toJSON.call(value), depth + 1)
+    this.fields(fieldsOfInstance(value, format) as Record<string, unknown>, depth)
   }
 
   private list(list: readonly unknown[], depth: number, stepOf?: typeof stepInMap): void {
@@ -238,7 +241,7 @@ class Encoder implements Encoding {
     this.reserve(5 + 3 * length)
     const start = this.at + 5
     const written = this.buffer.write(text, start)
-    if (written !== length) checkWellFormed(text, this)
+    if (written !== length) checkWellFormed(text, format)
     if (written < 0x20) this.u8(0xa0 | written)
     else if (written < 0x100) this.typed(0xd9, written, 1)
     else if (written < 0x1_0000) this.typed(0xda, written, 2)
@@ -324,7 +327,7 @@ function stepInMap(items: readonly unknown[], index: number): string | number {
 
 const encoder = new Encoder()
 
-/** The bytes of a value. Throws `NotCanonical` if all of it would be lost, for a part that has no encoding, and for too deep a nesting. */
+/** The bytes of a value. Throws `NotCanonical` for a part that would be lost, and for too deep a nesting. */
 export function encodeMsgpack(value: unknown): Uint8Array {
   return encoder.encode(value)
 }

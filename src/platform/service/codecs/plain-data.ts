@@ -10,32 +10,28 @@ import {
   isNativeSet,
   isPlainObject,
 } from '../../../../base/index.ts'
+import { isDate } from './dates.ts'
 import { fieldsOfInstance } from './instances.ts'
-import { depthMax, tooDeep, unsendable } from './errors.ts'
-import { reportLoss, type Encoding } from './losses.ts'
+import { depthMax, tooDeep } from './errors.ts'
+import { isInMethod, lossOf } from './losses.ts'
 
 /**
  * Converts the top level only: the items and fields of the result are still unconverted. Bytes become a `Uint8Array`.
  * Throws `NotCanonical`.
  */
-export function plainLevel(value: unknown, encoding: Encoding, depth: number): unknown {
-  if (typeof value === 'function' || typeof value === 'symbol') {
-    reportLoss('function', `a ${typeof value}`, value, encoding)
-    return undefined
-  }
+export function plainLevel(value: unknown, format: string, depth: number): unknown {
+  if (typeof value === 'function' || typeof value === 'symbol') throw lossOf('function', `a ${typeof value}`, format)
   if (typeof value !== 'object' || value === null) return value
-  if (depth >= depthMax) throw tooDeep(encoding.format)
+  if (depth >= depthMax) throw tooDeep(format)
   if (Array.isArray(value) || isBytes(value)) return value
   if (isNativeSet(value)) return [...value]
-  if (isNativeMap(value)) return objectOfMap(value, encoding)
+  if (isNativeMap(value)) return objectOfMap(value, format)
+  if (isDate(value) && Number.isNaN(value.getTime()) && !isInMethod()) throw lossOf('date', 'an invalid Date', format)
   const { toJSON } = value as { readonly toJSON?: unknown }
-  if (typeof toJSON === 'function') {
-    const converted: unknown = toJSON.call(value)
-    return plainLevel(converted, value === encoding.root ? { ...encoding, root: converted } : encoding, depth + 1)
-  }
+  if (typeof toJSON === 'function') return plainLevel(toJSON.call(value), format, depth + 1)
   if (isPlainObject(value)) return value
   if (isArrayBuffer(value)) return new Uint8Array(value)
-  const fields = Object.entries(fieldsOfInstance(value, encoding))
+  const fields = Object.entries(fieldsOfInstance(value, format))
   // Functions in the fields of an instance are its bound methods.
   return Object.fromEntries(fields.filter(([, field]) => typeof field !== 'function'))
 }
@@ -69,15 +65,12 @@ export function jsonScalar(value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value
 }
 
-function objectOfMap(map: ReadonlyMap<unknown, unknown>, encoding: Encoding): object {
+function objectOfMap(map: ReadonlyMap<unknown, unknown>, format: string): object {
   const fields = new Map<string, unknown>()
   for (const [key, value] of map) {
-    const name = fieldName(key) ?? fallbackName(key, map, encoding)
-    try {
-      if (fields.has(name)) reportLoss('key', 'a Map with two keys of the same name', map, encoding)
-    } catch (thrown) {
-      throw RefusedValue.at(thrown, name)
-    }
+    const name = fieldName(key)
+    if (name === undefined) throw lossOf('key', 'a Map with a key that has no string form', format)
+    if (fields.has(name)) throw RefusedValue.at(lossOf('key', 'a Map with two keys of the same name', format), name)
     fields.set(name, value)
   }
   return Object.fromEntries(fields)
@@ -89,12 +82,4 @@ function fieldName(key: unknown): string | undefined {
   if (typeof key !== 'object' || key === null) return String(key)
   const name = (key as { readonly toString?: () => string }).toString?.()
   return name?.includes('[object ') === false ? name : undefined
-}
-
-/** A name such as `[object Object]`. An object without a prototype has not even that. */
-function fallbackName(key: unknown, map: object, encoding: Encoding): string {
-  const what = 'a Map with a key that has no string form'
-  if (!('toString' in Object(key))) throw unsendable(what, encoding.format)
-  reportLoss('key', what, map, encoding)
-  return String(key)
 }

@@ -103,8 +103,8 @@ export function rpcAt(rpcs: ProtobufCodec['rpcs'], service: string, endpoint: st
 function codecOf(rpcs: ProtobufCodec['rpcs']): ProtobufCodec {
   const form = loadModule('protobufjs/ext/protojson.js')
   // Fields that the .proto file does not define are dropped.
-  const write = (type: Type, value: unknown, isStrict = false): Uint8Array => {
-    const message = protoJsonOf(value ?? {}, type, 0, { format: 'Protocol Buffers', root: value, isStrict })
+  const write = (type: Type, value: unknown): Uint8Array => {
+    const message = protoJsonOf(value ?? {}, type, 0)
     return type.encode(form.fromJson(type, message, { ignoreUnknownFields: true })).finish()
   }
   const read = (type: Type, bytes: Uint8Array): unknown => fillDefaults(type, form.toJson(type, type.decode(bytes)))
@@ -131,9 +131,8 @@ function codecOf(rpcs: ProtobufCodec['rpcs']): ProtobufCodec {
       ...json,
       encode: (value, place) =>
         convert(place, 'NotCanonical', (type) => json.encode(read(type, write(type, value)), place)),
-      // The sender would not see a warning, and the part that is left out could be a condition of its request.
       decode: (bytes, place) =>
-        convert(place, 'InvalidArgument', (type) => read(type, write(type, json.decode(bytes, place), true))),
+        convert(place, 'InvalidArgument', (type) => read(type, write(type, json.decode(bytes, place)))),
     },
   }
 }

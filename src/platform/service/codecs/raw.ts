@@ -43,6 +43,6 @@ export const bytes: Codec = {
 }
 
 function utf8Of(value: string, format: string): Uint8Array {
-  checkWellFormed(value, { format, root: value })
+  checkWellFormed(value, format)
   return Buffer.from(value)
 }

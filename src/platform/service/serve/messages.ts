@@ -4,6 +4,7 @@
  */
 import { NitroError } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
+import { refuseBareError } from '../codecs/instances.ts'
 import type { HandledCall } from './handled-call.ts'
 import { invalidOutput } from './errors.ts'
 
@@ -24,6 +25,8 @@ export function outputOf(call: HandledCall, result: unknown, bytesMax: number): 
 }
 
 function encoded({ codec, route }: HandledCall, value: unknown, bytesMax: number): Uint8Array {
+  // The caller would take a returned error for a success.
+  refuseBareError(value, 'the whole answer')
   const message = codec.encode(value, route.output.place)
   if (message.length > bytesMax) throw tooLarge('the answer', message, bytesMax)
   return message
