@@ -10,7 +10,7 @@ const Task = z.object({ title: z.string(), done: z.boolean().default(false) })
 
 // These are opened once, outside of components, so that rendering opens and closes nothing.
 const { store } = await connect({ endpoints: [location.origin] })
-const tasks = store.collection('tasks/', { schema: Task, keepUnknownFields: true })
+const tasks = store.collection('tasks/', { schema: Task })
 const mirror = await tasks.mirror()
 const chat = await store.doc('chat', { history: 'recent' })
 chat.presence.set(true)

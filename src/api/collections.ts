@@ -20,9 +20,11 @@ export interface CollectionOptions<T, Input = T> {
   /** Validates every value that is written or read. Without it, only the compiler checks the type. */
   readonly schema?: Schema<Input, T> | undefined
   /**
-   * Whether `update` keeps the stored fields that the schema strips, at any depth. An item of an array keeps them if you return it, or
-   * a copy made with `{ ...item }`. By default they are dropped with one process warning, and with false silently. `put` always
-   * replaces the whole value.
+   * Whether `update` keeps the stored fields that the schema strips, at any depth. Default true; false removes the fields that you have
+   * retired. `put` always replaces the whole value.
+   *
+   * An item of an array keeps them if you return it unchanged, or a copy made with `{ ...item }`. If another item takes its place,
+   * `update` throws `InvalidArgument`, because it cannot tell whose fields they are.
    *
    * During such an update, objects with such fields and objects like them have a symbol as an extra key, which a deep comparison sees.
    */
@@ -44,7 +46,7 @@ export type CollectionPutOpOptions = Pick<WriteOptions, 'ttlMs' | 'lease' | 'ign
 
 /** Options of {@link Collection.list}. */
 export interface CollectionListOptions extends GetOptions {
-  /** Only ids that begin with this text. It excludes `start` and `end`. */
+  /** Only ids that begin with this text. It excludes `start` and `end`, and must not be undefined. */
   readonly prefix?: string | undefined
   /** The first id. */
   readonly start?: string | undefined
@@ -64,9 +66,9 @@ export interface CollectionWatchOptions extends Pick<
   WatchOptions,
   'fromRevision' | 'progressMs' | 'staleAfterMs' | 'signal'
 > {
-  /** Only this id. */
+  /** Only this id. It must not be undefined. */
   readonly id?: string | undefined
-  /** Only ids that begin with this text. */
+  /** Only ids that begin with this text. It must not be undefined. */
   readonly prefix?: string | undefined
 }
 
@@ -91,7 +93,7 @@ export interface CollectionWatch<T>
 
 /** The operations of a collection for `store.txn()`. */
 export interface CollectionOps<T, Input = T> {
-  /** Writes a value. Throws as {@link Collection.put}, and `InvalidArgument` if the schema is asynchronous. */
+  /** Writes a value. Throws as {@link Collection.put}, here or at the commit, and `InvalidArgument` if the schema is asynchronous. */
   put(id: string, value: Input, options?: CollectionPutOpOptions): Op
   /** Reads a value. An invalid one does not hide the transaction's outcome: only reading the entry's `value` throws. */
   get(id: string): Op<CollectionEntry<T> | undefined>
@@ -119,6 +121,9 @@ export interface Collection<T, Input = T> {
    *
    * Defaults of the schema are stored, and undefined fields are left out. The whole value may not be null. If the
    * schema has a one-way transformation, the input is stored, and transformed at each read.
+   *
+   * If the schema would change its own output, such as a price from euros to cents, `put` first reads the stored value. It
+   * throws `InvalidArgument` if such a field equals what that read gives, because it would be transformed twice.
    */
   put(id: string, value: Input, options?: CollectionPutOptions): Promise<WriteResult>
   /** Writes a value only if the id does not exist. Otherwise `entry` is what is there. */
@@ -134,8 +139,8 @@ export interface Collection<T, Input = T> {
    * As {@link Store.update}: `change` returns the new value, null to delete, or undefined to change nothing, and may be called
    * several times. The key keeps its expiry unless the options give another.
    *
-   * `change` gets the schema's output and must return its input. If the schema transforms a field, convert it back:
-   * `update` notices a repeated transformation only in fields that you have not changed.
+   * `change` gets the schema's output. A field that it leaves unchanged keeps its stored form. A changed field throws
+   * `InvalidArgument` if the schema would transform it a second time; write such a field with `put`.
    */
   update(
     id: string,

@@ -4,6 +4,9 @@
  */
 export { EngineAuth } from './auth.ts'
 export type { CredentialMaker } from './auth.ts'
+export { changedParts, partAt, removedParts, withParts } from './collections/parts.ts'
+export { type Replacement, checkFreshInput, transformedParts, unchangedParts } from './collections/transformations.ts'
+export { UnknownFields } from './collections/unknown-fields.ts'
 export { key, keys, unchanged } from './conditions.ts'
 export { createStore, loadDocuments, preloadDocuments } from './create-store.ts'
 export { deleteInSteps } from './delete-steps.ts'

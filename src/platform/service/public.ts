@@ -9,8 +9,8 @@
 // oxfmt-ignore
 export {
   allowCalls, answerHttp, binaryHeader, createApp, defaults, dns, env, file, FinalError, fixed, forbidCalls,
-  isNitroError, many, mdns, NitroError, postgresRecords, protobuf, registryDiscovery, service, ServiceError, stored,
-  topic, type,
+  isNitroError, many, mdns, missing, NitroError, postgresRecords, protobuf, registryDiscovery, service, ServiceError,
+  stored, topic, type,
 } from './index.ts'
 // oxfmt-ignore
 export type {

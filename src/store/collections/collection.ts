@@ -1,5 +1,6 @@
 /** Implements `store.collection()` by the store's own methods. */
 import { NitroError } from '../../../base/index.ts'
+import { isPromise } from '../../api/codec.ts'
 import type {
   Collection,
   CollectionEntry,
@@ -9,6 +10,7 @@ import type {
   CollectionWatchOptions,
   Entry,
   KeyRange,
+  WriteResult,
 } from '../../api/index.ts'
 import { Pacer, Reporter } from '../../waiting/index.ts'
 import { key } from '../conditions.ts'
@@ -21,11 +23,14 @@ import {
   collectionWatchRules,
   conditionalRules,
 } from '../options.ts'
+import { CallOrder } from './call-order.ts'
 import { Deadline } from './deadline.ts'
 import { CollectionFormat, typedEntry } from './format.ts'
+import type { Encoded, MaybePromise } from './format.ts'
 import { openMirror } from './mirror.ts'
 import type { MirrorParts } from './mirror.ts'
 import { collectionOps } from './operations.ts'
+import { putCheckOf } from './put-checks.ts'
 
 export function createCollection<T, Input>(
   parts: MirrorParts,
@@ -35,6 +40,7 @@ export function createCollection<T, Input>(
   collectionRules.check(given, 'collection')
   const { store, ports } = parts
   const format = new CollectionFormat<T>(prefix, given?.schema)
+  const order = new CallOrder()
   const read = async (entry: Entry, deadline: Deadline): Promise<CollectionEntry<T>> => {
     const decoded = await deadline.wait(format.decode(entry))
     if (decoded.type === 'invalid') throw decoded.error
@@ -42,23 +48,29 @@ export function createCollection<T, Input>(
   }
   return {
     prefix,
-    op: collectionOps(format),
+    op: collectionOps(store, format),
     key: (id) => key(format.keyOf(id)),
     async get(id, options) {
       const deadline = new Deadline(ports, options)
-      const entry = await store.get(format.keyOf(id), options)
+      const entry = await deadline.send(order.after(id, undefined), options, (_, rest) =>
+        store.get(format.keyOf(id), rest),
+      )
       return entry && read(entry, deadline)
     },
     async put(id, value, options) {
       collectionPutRules.check(options, 'put')
-      return new Deadline(ports, options).write(format.encode(id, value), options, ({ json }, rest) =>
-        store.put(format.keyOf(id), json, rest),
-      )
+      const checked = (encoded: Encoded<T>): MaybePromise<Encoded<T>> =>
+        putCheckOf(store, format, id, encoded)?.(options).then(() => encoded) ?? encoded
+      const deadline = new Deadline(ports, options)
+      const send = (ready: MaybePromise<Encoded<T>>): Promise<WriteResult> =>
+        deadline.send(ready, options, ({ json }, rest) => store.put(format.keyOf(id), json, rest))
+      const encoded = format.encode(id, value)
+      return isPromise(encoded) ? send(encoded.then(checked)) : order.write(id, checked(encoded), send)
     },
     async putIfAbsent(id, value, options) {
       conditionalRules.check(options, 'putIfAbsent')
       const deadline = new Deadline(ports, options)
-      const result = await deadline.write(format.encode(id, value), options, ({ json }, rest) =>
+      const result = await deadline.send(order.after(id, format.encode(id, value)), options, ({ json }, rest) =>
         store.putIfAbsent(format.keyOf(id), json, rest),
       )
       return result.succeeded ? result : { ...result, entry: await read(result.entry as Entry, deadline) }
@@ -71,11 +83,13 @@ export function createCollection<T, Input>(
       const changeJson = async (before: Entry | undefined): Promise<string | null | undefined> => {
         written = undefined
         const old = before && { entry: before, read: (await read(before, deadline)).value }
-        const next = await format.update(id, old, change, given?.keepUnknownFields)
+        const next = await format.update(id, old, change, given?.keepUnknownFields !== false)
         written = next?.value
         return next && next.json
       }
-      const { entry, ...result } = await store.update(format.keyOf(id), changeJson, options ?? {})
+      const { entry, ...result } = await deadline.send(order.after(id, undefined), options, (_, rest) =>
+        store.update(format.keyOf(id), changeJson, rest),
+      )
       return {
         ...result,
         entry: entry && (written === undefined ? await read(entry, deadline) : typedEntry(id, written, entry)),
@@ -83,7 +97,10 @@ export function createCollection<T, Input>(
     },
     async delete(id, options) {
       collectionDeleteRules.check(options, 'delete')
-      return store.delete(format.keyOf(id), options)
+      const deadline = new Deadline(ports, options)
+      return order.write(id, undefined, (ready) =>
+        deadline.send(ready, options, (_, rest) => store.delete(format.keyOf(id), rest)),
+      )
     },
     list: (options) => list(parts, format, collectionListRules.copy(options ?? {})),
     watch: (options) => watch(parts, format, options ?? {}),

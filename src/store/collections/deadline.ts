@@ -1,4 +1,4 @@
-/** Applies the `timeoutMs` and `signal` of a call to an asynchronous schema, too. */
+/** Applies the `timeoutMs` and `signal` of a call to what it waits for before it reaches the store, such as an asynchronous schema. */
 import { NitroError, timerMsMax } from '../../../base/index.ts'
 import { isPromise } from '../../api/codec.ts'
 import type { RequestOptions } from '../../api/index.ts'
@@ -23,22 +23,22 @@ export class Deadline {
   wait<T>(validation: MaybePromise<T>): MaybePromise<T> {
     if (!isPromise(validation)) return validation
     const late = (): Error =>
-      new NitroError('Timeout', `the collection's schema did not answer within ${this.timeoutMs} ms`, {
+      new NitroError('Timeout', `the value of a collection could not be checked within ${this.timeoutMs} ms`, {
         executed: 'no',
       })
     return inTime<T>(this.ports.scheduler, this.leftMs(), validation, this.signal, late)
   }
 
-  /** Writes in the time that the validation has left. After a synchronous one it writes at once, so that no later call overtakes it. */
-  async write<T, Options extends RequestOptions, Result>(
+  /** Sends a request in the time that the validation has left. After a synchronous one it does so at once, so that no later call overtakes it. */
+  async send<T, Options extends RequestOptions, Result>(
     validation: MaybePromise<T>,
     options: Options | undefined,
-    write: (valid: T, options: Options | RequestOptions) => Promise<Result>,
+    request: (valid: T, options: Options | RequestOptions) => Promise<Result>,
   ): Promise<Result> {
-    if (!isPromise(validation)) return write(validation, options ?? {})
+    if (!isPromise(validation)) return request(validation, options ?? {})
     const own = { ...options }
     const valid = await this.wait<T>(validation)
-    return write(valid, { ...own, signal: this.signal, timeoutMs: this.leftMs() })
+    return request(valid, { ...own, signal: this.signal, timeoutMs: this.leftMs() })
   }
 
   private leftMs(): number {

@@ -1,4 +1,4 @@
-/** Compares a value with what was read back from its JSON. */
+/** Compares values by their content, such as a value with what was read back from its JSON. */
 import type { ValuePath } from '../../../base/index.ts'
 
 type Fields = Record<string, unknown>
@@ -25,8 +25,12 @@ export function difference(written: unknown, read: unknown): Difference | undefi
   return undefined
 }
 
+export function isSame(one: unknown, other: unknown): boolean {
+  return difference(one, other) === undefined
+}
+
 /** Leaves out identical fields early, because a set of all indexes of a long array takes seconds to build. */
-function namesToCompare(fields: Fields, others: Fields): string[] {
+export function namesToCompare(fields: Fields, others: Fields): string[] {
   if (!Array.isArray(fields)) return Object.keys(fields).filter((name) => fields[name] !== ownField(others, name))
   const names: string[] = []
   let items = 0
@@ -36,19 +40,6 @@ function namesToCompare(fields: Fields, others: Fields): string[] {
   })
   // An array may have named fields too, as the result of a match does.
   return Object.values(fields).length === items ? names : Object.keys(fields)
-}
-
-/** Finds a part that an update has passed on unchanged from `before` to `input`, and that the schema has changed in `output`. */
-export function transformedAgain(before: unknown, input: unknown, output: unknown): Difference | undefined {
-  if (before === undefined) return undefined
-  if (!isPlain(before) || !isPlain(input) || !isPlain(output)) {
-    return difference(before, input) === undefined ? difference(input, output) : undefined
-  }
-  for (const name of namesToCompare(input, output)) {
-    const found = transformedAgain(ownField(before, name), input[name], ownField(output, name))
-    if (found !== undefined) return { ...found, path: [Array.isArray(input) ? Number(name) : name, ...found.path] }
-  }
-  return undefined
 }
 
 /** Classes are told apart by name, because Jest runs tests in another realm, which has its own `Object` and `Date`. */
@@ -72,6 +63,6 @@ function contentOf(value: object): Fields {
   return { ...value, toJSON: (value as { toJSON?: () => unknown }).toJSON?.() }
 }
 
-function ownField(fields: Fields, name: string): unknown {
+export function ownField(fields: Fields, name: string): unknown {
   return Object.hasOwn(fields, name) ? fields[name] : undefined
 }

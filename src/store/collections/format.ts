@@ -14,13 +14,14 @@ import {
   strictText,
   text,
   utf8,
-  warnOnce,
   withPath,
 } from '../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../api/codec.ts'
 import type { CollectionEntry, CollectionEvent, Entry, Schema, WatchEvent } from '../../api/index.ts'
 import type { Pacer } from '../../waiting/index.ts'
-import { classOf, difference, isObject, transformedAgain } from './difference.ts'
+import { classOf, difference, isObject, isSame } from './difference.ts'
+import { changedParts, partAt, removedParts, withParts } from './parts.ts'
+import { checkFreshInput, secondTransformation, transformedParts, unchangedParts } from './transformations.ts'
 import { UnknownFields } from './unknown-fields.ts'
 
 export type MaybePromise<T> = T | Promise<T>
@@ -32,8 +33,8 @@ export type Decoded<T> = Exclude<CollectionEvent<T>, { readonly type: 'delete' }
 export interface Encoded<T> {
   readonly json: string
   readonly value: T
-  /** Whether the JSON holds the schema's input, because its output would not read back. */
-  readonly isInput: boolean
+  /** The schema's input, if its output would not read back. */
+  readonly input?: unknown
 }
 
 const loneSurrogate = /\p{Surrogate}/u
@@ -73,86 +74,110 @@ export class CollectionFormat<T> {
 
   /** Throws `InvalidArgument`. */
   encode(id: string, given: unknown): MaybePromise<Encoded<T>> {
-    const key = this.keyOf(id)
-    const roundTrips = (input: unknown, output: T): MaybePromise<Encoded<T>> =>
+    return this.writing(id, () => this.encodeValue(given))
+  }
+
+  private encodeValue(given: unknown): MaybePromise<Encoded<T>> {
+    // A schema may be asynchronous, and the caller may change its value meanwhile.
+    const input = this.schema === undefined ? given : copyData(given)
+    return andThen(this.validate(input), (output) =>
       orElse(
         () => this.roundTrip(output, output),
         (error) => {
           if (output === input) throw error
-          return this.roundTrip(input, output)
+          return andThen(this.encodeInput(input, output), (encoded) => ({ ...encoded, input }))
         },
-      )
+      ),
+    )
+  }
+
+  /** Leaves out the stripped fields unless the schema needs them: they may come from a request, and a later schema would trust them. */
+  private encodeInput(input: unknown, output: T): MaybePromise<Encoded<T>> {
     return orElse(
-      () => {
-        // A schema may be asynchronous, and the caller may change its value meanwhile.
-        const input = this.schema === undefined ? given : copyData(given)
-        return andThen(this.validate(input), (output) => roundTrips(input, output))
-      },
-      (cause) => {
-        const details = { ...(isNitroError(cause) && cause.details), key, id }
-        throw new NitroError('InvalidArgument', `cannot write ${JSON.stringify(key)}: ${reasonOf(cause)}`, {
-          details,
-          cause,
-        })
-      },
+      () => this.roundTrip(withParts(input, removedParts(input, output)), output),
+      () => this.roundTrip(input, output),
     )
   }
 
-  /** As `encode`, but refuses output of the schema that has come back as input and would change: a price must not grow at each update. */
-  private async encodeUpdate(id: string, input: unknown, before: Entry | undefined): Promise<Encoded<T>> {
-    const encoded = await this.encode(id, input)
-    if (!encoded.isInput || before === undefined) return encoded
-    // Decoded again, because the caller may have modified its copy.
-    const old = await this.decode(before)
-    if (old.type === 'invalid') throw old.error
-    const found = transformedAgain(old.value, input, encoded.value)
-    if (found === undefined) return encoded
+  /** Adds the key to the errors of `encode`. */
+  private writing<Result>(id: string, encode: () => MaybePromise<Result>): MaybePromise<Result> {
     const key = this.keyOf(id)
-    throw new NitroError(
-      'InvalidArgument',
-      `cannot update ${JSON.stringify(key)}: the schema would transform ${withPath(describe(found.written), found.path)} a second time; ` +
-        "convert it back to the schema's input, or use put",
-      { details: { key, id } },
-    )
+    return orElse(encode, (cause) => {
+      const details = { ...(isNitroError(cause) && cause.details), key, id }
+      throw new NitroError('InvalidArgument', `cannot write ${JSON.stringify(key)}: ${reasonOf(cause)}`, {
+        details,
+        cause,
+      })
+    })
   }
 
-  /**
-   * Runs the function of an update on `read`, which is the value of `before`, and encodes its result. `keeps` is the option
-   * `keepUnknownFields`.
-   */
+  /** Whether the value may be output of the schema, which the schema has changed again. */
+  mayTransformAgain({ input, value }: Encoded<T>): boolean {
+    return input !== undefined && transformedParts(input, value).length > 0
+  }
+
+  /** Throws `InvalidArgument` if a put over this entry would transform one of its parts a second time. */
+  async checkPut(id: string, { input, value: output }: Encoded<T>, entry: Entry): Promise<void> {
+    const old = await this.decode(entry)
+    if (old.type === 'put')
+      await this.writing(id, () => checkFreshInput({ validate: this.validate, read: old.value, input, output }))
+  }
+
+  /** Runs the function of an update on `read`, which is the value of `before`, and encodes its result. */
   async update(
     id: string,
     before: { readonly entry: Entry; readonly read: T } | undefined,
     change: (value: T | undefined) => unknown,
-    keeps: boolean | undefined,
+    keepsUnknownFields: boolean,
   ): Promise<Encoded<T> | null | undefined> {
-    const looks = before !== undefined && this.schema !== undefined && keeps !== false
-    const unknown = looks ? UnknownFields.of(parse(before.entry.value), before.read, keeps === true) : undefined
-    const next = await (unknown === undefined ? change(before?.read) : unknown.change(before?.read, change))
+    if (before === undefined || this.schema === undefined) {
+      const next = await change(before?.read)
+      return next === undefined || next === null ? next : this.encode(id, next)
+    }
+    const stored = parse(before.entry.value)
+    const converted = convertedFields(stored, before.read)
+    const unknown = keepsUnknownFields ? UnknownFields.of(stored, before.read) : undefined
+    const next = await (unknown === undefined ? change(before.read) : unknown.change(before.read, change))
     if (next === undefined || next === null) return next
-    const encoded = await this.encodeUpdate(id, next, before?.entry)
-    if (unknown === undefined) return encoded
-    const whole = unknown.carry(next, JSON.parse(encoded.json))
-    if (unknown.dropped !== undefined) this.warnOfDropped(unknown.dropped, keeps === true)
-    if (keeps !== true) return encoded
-    return orElse(
-      () => andThen(this.roundTrip(whole, encoded.value), ({ json }) => ({ ...encoded, json })),
-      (cause) => {
-        const key = this.keyOf(id)
-        const message = `cannot update ${JSON.stringify(key)}: the fields that keepUnknownFields keeps would change what the schema reads; use put`
-        throw new NitroError('InvalidArgument', message, { details: { key, id }, cause })
-      },
-    )
+    return this.writing(id, async () => {
+      // Read again, because the function may have modified its value, or a date in it.
+      const read = converted.length === 0 ? undefined : await this.validate(parse(before.entry.value))
+      const forms = converted
+        .filter((path) => isSame(partAt(read, path), partAt(next, path)))
+        .map((path) => ({ path, value: partAt(stored, path) }))
+      const encoded = await this.encodeChanges(withParts(next, forms), before.entry)
+      if (unknown === undefined && forms.length === 0) return encoded
+      const written: unknown = JSON.parse(encoded.json)
+      return this.encodeKept(withParts(unknown?.carry(next, written) ?? written, forms), encoded)
+    })
   }
 
-  private warnOfDropped(path: ValuePath, keeps: boolean): void {
-    const field = withPath('a stored field that its schema does not know', path)
-    const advice = keeps
-      ? 'to keep such fields in the items of an array, copy each item with { ...item }'
-      : 'open it with keepUnknownFields: true to keep such fields, or with false to drop them without a warning'
-    warnOnce(
-      `unknown fields ${this.prefix}`,
-      () => `an update of the collection ${JSON.stringify(this.prefix)} drops ${field}; ${advice}`,
+  /** Encodes the result of an update, so that the schema transforms none of its parts a second time. */
+  private async encodeChanges(next: unknown, before: Entry): Promise<Encoded<T>> {
+    const encoded = await this.encodeValue(next)
+    if (!this.mayTransformAgain(encoded)) return encoded
+    const { input, value: output } = encoded
+    const read = await this.validate(parse(before.value))
+    const unchanged = await unchangedParts({ validate: this.validate, read, input, output })
+    if (unchanged.length === 0) return encoded
+    const stored = parse(before.value)
+    const forms = unchanged.map(({ path, from }) => ({ path, value: partAt(stored, from) }))
+    const restored = await this.encodeValue(withParts(input, forms))
+    // If the schema sorts an array, the stored item at an index is not the one that was read there.
+    const wrong = unchanged.find(({ path }) => !isSame(partAt(input, path), partAt(restored.value, path)))
+    if (wrong !== undefined) throw secondTransformation(wrong.path)
+    return restored
+  }
+
+  /** Encodes `whole`, which is the JSON of `encoded` with what the update keeps of the stored value. */
+  private encodeKept(whole: unknown, encoded: Encoded<T>): MaybePromise<Encoded<T>> {
+    if (JSON.stringify(whole) === encoded.json) return encoded
+    return orElse(
+      () => this.roundTrip(whole, encoded.value),
+      (cause) => {
+        const advice = 'use put, or open the collection with keepUnknownFields: false'
+        throw new Error(`the stored fields that update keeps would change what the schema reads; ${advice}`, { cause })
+      },
     )
   }
 
@@ -170,12 +195,12 @@ export class CollectionFormat<T> {
     )
     return andThen(read, (value) => {
       const found = difference(output, value)
-      if (found === undefined) return { json, value, isInput: stored !== output }
+      if (found === undefined) return { json, value }
       throw new Error(`${withPath(describe(found.written), found.path)} would read back changed; ${jsonAdvice}`)
     })
   }
 
-  private validate(value: unknown): MaybePromise<T> {
+  private readonly validate = (value: unknown): MaybePromise<T> => {
     const output = this.schema === undefined ? value : check(this.schema, value, invalidInput)
     return andThen(output, (valid) => {
       // For `update`, these two mean "delete" and "change nothing".
@@ -215,6 +240,18 @@ export class CollectionFormat<T> {
       decodeEvent,
     )
   }
+}
+
+/** The fields that the schema has converted to make `read`. An array counts as one field, because its items move. */
+function convertedFields(stored: unknown, read: unknown): ValuePath[] {
+  const converted = changedParts(stored, read).filter(
+    ({ before, value }) => before !== undefined && value !== undefined,
+  )
+  const paths = converted.map(({ path }) => {
+    const firstIndex = path.findIndex((step) => typeof step === 'number')
+    return firstIndex < 0 ? path : path.slice(0, firstIndex)
+  })
+  return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()]
 }
 
 export function typedEntry<T>(

@@ -1,13 +1,20 @@
 /** The operations of a collection in transactions. */
 import { NitroError } from '../../../base/index.ts'
 import { isPromise } from '../../api/codec.ts'
-import type { CollectionEntry, CollectionOps, Entry, Op } from '../../api/index.ts'
+import type { CollectionEntry, CollectionOps, CollectionPutOpOptions, Entry, Op, Store } from '../../api/index.ts'
 import { del, get, put } from '../operations.ts'
 import { collectionPutOpRules } from '../options.ts'
 import { typedEntry } from './format.ts'
-import type { CollectionFormat, Decoded } from './format.ts'
+import type { CollectionFormat, Decoded, Encoded } from './format.ts'
+import { putCheckOf } from './put-checks.ts'
+import type { CheckedOp } from './put-checks.ts'
 
-export function collectionOps<T, Input>(format: CollectionFormat<T>): CollectionOps<T, Input> {
+export function collectionOps<T, Input>(store: Store, format: CollectionFormat<T>): CollectionOps<T, Input> {
+  const putOf = (id: string, encoded: Encoded<T>, options: CollectionPutOpOptions | undefined): CheckedOp => {
+    const op = put(format.keyOf(id), encoded.json, options)
+    const check = putCheckOf(store, format, id, encoded)
+    return check === undefined ? op : { ...op, checks: [check] }
+  }
   const getAs = <Result>(id: string, convert: (entry: Entry | undefined) => Result): Op<Result> => {
     const { operation, result } = get(format.keyOf(id))
     return { operation, result: (answer) => convert(result(answer)) }
@@ -16,14 +23,14 @@ export function collectionOps<T, Input>(format: CollectionFormat<T>): Collection
     put(id, value, options) {
       collectionPutOpRules.check(options, 'put in a transaction')
       const encoded = format.encode(id, value)
-      if (!isPromise(encoded)) return put(format.keyOf(id), encoded.json, options)
+      if (!isPromise(encoded)) return putOf(id, encoded, options)
       encoded.catch(() => undefined)
       throw asynchronous('await op.putAsync(id, value)')
     },
     async putAsync(id, value, options) {
       collectionPutOpRules.check(options, 'put in a transaction')
       const own = collectionPutOpRules.copy(options)
-      return put(format.keyOf(id), (await format.encode(id, value)).json, own)
+      return putOf(id, await format.encode(id, value), own)
     },
     get: (id) =>
       getAs(id, (entry) => {

@@ -1,5 +1,6 @@
 /** Compliance cases for record indexes: ordering, paging, concurrent writers, and indexes added to existing records. */
 import { deepStrictEqual as same, rejects } from 'node:assert'
+import { missing } from '../../../src/platform/service/index.ts'
 import { isNitroError } from '../../../base/index.ts'
 import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
 import type { TableChange } from '../../../src/platform/service/records/store.ts'
@@ -76,7 +77,9 @@ export const indexCases: readonly RecordCase[] = [
       await Promise.all([things.put('0', { v: [1] }), ...expected.map((id, at) => things.put(id, { v: rising[at] }))])
       same(await ids(things.find({ order: 'v' })), [...expected, '0'])
       same(await ids(things.find({ order: 'v', reverse: true })), ['0', ...expected.toReversed()])
-      const equal = await Promise.all(rising.map((v) => ids(things.find({ where: { v } }))))
+      const equal = await Promise.all(
+        rising.map((v) => ids(things.find({ where: { v: v === undefined ? missing : v } }))),
+      )
       same(
         equal,
         expected.map((id) => [id]),

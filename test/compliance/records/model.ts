@@ -1,5 +1,6 @@
 /** Compliance case for record stores: compares random writes and queries with a naively filtered and sorted list. */
 import { deepStrictEqual as same } from 'node:assert'
+import { missing } from '../../../src/platform/service/index.ts'
 import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { rising } from './indexes.ts'
@@ -32,8 +33,10 @@ function isWithin(rank: number, bounds: ModelRanges[string]): boolean {
   )
 }
 
-function valueOf(ranks: ModelRecord['ranks']): UntypedRecord {
-  return Object.fromEntries(Object.entries(ranks).map(([field, rank]) => [field, rising[rank]]))
+function valueOf(ranks: ModelRecord['ranks'], absent?: typeof missing): UntypedRecord {
+  return Object.fromEntries(
+    Object.entries(ranks).map(([field, rank]) => [field, rising[rank] === undefined ? absent : rising[rank]]),
+  )
 }
 
 function expected(
@@ -84,10 +87,10 @@ export const modelCase: RecordCase = {
       const ranged = (['rank', 'group'] as const).filter(() => draw(3) === 0)
       const ranges = Object.fromEntries(ranged.map((field) => [field, boundsOf(field)]))
       const query = {
-        where: valueOf(where),
+        where: valueOf(where, missing),
         range: Object.fromEntries(ranged.map((field) => [field, valueOf(ranges[field])])),
         order: fields[draw(5)],
-        prefix: ['a', 'ab', 'b1'][draw(8)],
+        prefix: ['a', 'ab', 'b1'][draw(8)] ?? '',
         reverse: draw(2) === 0,
       }
       const living = [...plain.values()].filter(({ untilMs }) => untilMs > fixture.nowMs)

@@ -57,6 +57,17 @@ export const rowCases: readonly RecordCase[] = [
     },
   },
   {
+    name: 'a put with a version keeps and indexes the stored fields that its schema strips',
+    async run(fixture) {
+      const users = fixture.app().records<UntypedRecord>('users', { indexes: ['blocked'] })
+      const old = fixture.app().records('users', { schema: z.object({ visits: z.number() }) })
+      const { version } = await users.put('ada', { visits: 0, blocked: true })
+      await old.put('ada', { visits: 1 }, { ifVersion: version })
+      const [found] = await all(users.find({ where: { blocked: true } }))
+      same(found?.value, { visits: 1, blocked: true })
+    },
+  },
+  {
     name: 'a version holds until the next put, and never again',
     async run(fixture) {
       const numbers = fixture.app().records<number>('numbers')
@@ -151,6 +162,12 @@ export const rowCases: readonly RecordCase[] = [
       await rejects(things.put('a', {}, { expireIn: 5 } as never), wrong(/^expireIn: put\(\) has no such option/))
       for (const ttlMs of [0, Number.NaN, Infinity]) await rejects(things.put('a', {}, { ttlMs }), wrong(/^ttlMs is/))
       await rejects(things.put('a', {}, { ifVersion: 1 as never }), wrong(/^ifVersion is 1/))
+      await rejects(things.put('a', {}, { ifVersion: undefined as never }), wrong(/^ifVersion is undefined/))
+      await rejects(things.delete('a', { ifVersion: undefined as never }), wrong(/^ifVersion is undefined/))
+      await rejects(things.put('a', {}, { ttl: 60 } as never), wrong(/^ttl: .*ttlMs/))
+      await rejects(all(things.find({ where: { a: undefined } })), wrong(/^where\.a is undefined.*`missing`/))
+      await rejects(all(things.find({ where: undefined as never })), wrong(/^where must be an object/))
+      await rejects(all(things.find({ prefix: undefined as never })), wrong(/^prefix is undefined/))
       await rejects(all(things.find({ where: { b: 1 } })), wrong(/^where: b has no index; .* names a$/))
       await rejects(all(things.find({ order: 'b' })), wrong(/^order: b has no index/))
       await rejects(all(things.find({ where: { a: [1] } })), wrong(/^where\.a is an object/))

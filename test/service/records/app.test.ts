@@ -5,7 +5,6 @@ import { createApp, postgresRecords } from '../../../src/platform/service/index.
 import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 import { ids } from '../../compliance/records/fixture.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
-import { captureWarnings } from '../../support/warnings.ts'
 
 const options = { schema: z.object({ email: z.string(), age: z.number() }), indexes: ['email', 'age'] } as const
 const ada = { email: 'ada@example.org', age: 36 }
@@ -15,33 +14,6 @@ function appOf(given?: AppOptions): App {
   onTestFinished(() => app.close())
   return app
 }
-
-test('an undefined filter finds the records that lack the field, and warns once', async () => {
-  const warnings = captureWarnings()
-  const notes = appOf().records<{ tag?: string }>('notes', { indexes: ['tag'] })
-  await Promise.all([notes.put('a', { tag: 'x' }), notes.put('b', {})])
-  for (const tag of [undefined, 'x', undefined])
-    expect(await ids(notes.find({ where: { tag } }))).toEqual([tag ? 'a' : 'b'])
-  expect(warnings()).toEqual([expect.stringContaining('where.tag is undefined')])
-})
-
-test('a put warns once if its schema drops a stored field, and a loose schema keeps the field', async () => {
-  const warnings = captureWarnings()
-  const app = appOf()
-  const stored = { name: 'Ada', homes: [{ city: 'London', zip: 'W1' }] }
-  const peopleBy = (object: typeof z.object | typeof z.looseObject) =>
-    app.records('people', { schema: object({ name: z.string(), homes: z.array(object({ city: z.string() })) }) })
-  const [strict, loose] = [peopleBy(z.object), peopleBy(z.looseObject)]
-  for (let i = 0; i < 2; i++) await strict.put('never stored', stored)
-  for (let i = 0; i < 2; i++) await loose.put('ada', stored)
-  expect((await strict.get('ada'))?.value).toEqual(stored)
-  expect(warnings()).toEqual([])
-  for (let i = 0; i < 2; i++) {
-    await loose.put('ada', stored)
-    await strict.put('ada', stored)
-  }
-  expect(warnings()).toEqual([expect.stringMatching(/the table people drops a stored field.*zip.*looseObject/)])
-})
 
 test('an app without a cluster keeps records until its end', async () => {
   const app = appOf()

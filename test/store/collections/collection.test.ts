@@ -117,25 +117,6 @@ describe('writes', () => {
     expect(await store.get('v/a')).toBeUndefined()
   })
 
-  test('an update does not transform a field a second time', async () => {
-    const schema = z.object({ price: z.number().transform((euros) => euros * 100), sold: z.number() })
-    const goods = store.collection('g/', { schema })
-    await goods.put('a', { price: 2, sold: 0 })
-    for (const change of [(old) => ({ ...old, sold: 1 }), (old) => Object.assign(old, { sold: 1 })]) {
-      await expect(goods.update('a', change)).rejects.toThrow('(at price) a second time')
-    }
-    await goods.update('a', (old) => ({ price: old.price / 100, sold: 1 }))
-    await goods.update('a', (old) => Object.assign(old, { price: 3 }))
-    expect(await goods.get('a')).toMatchObject({ value: { price: 300, sold: 1 }, version: 3 })
-  })
-
-  test('an update may pass on a field that the schema derives from others', async () => {
-    const schema = z.object({ n: z.number() }).transform(({ n }) => ({ n, twice: 2 * n }))
-    const numbers = store.collection('n/', { schema })
-    await numbers.put('a', { n: 1 })
-    expect((await numbers.update('a', (old) => ({ ...old, n: 2 }))).entry.value).toEqual({ n: 2, twice: 4 })
-  })
-
   test('a slow schema is subject to timeoutMs and signal, and nothing is written afterwards', async () => {
     let release
     const released = new Promise((resolve) => (release = resolve))

@@ -3,7 +3,6 @@ import { deepStrictEqual } from 'node:assert'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { World } from '../../node/world.ts'
-import { captureWarnings } from '../../support/warnings.ts'
 
 const Item = z.object({ id: z.number(), count: z.number().default(1) })
 const User = z.object({
@@ -18,12 +17,11 @@ const [one, two] = [
   { id: 2, count: 1, gift: false },
 ]
 const visit = (user) => ({ ...user, visits: 1 })
-let world, node, warnings
+let world, node
 
 beforeEach(async () => {
   world = new World()
   node = (await world.form('a'))[0]
-  warnings = captureWarnings()
 })
 afterEach(async () => {
   await node.close()
@@ -35,27 +33,24 @@ async function updated(stored, change, options = {}) {
   await node.store.collection('users/', { schema: User, ...options }).update('ada', change)
   return (await node.store.get('users/ada')).json()
 }
-const kept = (stored, change, schema = User) => updated(stored, change, { schema, keepUnknownFields: true })
+const kept = (stored, change, schema = User) => updated(stored, change, { schema })
 
 test.each([
   ['banned', { banned: true }],
   ['home.floor', { home: { city: 'Oslo', floor: 2 } }],
   ['items[0].gift', { items: [one, two] }],
   ['rooms.a.gift', { rooms: { a: one } }],
-])('the field %s is dropped with one warning, or as the option says', async (path, stored) => {
-  for (let i = 0; i < 2; i++) expect(await updated(stored, visit)).toEqual(User.parse(visit(stored)))
-  expect(warnings()).toEqual([expect.stringContaining(`(at ${path})`)])
+])('the field %s is kept, unless the option is false', async (_path, stored) => {
+  expect(await updated(stored, visit)).toEqual(visit(stored))
+  expect(await updated(stored, visit, { keepUnknownFields: true })).toEqual(visit(stored))
   expect(await updated(stored, visit, { keepUnknownFields: false })).toEqual(User.parse(visit(stored)))
-  expect(await kept(stored, visit)).toEqual(visit(stored))
-  expect(warnings()).toEqual([])
 })
 
-test('a field that the update removes or renames by itself gives no warning', async () => {
+test('a field that the update removes or renames by itself is not kept', async () => {
   const stored = { home: { city: 'Oslo', floor: 2 }, items: [one] }
-  for (const run of [updated, kept]) expect(await run(stored, () => ({ items: [] }))).toEqual({ visits: 0, items: [] })
+  expect(await kept(stored, () => ({ items: [] }))).toEqual({ visits: 0, items: [] })
   const schema = z.object({ euros: z.number() }).transform(({ euros }) => ({ cents: euros * 100 }))
   expect(await updated({ euros: 1 }, () => ({ euros: 2 }), { schema })).toEqual({ euros: 2 })
-  expect(warnings()).toEqual([])
 })
 
 test.each([
@@ -69,15 +64,14 @@ test.each([
   ['preceded by a new one', (items) => [{ id: 3 }, ...items], [{ id: 3, count: 1 }, one, two]],
 ])('items that are %s keep their own fields', async (_, change, items) => {
   expect(await kept({ items: [one, two] }, (user) => ({ items: change(user.items) }))).toEqual({ visits: 0, items })
-  expect(warnings()).toEqual([])
 })
 
-test("an item of unknown origin gets no other item's fields, and a warning tells so", async () => {
-  const rebuilt = await kept({ items: [one] }, ({ items }) => ({ items: items.map(({ id }) => ({ id })) }))
-  expect([rebuilt.items, warnings()]).toEqual([[{ id: 1, count: 1 }], [expect.stringContaining('{ ...item }')]])
+test('items keep their own fields if the schema sorts or normalizes them', async () => {
   const sorted = z.array(Item).transform((items) => [...items].sort((a, b) => a.id - b.id))
-  expect(await kept([one, two], (items) => items.reverse(), sorted)).toEqual(z.array(Item).parse([one, two]))
-  expect(warnings()).toHaveLength(1)
+  expect(await kept([one, two], (items) => items.reverse(), sorted)).toEqual([one, two])
+  const rounded = z.array(Item.extend({ count: z.number().transform(Math.round) }))
+  const more = (items) => items.map((item) => ({ ...item, count: 2.2 }))
+  expect(await kept([one], more, rounded)).toEqual([{ ...one, count: 2 }])
 })
 
 test('an object keeps its fields when it moves or is built anew, and the update cannot set them', async () => {

@@ -65,6 +65,6 @@ export type TableLocation = {
 }
 
 export function queryAt({ field, text, order, reverse, after }: TableLocation): RecordQuery<Record<string, unknown>> {
-  const filter = field && text ? { where: { [field]: scalarOf(text) } } : { prefix: text }
+  const filter = field && text ? { where: { [field]: scalarOf(text) } } : { prefix: text ?? '' }
   return { ...filter, order: order || undefined, reverse: reverse !== undefined, after }
 }

@@ -1,5 +1,8 @@
-/** The public types of `app.records()`: tables of versioned records with secondary indexes and expiry. */
+/** The public API of `app.records()`: tables of versioned records with secondary indexes and expiry. */
 import type { Schema } from '../definition/contract.ts'
+
+/** In the `where` of a query, finds the records that lack a field, as in `{ where: { deletedAt: missing } }`. */
+export const missing: unique symbol = Symbol.for('nitrostate.missing')
 
 /** The name of a field of records. */
 export type FieldOf<T> = keyof T & string
@@ -35,10 +38,8 @@ export interface Found<T> extends Stored<T> {
 export interface PutRecordOptions {
   /** Milliseconds after which the record expires. By default it never expires, even if it had a time to live before. */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
-  /** Writes only if the record has this version; with null, only if there is none. */
-  readonly ifVersion?: string | null | undefined
+  /** Writes only if the record has this version; with null, only if there is none. Undefined throws `InvalidArgument`. */
+  readonly ifVersion?: string | null
 }
 
 /** The bounds of a field's values, of the same type. Values of other types are not in the range. A range whose bounds are all undefined restricts nothing. */
@@ -55,15 +56,18 @@ export interface FieldRange<Value> {
 
 /** The filter and sort order of {@link Records.find}. */
 export interface RecordQuery<T> {
-  /** Fields with an index, and the values that they must have. `undefined` finds records that lack the field, with a warning. */
-  readonly where?: { readonly [Field in keyof T]?: T[Field] | undefined } | undefined
+  /**
+   * Fields with an index, and the values that they must have. {@link missing} finds the records that lack a field. Undefined throws
+   * `InvalidArgument`, as a value and in place of the object.
+   */
+  readonly where?: { readonly [Field in keyof T]?: Exclude<T[Field], undefined> | typeof missing }
   /** Fields with an index, and the bounds of their values: numbers, bigints, dates, strings or bytes. */
   readonly range?: { readonly [Field in keyof T]?: FieldRange<NonNullable<T[Field]>> | undefined } | undefined
   /** The indexed field to sort by, before the id. Default: the first field of `range`, or else only the id. */
   readonly order?: FieldOf<T> | undefined
   readonly reverse?: boolean | undefined
-  /** Returns only records whose id starts with this prefix. */
-  readonly prefix?: string | undefined
+  /** Returns only records whose id starts with this prefix. Undefined throws `InvalidArgument`. */
+  readonly prefix?: string
   /** Continues after the record with this `cursor`. */
   readonly after?: string | undefined
   /** The maximum number of records. Default: no limit. */
@@ -83,13 +87,20 @@ export interface Records<T, In = T> {
   /**
    * Atomically writes a record and updates all indexes. Writes from one app to one id are applied in call order. Throws
    * `Conflict` if `ifVersion` does not match, and `ValueTooLarge` above 512 KiB.
+   *
+   * With a version in `ifVersion`, the record keeps the stored values of the fields that the schema strips. An item of an array keeps
+   * them if you pass it on unchanged or as a copy; another item in its place throws `InvalidArgument`. A plain `put` replaces everything.
+   *
+   * If the schema would change its own output, such as a price from euros to cents, no field is transformed twice. With a version, an
+   * unchanged field stays as it is stored, and a changed one throws `InvalidArgument`. Without one, a field that equals the stored one
+   * throws.
    */
   put(id: string, value: In, options?: PutRecordOptions): Promise<{ readonly version: string }>
   /**
    * Deletes a record and returns whether it existed. With `ifVersion`, throws `Conflict` if the record is missing or
    * has another version.
    */
-  delete(id: string, options?: { readonly ifVersion?: string | undefined }): Promise<boolean>
+  delete(id: string, options?: { readonly ifVersion?: string }): Promise<boolean>
   /**
    * Yields the matching records with the values that they have when their page is read. It yields no id twice, and never throws
    * `Compacted`. A record that is written meanwhile may come out of order.

@@ -1,6 +1,7 @@
 /** The conditions of a query. Each tells which part of its field's index to read, and whether a value meets it. */
 import { NitroError, OptionRules, isRecord } from '../../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
+import { missing } from './api.ts'
 import type { FieldRange } from './api.ts'
 import { upperBoundByte } from './pages.ts'
 import { isComparable, sortable, spanOfType } from './sortable.ts'
@@ -32,7 +33,13 @@ interface Range extends FieldTest {
 export type Condition = Equality | Range
 
 /** Throws `InvalidArgument`. */
-export function equalityOf(field: string, value: unknown): Condition {
+export function equalityOf(field: string, given: unknown): Condition {
+  if (given === undefined) {
+    const must =
+      'a value, or `missing` to find the records that lack the field; for an optional filter, leave the field out'
+    throw wrongOption(`where.${field}`, given, must)
+  }
+  const value = given === missing ? undefined : given
   if (!isComparable(value)) throw wrongOption(`where.${field}`, value, 'a text, number, date, boolean, bytes or null')
   const whole = sortable(value, Infinity)
   return { kind: 'equality', field, form: sortable(value), isMetBy: (other) => sortable(other, Infinity) === whole }

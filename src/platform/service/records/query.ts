@@ -21,7 +21,7 @@ import type { Condition } from './conditions.ts'
 
 const findRules = new OptionRules<RecordQuery<Record<string, unknown>>>(
   { where: 'any', range: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
-  { strict: true, critical: true },
+  { strict: true },
 )
 
 const idBytesMax = 512
@@ -63,10 +63,16 @@ export function typedId(id: string): string {
 export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: readonly string[]): Query {
   checkObject(given, 'the last argument of find()', '{ where, order }')
   findRules.check(given, 'find()')
-  const { where = {}, range = {}, reverse = false, prefix = '', after, limit = Infinity } = given
+  const { range = {}, reverse = false, after, limit = Infinity } = given
+  // An undefined selector is refused, because it would select every record.
+  const where = 'where' in given ? given.where : {}
+  const prefix = 'prefix' in given ? given.prefix : ''
   // A promise or a Map has no fields, so it would select every record.
   if (!isRecord(where))
-    throw new NitroError('InvalidArgument', "where must be an object such as { email: 'ada@example.org' }")
+    throw new NitroError(
+      'InvalidArgument',
+      "where must be an object such as { email: 'ada@example.org' }, or {} for all records",
+    )
   if (!isRecord(range)) throw new NitroError('InvalidArgument', 'range must be an object such as { age: { gte: 18 } }')
   for (const field of Object.keys(where)) checkIndexed('where', field, indexes)
   for (const field of Object.keys(range)) checkIndexed('range', field, indexes)
@@ -83,10 +89,15 @@ export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: re
     conditions: [...equalities, ...ranges],
     order,
     reverse,
-    prefix: bytesOf(prefix, 'prefix'),
+    prefix: prefixOf(prefix),
     limit,
     after: after === undefined ? undefined : positionAt(after, order),
   }
+}
+
+function prefixOf(typed: unknown): string {
+  if (typed === undefined) throw wrongOption('prefix', typed, "a string, or '' for all records")
+  return bytesOf(typed, 'prefix')
 }
 
 function checkIndexed(option: string, field: string, indexes: readonly string[]): void {

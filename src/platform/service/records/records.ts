@@ -2,16 +2,10 @@
  * Implements `app.records()`. Each call returns a view with its own schema and declared indexes, over one shared
  * `Table` per name.
  */
-import {
-  NitroError,
-  OptionRules,
-  type ValuePath,
-  checkObject,
-  durationOf,
-  hex,
-  warnOnce,
-} from '../../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, copyData, hex } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
+import { checkFreshInput, transformedParts } from '../../../store/index.ts'
+import type { Replacement } from '../../../store/index.ts'
 import { Pacer } from '../../../waiting/index.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
@@ -29,21 +23,18 @@ import { retryAborted, withRetries } from './retries.ts'
 import type { RetryPorts } from './retries.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
-import { strippedFields, warnOfDropped } from './stripped-fields.ts'
 import { Table, defaultCapacities } from './table.ts'
 import type { Capacities, Decide, TablePorts } from './table.ts'
+import { writtenBack } from './write-back.ts'
 
 const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
   { schema: 'any', indexes: 'any' },
   { strict: true },
 )
 
-const putRecordRules = new OptionRules<PutRecordOptions>(
-  { ttlMs: 'any!', ifVersion: 'any!', ttl: 'any!' },
-  { strict: true },
-)
+const putRecordRules = new OptionRules<PutRecordOptions>({ ttlMs: 'any', ifVersion: 'any' }, { strict: true })
 
-const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any!' }, { strict: true })
+const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any' }, { strict: true })
 
 const valueBytesMax = 512 * 1024
 const fieldMax = 256
@@ -138,6 +129,13 @@ function isFieldList(list: unknown): boolean {
   return Array.isArray(list) && list.length <= indexesMax && [...(list as unknown[])].every(isField)
 }
 
+/** The value of a put. */
+interface Write {
+  readonly encoded: Uint8Array
+  /** Undefined without a schema. */
+  readonly validation?: Omit<Replacement, 'read'>
+}
+
 class DeclaredTable<T, In> implements Records<T, In> {
   private readonly lookUp: () => Table
   private readonly schema: Schema<In, T> | undefined
@@ -166,9 +164,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
     const id = idOf(typed)
     checkObject(options, 'the last argument of put()', '{ ttlMs, ifVersion }')
     putRecordRules.check(options, 'put()')
-    const { ifVersion } = options
-    const ttlMs = durationOf(options, 'ttl')
-    if (ifVersion !== null) checkVersion(ifVersion)
+    const { ifVersion, ttlMs } = options
+    if (ifVersion !== null) checkVersion(options, 'the version of a record, or null for a new one')
     if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs >= 1 && ttlMs <= ttlMsMax)) {
       throw wrongOption('ttlMs', ttlMs, `a number of milliseconds from 1 to ${ttlMsMax}`)
     }
@@ -177,11 +174,10 @@ class DeclaredTable<T, In> implements Records<T, In> {
     encoding.catch(() => undefined)
     const version = hex(this.ports.random.bytes(versionBytes))
     await this.table.write(id, this.indexes, async (): Promise<Decide> => {
-      const { encoded, stripped } = await encoding
+      const write = await encoding
       return async (stored) => {
         if (ifVersion !== undefined) await this.require(typed, stored, ifVersion)
-        if (stripped.length > 0 && stored !== undefined)
-          warnOfDropped(this.table.name, stripped, decodeMsgpack(stored.encoded))
+        const encoded = stored === undefined ? write.encoded : await this.replace(stored, write, ifVersion)
         const expiresAtMs = ttlMs === undefined ? 0 : Math.floor((await this.table.ports.expiryClock.nowMs()) + ttlMs)
         return { version, encoded, expiresAtMs }
       }
@@ -192,24 +188,39 @@ class DeclaredTable<T, In> implements Records<T, In> {
   /**
    * Encodes synchronously unless the schema is asynchronous, because the caller may mutate its object after the call.
    */
-  private async encode(given: In): Promise<{ readonly encoded: Uint8Array; readonly stripped: ValuePath[] }> {
-    const checked = this.schema === undefined ? given : check(this.schema, given, invalidInput)
-    const value = isPromise(checked) ? await checked : checked
-    if (value === undefined) throw new NitroError('InvalidArgument', 'the record has no value; use delete to remove it')
-    const encoded = encodeMsgpack(value)
-    if (encoded.length <= valueBytesMax) return { encoded, stripped: strippedFields(given, value) }
-    throw new NitroError(
-      'ValueTooLarge',
-      `the record has ${encoded.length} bytes; at most ${valueBytesMax} are allowed`,
-    )
+  private async encode(given: In): Promise<Write> {
+    if (this.schema === undefined) return { encoded: encodeRecord(given) }
+    const input = copyData(given)
+    const checked = this.validate(input)
+    const output = isPromise(checked) ? await checked : checked
+    return { encoded: encodeRecord(output), validation: { validate: this.validate, input, output } }
   }
 
-  async delete(typed: string, options: { readonly ifVersion?: string | undefined } = {}): Promise<boolean> {
+  private readonly validate = (input: unknown): unknown => check(this.schema as Schema, input, invalidInput)
+
+  /** Returns what to store in place of a record. Throws `InvalidArgument` if the schema would corrupt what was read from it. */
+  private async replace(
+    stored: Content,
+    { encoded, validation }: Write,
+    ifVersion: PutRecordOptions['ifVersion'],
+  ): Promise<Uint8Array> {
+    if (validation === undefined) return encoded
+    if (typeof ifVersion === 'string') {
+      const output = decodeMsgpack(encoded)
+      const whole = await writtenBack({ ...validation, read: decodeMsgpack(stored.encoded), output })
+      return whole === output ? encoded : encodeRecord(whole)
+    }
+    if (transformedParts(validation.input, validation.output).length > 0 && !(await this.table.hasExpired(stored)))
+      await checkFreshInput({ ...validation, read: decodeMsgpack(stored.encoded) })
+    return encoded
+  }
+
+  async delete(typed: string, options: { readonly ifVersion?: string } = {}): Promise<boolean> {
     const id = idOf(typed)
     checkObject(options, 'the last argument of delete()', '{ ifVersion }')
     deleteRecordRules.check(options, 'delete()')
     const { ifVersion } = options
-    checkVersion(ifVersion)
+    checkVersion(options, 'the version of a record')
     let wasThere = false
     const decide: Decide = async (stored) => {
       wasThere = await this.require(typed, stored, ifVersion)
@@ -237,7 +248,6 @@ class DeclaredTable<T, In> implements Records<T, In> {
 
   async *find(given: RecordQuery<T> = {}): AsyncIterable<Found<T>> {
     const query = queryOf(given, this.indexes)
-    warnOfUndefined(this.table.name, given.where ?? {})
     let left = query.limit
     if (left === 0) return
     const pacer = new Pacer(this.ports)
@@ -249,19 +259,15 @@ class DeclaredTable<T, In> implements Records<T, In> {
   }
 }
 
-/** An optional filter that was not given looks like a search for records that lack the field. */
-function warnOfUndefined(table: string, where: object): void {
-  for (const [field, value] of Object.entries(where)) {
-    if (value !== undefined) continue
-    const effect = `so find() yields only the records of ${table} that lack this field`
-    warnOnce(
-      `undefined filter ${table} ${field}`,
-      () => `where.${field} is undefined, ${effect}; to find all, leave the field out of where`,
-    )
-  }
+function encodeRecord(value: unknown): Uint8Array {
+  if (value === undefined) throw new NitroError('InvalidArgument', 'the record has no value; use delete to remove it')
+  const encoded = encodeMsgpack(value)
+  if (encoded.length <= valueBytesMax) return encoded
+  throw new NitroError('ValueTooLarge', `the record has ${encoded.length} bytes; at most ${valueBytesMax} are allowed`)
 }
 
-function checkVersion(version: unknown): void {
-  if (version !== undefined && typeof version !== 'string')
-    throw wrongOption('ifVersion', version, 'the version of a record')
+/** An undefined version is refused too, because the write would lose its condition. */
+function checkVersion(options: Pick<PutRecordOptions, 'ifVersion'>, must: string): void {
+  if ('ifVersion' in options && typeof options.ifVersion !== 'string')
+    throw wrongOption('ifVersion', options.ifVersion, `${must}; leave it out to write without a condition`)
 }
