@@ -144,6 +144,11 @@ class ChannelClient implements Channels, ChannelListener {
     return new Promise((resolve, reject) => {
       requestRules.check(options, 'publish')
       const value = bytesOf(given, 'the message')
+      if (typeof given === 'string' && value.length !== given.length && /\p{Surrogate}/u.test(given))
+        throw new NitroError(
+          'InvalidArgument',
+          'the message has half of a surrogate pair; cut strings between characters',
+        )
       const limit = channelLimits.valueBytes
       if (value.length > limit) throw tooLarge('ValueTooLarge', 'the message', value.length, limit)
       const request = { type: 'publish', name: nameOf(name), sequence: ++this.sequence, value } as const

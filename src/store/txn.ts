@@ -6,6 +6,8 @@ import { NitroError, copyData, shareAcrossCopies } from '../../base/index.ts'
 import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution/codec.ts'
 import type { Operation, OperationAnswer, Txn as CodedTxn, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
+import { passChecks } from './collections/put-checks.ts'
+import type { CheckedOp, PutCheck } from './collections/put-checks.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { completeTruncatedReads } from './truncated-reads.ts'
 import { expected } from './operations.ts'
@@ -148,6 +150,12 @@ class TxnBuilder implements Op<Outcome> {
     return { kind: 'txn', txn: { conditions, success: operations(success), failure: operations(failure) } }
   }
 
+  get checks(): readonly PutCheck[] {
+    const checks: PutCheck[] = []
+    for (const op of this.success.concat(this.failure)) checks.push(...((op as CheckedOp).checks ?? []))
+    return checks
+  }
+
   readonly result = (answer: OperationAnswer): Outcome => this.outcome(expected(answer, 'txn'))
 
   private outcome({ succeeded, answers }: TxnAnswer): Outcome {
@@ -167,6 +175,8 @@ class TxnBuilder implements Op<Outcome> {
     // Checked before encoding: the encoded form might not fit into memory, and would never reach the limits of the state machine.
     if (this.depth > depthMax) throw limitExceeded('transactionDepth', depthMax)
     if (this.operations > operationsMax) throw limitExceeded('transactionOperations', operationsMax)
+    const { checks } = this
+    if (checks.length > 0) options = await passChecks(checks, store.ports, options)
     const { engine, ports } = store
     const beganMs = ports.clock.monotonicMs()
     const { txn: request } = this.operation
