@@ -5,20 +5,19 @@
  * an option: it is a misspelling of an absent option or another library's name for it, or the function lists it as
  * unsupported.
  *
- * Release 0.2.0 ignored most mistakes, and its programs must keep working. So a mistake gives a warning, and the function gets the
- * options as they are. Only a mistake in a critical option is refused.
+ * Every mistake that is recognized throws `InvalidArgument`. Programs' methods reach these checks through `Doc`, so what
+ * its rules accept and refuse is a replicated result, which must not change without a flag.
  */
 import { builtInTag, isBytes } from './realms.ts'
 import { NitroError } from './errors.ts'
 import { isTypoOf, nearestName } from './spelling.ts'
 import { copyData } from './value-copies.ts'
-import { runningProgram, warnOnce } from './warnings.ts'
 
 /**
  * The type of an option's value. The function itself checks the range of the value, and all of an `any` value. `truthy` is a boolean that
- * also works as `1` or `'true'`, and `numeric` is a number that also works as text; released programs may rely on both.
+ * also works as `1` or `'true'`, and `numeric` is a number that also works as text, as they come from the environment.
  */
-type OptionType =
+export type OptionType =
   | 'number'
   | 'numeric'
   | 'boolean'
@@ -30,10 +29,6 @@ type OptionType =
   | 'signal'
   | 'any'
 
-/**
- * `!` marks a critical option. To ignore a mistake in it would delete or expose the wrong data, or drop a condition or an expiry; or no
- * release has ever accepted such a mistake.
- */
 export type OptionRule = OptionType | `${OptionType}!`
 
 /** Fields that a function cannot honour. */
@@ -45,20 +40,26 @@ export interface UnsupportedOptions {
   readonly significant?: false | null | undefined
   /** Recognises options in which these fields are harmless. */
   readonly unless?: (options: object) => boolean
-  /** Warns instead of refusing. */
   readonly warns?: boolean
   /** What to do instead. */
   readonly advice: string
 }
 
-/** How a function treats mistakes. */
-interface Policy {
-  /** Makes every option critical. */
+/** What a function refuses besides wrong types and misspelt names. */
+interface Policy<Options> {
   readonly critical?: boolean
   /** Rejects every unknown field. */
   readonly strict?: boolean
-  /** A function or `true` in place of the options can stand for no critical option, so it only gives a warning. */
-  readonly ignoresCallback?: boolean
+  /**
+   * The selectors and conditions. They may be left out, but must not be undefined or null: a value that a request
+   * lacks would select the data of others, or drop the condition.
+   */
+  readonly defined?: readonly (keyof Options & string)[]
+  /**
+   * Ignores a value in place of the options, such as the name of a signal that a listener is called with. For functions
+   * whose result no option changes.
+   */
+  readonly ignoresStrayArgument?: boolean
   readonly unsupported?: readonly UnsupportedOptions[]
 }
 
@@ -69,7 +70,6 @@ type Objection = Omit<UnsupportedOptions, 'names'>
 const deadline: UnsupportedOptions = {
   names: ['deadline'],
   unless: (options) => 'signal' in options || 'timeoutMs' in options,
-  warns: true,
   advice: 'did you mean timeoutMs?',
 }
 
@@ -125,11 +125,11 @@ const cachedNamesMax = 256
 export class OptionRules<Options> {
   readonly types: Readonly<Record<keyof Options, OptionRule>>
   private readonly known: ReadonlyMap<string, OptionType>
-  private readonly policy: Policy
+  private readonly policy: Policy<Options>
   /** Cached by field name, so that a reused options object does not cost a spelling comparison on every call. */
   private readonly objections = new Map<string, readonly Objection[]>()
 
-  constructor(types: Readonly<Record<keyof Options, OptionRule>>, policy: Policy = {}) {
+  constructor(types: Readonly<Record<keyof Options, OptionRule>>, policy: Policy<Options> = {}) {
     this.types = types
     this.known = new Map(
       Object.entries<OptionRule>(types).map(([name, rule]) => [name, rule.replace('!', '') as OptionType]),
@@ -137,10 +137,10 @@ export class OptionRules<Options> {
     this.policy = policy
   }
 
-  /** Warns, or throws `InvalidArgument`, and names the function as `by`. `null` and `false`, as from `flag && { ... }`, mean no options. */
+  /** Throws `InvalidArgument`, and names the function as `by`. `null` and `false`, as from `flag && { ... }`, mean no options. */
   check(options: unknown, by: string): void {
     if (options === undefined || options === null || options === false) return
-    if (!isRecord(options)) return this.reportNoObject(options, by)
+    if (!isRecord(options)) return this.checkNoObject(options, by)
     if (this.known.has('schema') && '~standard' in options) {
       throw invalid(`${by} takes its schema among its options: write { schema }`)
     }
@@ -152,12 +152,10 @@ export class OptionRules<Options> {
       }
       const value = options[name]
       if (value !== undefined && value !== null && !hasType(value, type)) {
-        const meansTrue = type === 'truthy' && typeof value === 'string' && /^(?:yes|on|true)$/i.test(value)
-        // A wrong signal would only fail later, with a TypeError.
-        const isRefused = type === 'signal' || (this.isCritical(name) && !meansTrue)
-        report(isRefused, name, `${name} must be ${typeNames[type]}, not ${describe(value)}`)
+        throw invalid(`${name} must be ${typeNames[type]}, not ${describe(value)}`)
       }
     }
+    if (this.policy.defined !== undefined) checkDefined(options, this.policy.defined, by)
   }
 
   /**
@@ -169,7 +167,7 @@ export class OptionRules<Options> {
     const copy: Record<string, unknown> = { ...options }
     for (const [name, type] of this.known) {
       const value = options[name]
-      if (value !== undefined)
+      if (value !== undefined || name in options)
         copy[name] = type === 'bytes' || deep.includes(name as keyof Options) ? copyData(value) : value
     }
     return copy as Given
@@ -179,39 +177,24 @@ export class OptionRules<Options> {
     return [...this.known.keys()]
   }
 
-  private isCritical(name: string): boolean {
-    return this.policy.critical ?? this.types[name as keyof Options].endsWith('!')
-  }
-
-  private reportNoObject(value: unknown, by: string): void {
-    const names = this.names()
-    // The value may be meant for any option, as in put(key, value, 60), unless it is empty or a signal.
-    const isIgnored = this.policy.ignoresCallback === true && (typeof value === 'function' || value === true)
-    const mayBeCritical =
-      Boolean(value) && !isIgnored && !hasType(value, 'signal') && names.some((name) => this.isCritical(name))
-    const hasUnknownFields = this.policy.strict === true && Object.keys(value as object).length > 0
-    const message = `${by} takes an object such as { ${names.slice(0, 3).join(', ')} }, not ${describe(value)}`
-    report(mayBeCritical || hasUnknownFields, 'no object', message)
+  private checkNoObject(value: unknown, by: string): void {
+    // A callback would never be called, and a signal would abort nothing.
+    const isMeant = typeof value === 'function' || hasType(value, 'signal')
+    if (this.policy.ignoresStrayArgument === true && !isMeant) return
+    throw invalid(`${by} takes an object such as { ${this.names().slice(0, 3).join(', ')} }, not ${describe(value)}`)
   }
 
   private checkUnknown(options: Readonly<Record<string, unknown>>, name: string, by: string): void {
-    const isStrict = this.policy.strict === true && Object.hasOwn(options, name)
-    for (const { type = 'any', advice, unless, significant, warns } of this.objectionsTo(name)) {
+    for (const { type = 'any', advice, unless, significant } of this.objectionsTo(name)) {
       const value = options[name]
       if (value === undefined || ((value === null || value === false) && value !== significant)) continue
       if (!hasType(value, type) || unless?.(options) === true) continue
-      return report(isStrict || !warns, advice, `${name}: ${by} has no such option; ${advice}`)
+      throw invalid(`${name}: ${by} has no such option; ${advice}`)
     }
-    if (!isStrict) return
+    if (this.policy.strict !== true || !Object.hasOwn(options, name)) return
     const nearest = nearestName(name, this.names())
     const advice = nearest === undefined ? `known are ${this.names().join(', ')}` : `did you mean ${nearest}?`
     throw invalid(`${name}: ${by} has no such option; ${advice}`)
-  }
-
-  /** Whether the caller has written this option, in either spelling of a duration. */
-  private isGiven(options: object, name: string): boolean {
-    const short = name.replace(/Ms$/, '')
-    return [short, `${short}Ms`].some((spelling) => this.known.has(spelling) && spelling in options)
   }
 
   private objectionsTo(name: string): readonly Objection[] {
@@ -235,41 +218,56 @@ export class OptionRules<Options> {
     for (const [option, type] of closestFirst) {
       const isSynonym = isSame(option) || synonyms[option]?.some(isSame) === true
       if (!isSynonym && !isTypoOf(stem, stemOf(option)) && !isTypoOf(name.toLowerCase(), option.toLowerCase())) continue
-      yield {
-        // Other libraries take durations as '5s', as dates and as objects.
-        type: isSynonym && option.endsWith('Ms') ? 'any' : type,
-        significant: type === 'boolean' || type === 'truthy' ? false : undefined,
-        unless: (options) => this.isGiven(options, option),
-        warns: !this.isCritical(option),
-        advice: `did you mean ${option}?`,
-      }
+      // The `wallMs` of a `Doc` is a clock.
+      yield option.endsWith('Ms') && option !== 'wallMs'
+        ? objectionForDuration(name, option, isSynonym ? 'any' : type)
+        : {
+            type,
+            significant: type === 'boolean' || type === 'truthy' ? false : undefined,
+            unless: (options) => option in options,
+            advice: `did you mean ${option}?`,
+          }
     }
   }
 }
 
-/** Checks the names in an object that overrides some of these defaults. Warns of a misspelt name. */
+/** Other libraries take durations as '5s', as dates and as objects. But a function, such as `progress`, is none. */
+function objectionForDuration(name: string, option: string, type: OptionType): Objection {
+  return {
+    type,
+    unless(options) {
+      if (typeof Reflect.get(options, name) === 'function') return true
+      // A `ttlMs` that is undefined must not hide a `ttl`.
+      return option === `${name}Ms` ? hasType(Reflect.get(options, option), 'numeric') : option in options
+    },
+    advice: `did you mean ${option}? It takes milliseconds`,
+  }
+}
+
+/** Checks the names in an object that overrides some of these defaults. Throws `InvalidArgument` for a misspelt name. */
 export function checkOverrides(given: unknown, defaults: object, by: string): void {
   const types = Object.fromEntries(Object.keys(defaults).map((name) => [name, 'any'] as const))
   new OptionRules<Record<string, unknown>>(types).check(given, by)
 }
 
-/** Reads a duration that has two spellings, such as `ttlMs` and `ttl`. If they disagree, a critical one throws `InvalidArgument`. */
-export function durationOf<Name extends string>(
-  options: { readonly [Spelling in NoInfer<Name | `${Name}Ms`>]?: number | undefined },
-  name: Name,
-  isCritical = true,
+/** Throws `InvalidArgument` if one of these fields is there, and is undefined or null. */
+function checkDefined(options: Readonly<Record<string, unknown>>, names: readonly string[], by: string): void {
+  for (const name of names) {
+    if (!(name in options) || (options[name] !== undefined && options[name] !== null)) continue
+    throw invalid(`${name} is ${options[name]}; give it a value, or leave it out if ${by} is to do without it`)
+  }
+}
+
+/** Whether these arguments come from `keys.map(get)` or the like, which passes an index in place of the options. */
+export function isArrayCallback(args: ArrayLike<unknown>): boolean {
+  return typeof args[1] === 'number' && Array.isArray(args[2])
+}
+
+export function durationOf(
+  options: { readonly ttlMs?: number | undefined; readonly ttl?: number | undefined },
+  name: 'ttl',
 ): number | undefined {
-  const short = options[name]
-  const long = options[`${name}Ms`]
-  // The rules of the options have already warned of a wrong type.
-  if (long === undefined || long === null || (!isCritical && typeof long !== 'number')) return short
-  if (Object.is(short ?? long, long)) return long
-  report(
-    isCritical,
-    'two spellings',
-    `${name}Ms is ${long} and ${name} is ${short}; both are milliseconds, so give only ${name}Ms`,
-  )
-  return short
+  return options.ttlMs ?? options[name]
 }
 
 /** A name without case, separators and unit of time: `TTL`, `ttl_ms` and `ttlSeconds` all give `ttl`. */
@@ -330,11 +328,6 @@ const typeNames: Readonly<Record<OptionType, string>> = {
 function describe(value: unknown): string {
   if (Number.isNaN(value)) return 'NaN'
   return typeof value === 'object' ? builtInTag(value) : typeof value
-}
-
-function report(isCritical: boolean, kind: string, message: string): void {
-  if (isCritical || runningProgram.method !== undefined) throw invalid(message)
-  warnOnce(kind, () => message)
 }
 
 function invalid(message: string): NitroError {

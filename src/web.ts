@@ -12,7 +12,7 @@ export type {
 } from '../execution/index.ts'
 // oxfmt-ignore
 export type {
-  Access, AcquireOptions, Act, Actor, AddMemberOptions, AddOptions, AddResult, Admin, AppendUpdateOptions, Assignment,
+  Access, AcquireOptions, Act, Actor, AddMemberOptions, AddOptions, AddResult, Admin, AllKeys, AppendUpdateOptions, Assignment,
   AssignOptions, Auth, AuthRole, AuthStatus, AuthUser, BackupFailure, BackupStatus, Barrier, BarrierListOptions,
   BarrierStatus, BytesLike, Change, ChannelMessage, Channels, ChannelSubscribeOptions, ChannelSubscription,
   ChooseStateOptions, ClusterSettings, Collection, CollectionBatch, CollectionEntry,
@@ -27,7 +27,7 @@ export type {
   EventStreams, FollowItem, FollowOptions, FuelReport, GetOpResult, GetOptions, GoodBackup, GrantedLease, HashInfo,
   HistoryOptions, Hold, HoldState, Identified, Inspection, InspectOptions, InviteInfo, InviteOptions, JobListOptions,
   JobOutcome, JobRun, JobStatus, KeepDocumentsOptions, KeptCopy, KeptDocuments, KeyHistory, KeyRange, KeyTest, KnownBy,
-  Latch, LatchOptions, Leader, LeaderOptions, LeaderView, LeaseGrantOptions, LeaseOptions, Leases, LiveDocument, Lock,
+  Latch, LatchOptions, Leader, LeaderOptions, LeaderView, LeaseOptions, Leases, LiveDocument, Lock,
   LoginKey, LoginOptions, MemberInfo, MemoryStatus, MethodStatus, Mirror, MirrorOptions, MirrorSnapshot, MirrorStatus,
   ModuleFacts, NameOptions, NamespaceKeyOptions, NewDrawKeyOptions, NewStreamEvent, NodeAuth, NodeCard, NodePosition,
   NodeStatus, NumberTest, ObserveOptions, OnceJob, OnceOptions, OnceRun, Op, OpenPresence, OpenSession, OwnedItem,

@@ -54,7 +54,7 @@ async function openSessions(clients: readonly Client[], { leases, ttlMs }: Lease
   while (sessions.length < leases) {
     const count = Math.min(openBatchSize, leases - sessions.length)
     const some = Array.from({ length: count }, (_, at) =>
-      (clients[(sessions.length + at) % clients.length] as Client).session({ ttl: ttlMs }),
+      (clients[(sessions.length + at) % clients.length] as Client).session({ ttlMs }),
     )
     sessions.push(...(await Promise.all(some)))
     const dueMs = started + (spreadMs * sessions.length) / leases - systemClock.monotonicMs()

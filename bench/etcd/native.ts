@@ -41,7 +41,7 @@ async function openKeepAlives({ addresses }: NitrostateTarget, { clients, connec
   const open = await openClients(addresses, connections)
   const at = (client: number): Client['leases'] => (open[client % connections] as Client).leases
   const granted = await Promise.all(
-    Array.from({ length: clients }, (_, client) => at(client).grant({ ttl: leaseTtlSeconds * 1000 })),
+    Array.from({ length: clients }, (_, client) => at(client).grant({ ttlMs: leaseTtlSeconds * 1000 })),
   )
   const leases = granted.map(({ id }) => id)
   return {

@@ -24,7 +24,7 @@ export async function openNitrostate(
 ): Promise<LockClients> {
   const clients = await openClients(addresses, connections)
   const lock = async (at: number, name: string): Promise<Held> => {
-    const held = await (clients[at] as (typeof clients)[number]).sync.lock(name, { ttl: ttlMs })
+    const held = await (clients[at] as (typeof clients)[number]).sync.lock(name, { ttlMs })
     return { release: () => held.unlock() }
   }
   return {

@@ -32,8 +32,6 @@ export interface WaitOptions {
    * rejects with `Timeout` if it would have to wait.
    */
   readonly waitMs?: number | undefined
-  /** The same as `waitMs`, but 0 is ignored with a warning. */
-  readonly wait?: number | undefined
 }
 
 /** Options of every read. */

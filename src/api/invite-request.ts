@@ -1,5 +1,5 @@
 /** Turns the options of `trust.invite` into the arguments of its command. Members and clients that sign share this. */
-import { NitroError, durationOf, isServiceName, utf8 } from '../../base/index.ts'
+import { NitroError, isServiceName, utf8 } from '../../base/index.ts'
 import { authLimits, isRoleOfMany } from '../../execution/codec.ts'
 import type { InviteArgs } from '../../execution/codec.ts'
 import type { InviteOptions } from './trust.ts'
@@ -20,7 +20,7 @@ export function inviteRequestOf(options: InviteOptions): Omit<InviteArgs, 'hash'
   const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
   const isEndless = kind === 'service'
   const { uses = isEndless ? 0 : 1 } = options
-  const ttlMs = durationOf(options, 'ttl') ?? (isEndless ? 0 : inviteTtlMs)
+  const ttlMs = options.ttlMs ?? (isEndless ? 0 : inviteTtlMs)
   return { kind, name: user ?? service ?? '', uses, ttlMs, role, learner }
 }
 

@@ -4,15 +4,9 @@
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
 /** Options of {@link Leases.grant}. */
-export interface LeaseOptions extends Omit<LeaseGrantOptions, 'ttl'> {
-  /** Time to live without renewal, in milliseconds. Less than 1,000 is raised to 1,000. */
-  readonly ttlMs: number
-}
-
-/** Like {@link LeaseOptions}, with `ttl` in place of `ttlMs`. */
-export interface LeaseGrantOptions extends RequestOptions {
+export interface LeaseOptions extends RequestOptions {
   /** Time to live without renewal, in milliseconds. Less than 1,000 is raised to 1,000, so `30` means one second, not thirty. */
-  readonly ttl: number
+  readonly ttlMs: number
   /** The id of the new lease. By default the cluster chooses one. */
   readonly id?: number | undefined
 }
@@ -59,8 +53,6 @@ export interface Leases {
    * Creates a lease. Throws `LeaseExists`, `LimitExceeded`, `InvalidArgument` and the errors of {@link Engine.command}.
    */
   grant(options: LeaseOptions): Promise<GrantedLease>
-  /** Creates a lease, with `ttl` in place of `ttlMs`. */
-  grant(options: LeaseGrantOptions): Promise<GrantedLease>
   /** Renews a lease; resolves with its time to live. Calls in one turn of the event loop share a command. Throws `LeaseNotFound`. */
   keepAlive(id: number, options?: RequestOptions): Promise<number>
   /** Ends a lease and deletes its keys in one revision. Throws `LeaseNotFound`. */
@@ -80,8 +72,6 @@ export interface SessionOptions extends RequestOptions {
    * of seconds, choose minutes.
    */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
   /** The id of the session's lease. By default the cluster chooses one. */
   readonly id?: number | undefined
   /** When aborted, cancels the call that opens the session, or closes the session if it is already open. */

@@ -5,39 +5,48 @@ import type { NamespaceKeyOptions, PermissionInput, UserAddOptions } from './aut
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { InviteOptions } from './trust.ts'
 
-export const requestRules = new OptionRules<RequestOptions>({ timeoutMs: 'number', signal: 'signal' })
+export const requestRules = new OptionRules<RequestOptions>(
+  { timeoutMs: 'number', signal: 'signal' },
+  { ignoresStrayArgument: true },
+)
 
-export const readRules = new OptionRules<ReadOptions>({ ...requestRules.types, consistency: 'string' })
+export const readRules = new OptionRules<ReadOptions>(
+  { ...requestRules.types, consistency: 'string' },
+  { ignoresStrayArgument: true },
+)
 
-export const waitRules = new OptionRules<WaitOptions>({ ...requestRules.types, waitMs: 'number', wait: 'number' })
+export const waitRules = new OptionRules<WaitOptions>({ ...requestRules.types, waitMs: 'number' })
 
 export const addMemberRules = new OptionRules<AddMemberOptions>({ learner: 'boolean', ...requestRules.types })
 
 export const newDrawKeyRules = new OptionRules<NewDrawKeyOptions>({ signed: 'object', ...requestRules.types })
-export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object!', ...requestRules.types })
+export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object', ...requestRules.types })
 export const snapshotRules = new OptionRules<SnapshotOptions>({ secretFor: 'object', ...requestRules.types })
 
 export const userAddRules = new OptionRules<UserAddOptions>({
   password: 'string',
-  noPassword: 'truthy!',
+  noPassword: 'truthy',
   ...requestRules.types,
 })
 
-export const inviteRules = new OptionRules<InviteOptions>({
-  user: 'string!',
-  service: 'string!',
-  role: 'string!',
-  learner: 'boolean',
-  uses: 'number!',
-  ttlMs: 'number!',
-  ttl: 'number!',
-  ...requestRules.types,
-})
+export const inviteRules = new OptionRules<InviteOptions>(
+  {
+    user: 'string',
+    service: 'string',
+    role: 'string',
+    learner: 'boolean',
+    uses: 'number',
+    ttlMs: 'number',
+    ...requestRules.types,
+  },
+  // Without these two, the invite is for a member, who has full access.
+  { defined: ['user', 'service'] },
+)
 
 export const namespaceKeyRules = new OptionRules<NamespaceKeyOptions>({ earlier: 'number', ...requestRules.types })
 
 const permissionRules = new OptionRules<PermissionInput>(
-  { access: 'any', key: 'bytes!', rangeEnd: 'bytes!' },
+  { access: 'any', key: 'bytes', rangeEnd: 'bytes' },
   { unsupported: [{ names: expiryNames, advice: 'a permission lasts until it is revoked' }] },
 )
 

@@ -7,10 +7,8 @@ import type { UpdateLog } from './updates.ts'
 import type { FollowItem, FollowOptions, Watch, WatchOptions } from './watch.ts'
 
 /**
- * A key or value that is given to the store; strings are encoded as UTF-8.
- *
- * A lone surrogate becomes U+FFFD, so two such keys can become one. Outside programs, the first such key causes a
- * warning.
+ * A key or value that is given to the store; strings are encoded as UTF-8. A lone surrogate, such as half of an emoji,
+ * is refused in a key, and becomes U+FFFD in a value.
  */
 export type BytesLike = string | Uint8Array
 
@@ -43,8 +41,6 @@ export interface WriteOptions extends RequestOptions {
    * thirty. The key gets its own lease, which is not renewed, and ends soon after the key is written again.
    */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
   /** Also returns the previous record. */
   readonly prev?: boolean | undefined
   /** Keeps the current value; the given value must be empty. Throws `NotFound` if the key does not exist. */
@@ -98,8 +94,6 @@ export interface ConditionalOptions extends RequestOptions {
   readonly lease?: number | undefined
   /** Milliseconds after which the key is deleted, as in {@link WriteOptions}. */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
 }
 
 /** The result of a conditional write. If the condition failed, `entry` is the current record. */
@@ -119,8 +113,6 @@ export interface UpdateOptions extends RequestOptions {
    * nothing.
    */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
   /** The maximum number of attempts. Default 100. */
   readonly attempts?: number | undefined
 }
@@ -149,12 +141,22 @@ export interface UpdateResult {
   readonly attempts: number
 }
 
-/** A range of keys: one `key`, a `prefix`, or `start` with `end` (exclusive; absent = to the last key). An empty object means all keys. */
+/**
+ * A range of keys: one `key`, a `prefix`, or `start` with `end` (exclusive; absent = to the last key). An empty object or
+ * an empty prefix reads all keys.
+ *
+ * A `key` or `prefix` that is undefined throws `InvalidArgument`. So does an undefined bound of a delete or a condition.
+ */
 export interface KeyRange {
-  readonly key?: BytesLike | undefined
-  readonly prefix?: BytesLike | undefined
+  readonly key?: BytesLike
+  readonly prefix?: BytesLike
   readonly start?: BytesLike | undefined
   readonly end?: BytesLike | undefined
+}
+
+/** Tells a delete that every key is meant. */
+export interface AllKeys {
+  readonly all: true
 }
 
 /** Options of {@link Store.get}. */
@@ -170,7 +172,7 @@ export type RangeOrder = 'key' | 'version' | 'create' | 'mod' | 'value'
 export interface RangeQuery extends KeyRange {
   /** Reads the state at this revision, unless it has been compacted. Default, and 0: the current revision. */
   readonly revision?: number | undefined
-  /** Returns at most this many records, 1 to 10,000. Default: as many as fit in one response. */
+  /** Returns one page of at most this many records, 1 to 10,000. A page also ends after 4 MiB, so check `more`. Default: all records. */
   readonly limit?: number | undefined
   /** Reverses the order: the last key, or the greatest value of `sort`, comes first. */
   readonly reverse?: boolean | undefined
@@ -199,12 +201,12 @@ export interface EntriesOptions extends Omit<RangeOptions, 'sort' | 'countOnly'>
   readonly continueIfCompacted?: boolean | undefined
 }
 
-/** One page of a range. */
+/** The records of a range, or with a `limit` one page of them. */
 export interface RangeResult {
   readonly entries: readonly Entry[]
   /** The number of all keys in the range, including keys past the limit. */
   readonly count: number
-  /** Whether records were left out. */
+  /** Whether records were left out, which happens only with a `limit`. */
   readonly more: boolean
   /** The current revision. It is also the revision that was read, unless the query asked for an older one. */
   readonly revision: number
@@ -214,7 +216,7 @@ export interface RangeResult {
 export interface HistoryOptions extends ReadOptions {
   /** Begins with the version that the key had at this revision. Default: the newest version. */
   readonly revision?: number | undefined
-  /** At most this many versions, 1 to 10,000. */
+  /** Returns one page of at most this many versions, 1 to 10,000. A page also ends after 4 MiB, so check `more`. Default: all versions. */
   readonly limit?: number | undefined
 }
 
@@ -266,11 +268,15 @@ export interface Store extends DocumentStore {
   /** Deletes one key. */
   delete(key: BytesLike, options?: DeleteOptions): Promise<DeleteResult>
   /**
-   * Deletes all keys of a range in one revision. Throws `InvalidArgument` if the range covers all keys and has an undefined selector or
-   * an unknown field; `{}` deletes all keys. Throws `LimitExceeded` for more than 10,000 keys, unless `atomic` is false.
+   * Deletes all keys of a range in one revision. Throws `InvalidArgument` if the range covers all keys, unless it is
+   * `{ all: true }`. Throws `LimitExceeded` for more than 10,000 keys, unless `atomic` is false.
    */
-  deleteRange(range: KeyRange, options?: DeleteRangeOptions): Promise<DeleteResult>
-  /** Reads one page of a range. With a `revision` it throws `Compacted`, `FutureRevision`. */
+  deleteRange(range: KeyRange | AllKeys, options?: DeleteRangeOptions): Promise<DeleteResult>
+  /**
+   * Reads a whole range at one revision, or with a `limit` one page of it. Throws `LimitExceeded` for more than 64 MiB, where
+   * each record counts as its key, its value and 100 bytes; read such a range with {@link Store.entries}. Throws `Compacted`
+   * and `FutureRevision` if the revision cannot be read.
+   */
   range(options?: RangeOptions): Promise<RangeResult>
   /**
    * Reads a whole range page by page. All pages are read at one revision: the requested revision, or that of the first page. If that
@@ -278,7 +284,7 @@ export interface Store extends DocumentStore {
    * it throws `Compacted`, so give a long loop the option `continueIfCompacted`.
    */
   entries(options?: EntriesOptions): AsyncIterable<Entry>
-  /** Reads the versions of one key that are still kept, newest first. */
+  /** Reads the versions of one key that are still kept, newest first. Throws `LimitExceeded` as {@link Store.range} does. */
   history(key: BytesLike, options?: HistoryOptions): Promise<KeyHistory>
   /** Discards the history before this revision. Throws `Compacted` when that was done already, `FutureRevision`. */
   compact(revision: number, options?: CompactOptions): Promise<WriteResult>

@@ -20,24 +20,18 @@ export interface NameOptions extends RequestOptions {
 export interface AcquireOptions extends NameOptions {
   /** How long the grant survives an unresponsive holder, in milliseconds. Must be at least 1,000. Default 10,000. */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
   /** How long to wait in the queue; 0 tries once. Default: wait until `signal` aborts. */
   readonly waitMs?: number | undefined
-  /** The same as `waitMs`. */
-  readonly wait?: number | undefined
   /** A human-readable description of the holder or waiter. */
   readonly label?: string | undefined
   /** The grant expires after this time, even if its holder is alive. Default: no limit. */
   readonly maxHoldMs?: number | undefined
-  /** The same as `maxHoldMs`. */
-  readonly maxHold?: number | undefined
   /** The caller's own session, whose lease then holds the grant. Default: a session that all acquisitions with the same `ttlMs` share. */
   readonly session?: Session | undefined
 }
 
 /** Options of {@link Sync.tryLock}. */
-export type TryOptions = Omit<AcquireOptions, 'waitMs' | 'wait'>
+export type TryOptions = Omit<AcquireOptions, 'waitMs'>
 
 /**
  * The state of a grant, as seen by its holder.
@@ -133,7 +127,7 @@ export interface Barrier {
 }
 
 /** Options of {@link Sync.enter}. */
-export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'maxHoldMs' | 'maxHold'> {
+export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'maxHoldMs'> {
   /**
    * How many participants must enter before any of them proceeds.
    *
@@ -178,15 +172,10 @@ export type BarrierStatus = { readonly namespace: Uint8Array; readonly name: Uin
 )
 
 /** Options of {@link Sync.once}. */
-export interface OnceOptions extends Omit<
-  AcquireOptions,
-  'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
-> {
+export interface OnceOptions extends Omit<AcquireOptions, 'waitMs' | 'maxHoldMs' | 'session' | 'signal'> {
   readonly name: BytesLike
   /** The interval between runs. Runs are scheduled at its multiples since 1970, regardless of when a member starts. */
   readonly everyMs?: number | undefined
-  /** The same as `everyMs`. */
-  readonly every?: number | undefined
   /** A cron expression of five or six fields, or a name such as `@daily`. */
   readonly cron?: string | undefined
   /**
@@ -285,17 +274,12 @@ export interface JobStatus {
 }
 
 /** Options of {@link Sync.assign}. */
-export interface AssignOptions extends Omit<
-  AcquireOptions,
-  'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
-> {
+export interface AssignOptions extends Omit<AcquireOptions, 'waitMs' | 'maxHoldMs' | 'session' | 'signal'> {
   readonly group: BytesLike
   /** The items to distribute. Members may pass different lists, as during a deploy; each item still has one owner. */
   readonly items: readonly string[]
   /** How long the work on an item may take to stop before the item is reassigned. At most 2^31 - 1. Default 10,000. */
   readonly graceMs?: number | undefined
-  /** The same as `graceMs`. */
-  readonly grace?: number | undefined
   /** Receives errors thrown by `work`, and failures to reach the cluster. Default: the logger, or else a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal leaves the group. */
@@ -362,10 +346,10 @@ export interface Inspection {
 export interface SyncListOptions extends ReadOptions {
   /** Default: all kinds. */
   readonly kind?: SyncKind | undefined
-  /** Default: all namespaces. */
-  readonly namespace?: BytesLike | undefined
+  /** Default: all namespaces. Like `prefix`, it may be left out, but must not be undefined. */
+  readonly namespace?: BytesLike
   /** Lists only names that begin with this prefix. */
-  readonly prefix?: BytesLike | undefined
+  readonly prefix?: BytesLike
 }
 
 /** A resource that has holders or waiters. */
@@ -472,16 +456,14 @@ export interface PlainLockOptions {
    * in-memory locks, which no other process can hold.
    */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
+  /** The same as `ttlMs`, in milliseconds too. */
   readonly ttl?: number | undefined
   /** How long to wait; 0 tries once. Default: wait until `signal` aborts. */
   readonly waitMs?: number | undefined
-  /** The same as `waitMs`. */
+  /** The same as `waitMs`, in milliseconds too. */
   readonly wait?: number | undefined
   /** The lock expires after this time. Default: no limit. */
   readonly maxHoldMs?: number | undefined
-  /** The same as `maxHoldMs`. */
-  readonly maxHold?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -491,7 +473,7 @@ export interface PlainUnlockOptions {
    * The token from {@link PlainSync.lock}. Ensures that only this grant is released, and not a later grant of another
    * task.
    */
-  readonly token?: number | undefined
+  readonly token?: number
 }
 
 /** The leadership that {@link PlainSync.leader} resolves with. */

@@ -4,9 +4,9 @@ import type { RequestOptions } from './engine.ts'
 /** Options of {@link Trust.invite}: the identity that the invite grants, and how long it is valid. */
 export interface InviteOptions extends RequestOptions {
   /** Invites a person, who receives a certificate valid for one year. The user is created if it does not exist. */
-  readonly user?: string | undefined
+  readonly user?: string
   /** Invites a service, given as `NAMESPACE/NAME`. By default the invite is reusable until it is revoked. */
-  readonly service?: string | undefined
+  readonly service?: string
   /** A role to grant to the user. */
   readonly role?: string | undefined
   /**
@@ -17,8 +17,6 @@ export interface InviteOptions extends RequestOptions {
   readonly uses?: number | undefined
   /** How long the invite is valid, in milliseconds. Default: one hour, or unlimited for services. */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
 }
 
 /** An entry in the list of invites. The secret of an invite can't be retrieved again. */

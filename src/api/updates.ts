@@ -30,7 +30,7 @@ export interface AppendUpdateOptions extends RequestOptions {
    * Appends only to the document that was created at this revision. By default appends to the current document,
    * creating one if needed.
    */
-  readonly createRevision?: number | undefined
+  readonly createRevision?: number
 }
 
 /**

@@ -2,7 +2,7 @@
  * Validates the arguments of the documents API: keys, options and change functions. Messages are short because browsers
  * download this code.
  */
-import { NitroError, isBytes, latin1, text, utf8 } from '../../base/index.ts'
+import { NitroError, isBytes, keyUtf8, latin1, text, utf8 } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import { largeDocumentLimits } from '../../execution/format/document-sizes-codec.ts'
@@ -61,7 +61,7 @@ export function runChange(run: (doc: Doc) => unknown, doc: Doc): void {
 }
 
 export function toBytes(given: BytesLike): Uint8Array {
-  if (typeof given === 'string') return utf8(given)
+  if (typeof given === 'string') return keyUtf8(given, 'the key of a document')
   if (isBytes(given)) return given
   throw new NitroError('InvalidArgument', 'the key of a document is text, or bytes of text')
 }

@@ -2,7 +2,7 @@
  * Implements the management of users, roles and permissions on top of an `Engine`. Passwords are hashed into
  * credentials before a command is submitted.
  */
-import { NitroError, emptyBytes, isBytes, utf8 } from '../../base/index.ts'
+import { NitroError, emptyBytes, isBytes, keyUtf8 } from '../../base/index.ts'
 import {
   decodeAuthRevision,
   decodeAuthStatus,
@@ -169,7 +169,7 @@ function checkPassword(password: string | undefined): string {
 }
 
 function bytesOf(input: string | Uint8Array): Uint8Array {
-  if (typeof input === 'string') return utf8(input)
+  if (typeof input === 'string') return keyUtf8(input, 'the key')
   if (isBytes(input)) return new Uint8Array(input)
   throw new NitroError('InvalidArgument', `a key is a string or a Uint8Array, not ${typeof input}`)
 }

@@ -12,7 +12,7 @@ import type {
   ValueTest,
 } from '../api/index.ts'
 import { codedRange, keyBytes, requireNumber, valueBytes } from './input.ts'
-import { keyRangeRules } from './options.ts'
+import { exactRangeRules } from './options.ts'
 
 /**
  * Conditions on one key: `key('a').version.eq(0)`, `key('a').exists()`. Throws `KeyTooLarge`, `InvalidArgument`; the comparisons
@@ -24,7 +24,7 @@ export function key(key: BytesLike): KeyTest {
 
 /** Conditions on every key of a range: `keys({ prefix: 'a/' }).missing()`. Throws as `key`. */
 export function keys(range: KeyRange): KeyTest {
-  keyRangeRules.check(range, 'keys')
+  exactRangeRules.check(range, 'keys')
   const { start, end, fromKey } = codedRange(range)
   // Copied, because the caller may reuse its buffers before the transaction runs.
   return testsOf({ start: new Uint8Array(start), end: end && new Uint8Array(end), fromKey })

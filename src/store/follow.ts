@@ -1,5 +1,5 @@
 /** Implements `store.follow()`: reads a range at one revision, and then watches it from the next. */
-import { isClosedByOwner, isNitroError, untraced } from '../../base/index.ts'
+import { isClosedByOwner, isNitroError, untraced, withoutUndefined } from '../../base/index.ts'
 import type { Entry, FollowItem, FollowOptions, KeyRange, ReadOptions, Watch, WatchOptions } from '../api/index.ts'
 import { followRules, keyRangeRules } from './options.ts'
 
@@ -47,7 +47,7 @@ async function* statesAndEvents(
 ): AsyncGenerator<FollowItem, void, undefined> {
   // Named one by one, because a spread would lose getters, such as the key of an entry, and the watch would see all keys.
   const { key, prefix, start, end, filter, progressMs } = Object(range) as WatchOptions
-  const watched = { key, prefix, start, end, filter, progressMs, prev, signal, staleAfterMs }
+  const watched = { ...withoutUndefined({ key, prefix }), start, end, filter, progressMs, prev, signal, staleAfterMs }
   for (;;) {
     const revision = yield* state(source, range, { signal, consistency, timeoutMs: staleAfterMs })
     try {

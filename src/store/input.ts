@@ -2,21 +2,11 @@
  * Validates the keys, values and ranges passed to the store, and converts them to bytes. The state machine validates
  * them again, but errors from here are earlier and clearer.
  */
-import {
-  NitroError,
-  durationOf,
-  equalBytes,
-  fromLatin1,
-  isBytes,
-  latin1,
-  prefixEnd,
-  utf8,
-  warnOnce,
-} from '../../base/index.ts'
+import { NitroError, equalBytes, fromLatin1, isBytes, keyUtf8, latin1, prefixEnd, utf8 } from '../../base/index.ts'
 import { defaultLimits, maxValueBytes } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'
-import type { BytesLike, ConditionalOptions, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
-import { deleteRangeRules, describesLease, keyRangeRules } from './options.ts'
+import type { AllKeys, BytesLike, ConditionalOptions, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
+import { deleteRangeRules, describesLease, exactRangeRules } from './options.ts'
 
 /** The smallest possible key, since keys have at least one byte. */
 const firstKey = Uint8Array.of(0)
@@ -47,8 +37,8 @@ export function checkTtl(ttlMs: number | undefined): number {
 
 /** The time to live that a write asks for. Throws `InvalidArgument` if the write names a lease, too. */
 export function ttlOf(options: ConditionalOptions): number | undefined {
-  if ((options.ttlMs ?? options.ttl ?? null) === null) return undefined
-  if (options.lease === undefined) return durationOf(options, 'ttl')
+  if ((options.ttlMs ?? null) === null) return undefined
+  if (options.lease === undefined) return options.ttlMs
   if (describesLease(options)) return undefined
   throw new NitroError('InvalidArgument', 'give either ttlMs or lease')
 }
@@ -62,7 +52,7 @@ export function codedRange(range: KeyRange): CodedRange {
   const { key, prefix, start, end } = range
   if (key !== undefined) {
     if ((prefix ?? start ?? end) === undefined) return { start: keyBytes(key) }
-    if (key !== null) throw new NitroError('InvalidArgument', 'give one key or a range, not both')
+    throw new NitroError('InvalidArgument', 'give one key or a range, not both')
   }
   if (prefix !== undefined && (start !== undefined || end !== undefined)) {
     throw new NitroError('InvalidArgument', 'a range is given by prefix, or by start and end, not by both')
@@ -76,24 +66,23 @@ export function codedRange(range: KeyRange): CodedRange {
   return { start: from, end: last }
 }
 
-/** The range of a delete. Throws as {@link codedRange}, and `InvalidArgument` if it may cover all keys by mistake. */
-export function rangeToDelete(range: KeyRange, options: object | undefined, by: string): CodedRange {
-  const coded = codedRange(range)
-  keyRangeRules.check(range, by)
+/** The range of a delete. Throws as {@link codedRange}, and `InvalidArgument` if it may cover more keys than were meant. */
+export function rangeToDelete(given: KeyRange | AllKeys, options: object | undefined, by: string): CodedRange {
+  const range = given as KeyRange & Partial<AllKeys>
+  exactRangeRules.check(range, by)
   deleteRangeRules.check(range, by)
   deleteRangeRules.check(options, by)
-  if (coded.fromKey !== true || !equalBytes(coded.start, firstKey)) return coded
-  const refusal = (reason: string): NitroError =>
-    new NitroError('InvalidArgument', `${reason}, so ${by} would delete all keys; if you mean that, pass {}`)
-  for (const name of Object.keys(keyRangeRules.types) as (keyof KeyRange)[]) {
-    if (range[name] !== undefined) continue
-    if (name in range) throw refusal(`${name} is undefined`)
-    if (options && name in options) throw refusal(`${name} is among the options and not in the range`)
+  const coded = codedRange(range)
+  const { all, key, prefix, start, end } = range
+  if (all === true) {
+    if ((key ?? prefix ?? start ?? end) === undefined) return coded
+    throw new NitroError('InvalidArgument', 'give { all: true } or a range, not both')
   }
-  for (const name in range) {
-    if (!Object.hasOwn(keyRangeRules.types, name)) throw refusal(`${name} selects no keys`)
+  if (coded.fromKey === true && equalBytes(coded.start, firstKey)) {
+    throw new NitroError('InvalidArgument', `${by} would delete all keys; if you mean that, give it { all: true }`)
   }
-  return coded
+  if (start?.length !== 0) return coded
+  throw new NitroError('InvalidArgument', 'start is empty; leave it out to delete from the first key on')
 }
 
 function prefixRange(prefix: Uint8Array): CodedRange {
@@ -167,25 +156,13 @@ export function putOperation(key: BytesLike, value: BytesLike, options: Omit<Wri
   }
 }
 
-/** The bytes of text or bytes. Throws `InvalidArgument` for anything else. */
+/** The bytes of text or bytes. Throws `InvalidArgument` for anything else, and for a key that UTF-8 cannot hold. */
 export function toBytes(value: BytesLike, what: string): Uint8Array {
-  if (typeof value === 'string') return shortAscii(value) ?? encodeText(value, what)
+  if (typeof value === 'string')
+    return shortAscii(value) ?? (what === 'value' || what === 'event' ? utf8(value) : keyUtf8(value, `the ${what}`))
   if (isBytes(value)) return value
   const advice = what === 'value' ? '; use JSON.stringify, or store.collection() for typed values' : ''
   throw new NitroError('InvalidArgument', `the ${what} must be a string or a Uint8Array, not ${typeof value}${advice}`)
-}
-
-/** Warns of a name that UTF-8 can't hold. ASCII text and payloads, which may be large, are not searched. */
-function encodeText(value: string, what: string): Uint8Array {
-  const bytes = utf8(value)
-  if (bytes.length === value.length || what === 'value' || what === 'event' || !/\p{Surrogate}/u.test(value))
-    return bytes
-  warnOnce(
-    `surrogate in ${what}`,
-    () =>
-      `the ${what} of a call has a lone surrogate, such as half of an emoji. It becomes U+FFFD, so different keys can become one; cut strings between characters`,
-  )
-  return bytes
 }
 
 /** Encodes short ASCII text, as most keys are. For such text this loop takes a third of the time of the platform's encoder. */

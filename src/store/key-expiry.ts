@@ -1,12 +1,13 @@
 /** Implements `store.expire` and `store.timeToLive`. */
 import { NitroError, isNitroError } from '../../base/index.ts'
+import { readRules } from '../api/codec.ts'
 import type { BytesLike, Engine, Op, ReadOptions, RequestOptions, Store } from '../api/index.ts'
 import type { Updater } from './conditional.ts'
 import { key as keyTest } from './conditions.ts'
 import { keyBytes } from './input.ts'
 import { createLeases } from './leases.ts'
 import { del, put } from './operations.ts'
-import { expireRules, keyTimeRules } from './options.ts'
+import { expireRules } from './options.ts'
 import { remainingOf } from './ttl.ts'
 
 /** One command, which carries no value, so it can undo no concurrent write. It never renews the old lease, which others may share. */
@@ -33,7 +34,7 @@ export async function timeToLive(
   key: BytesLike,
   options?: ReadOptions,
 ): Promise<number | undefined> {
-  keyTimeRules.check(options, 'timeToLive')
+  readRules.check(options, 'timeToLive')
   const query = { key: new Uint8Array(keyBytes(key)), keysOnly: true }
   const remaining = remainingOf(ports, options)
   const consistency = options?.consistency

@@ -1,7 +1,7 @@
 /**
  * Implements the lease API on top of an `Engine`. Keep-alives from one turn of the event loop are sent as one command.
  */
-import { NitroError, checkObject, durationOf, isNitroError } from '../../base/index.ts'
+import { NitroError, checkObject, isNitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import {
   decodeKeepAliveResult,
@@ -20,7 +20,6 @@ import { requestRules } from '../api/codec.ts'
 import type {
   Engine,
   GrantedLease,
-  LeaseGrantOptions,
   LeaseOptions,
   Leases,
   ReadOptions,
@@ -58,12 +57,12 @@ class EngineLeases implements Leases {
     this.scheduler = scheduler
   }
 
-  async grant(options: LeaseOptions | LeaseGrantOptions): Promise<GrantedLease> {
+  async grant(options: LeaseOptions): Promise<GrantedLease> {
     checkObject(options, 'what grant is given', '{ ttlMs: 30_000 }')
     leaseRules.check(options, 'grant')
-    const ttl = checkTtl(durationOf(options, 'ttl'))
+    const ttlMs = checkTtl(options.ttlMs)
     const id = checkNumber(options.id, 'id')
-    return decodeLeaseGrantResult(await this.engine.command('lease', 'grant', encodeLeaseGrantArgs(id, ttl), options))
+    return decodeLeaseGrantResult(await this.engine.command('lease', 'grant', encodeLeaseGrantArgs(id, ttlMs), options))
   }
 
   async keepAlive(id: number, options: RequestOptions = {}): Promise<number> {

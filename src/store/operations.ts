@@ -2,9 +2,10 @@
  * The builders for the operations of store transactions: `put`, `del`, `get` and `range`. Arguments are validated and
  * copied immediately, and an operation can be reused in several transactions.
  */
-import { NitroError, isBytes } from '../../base/index.ts'
+import { NitroError, isArrayCallback, isBytes } from '../../base/index.ts'
 import type { KeyRange as CodedRange, OperationAnswer } from '../../execution/codec.ts'
 import type {
+  AllKeys,
   BytesLike,
   DeleteOpResult,
   GetOpResult,
@@ -33,9 +34,9 @@ export function put(key: BytesLike, value: BytesLike, options: PutOpOptions = {}
   }
 }
 
-/** Deletes one key, or all keys of a range; deleting everything is `del({})`. Throws `KeyTooLarge`, `InvalidArgument`. */
+/** Deletes one key, or all keys of a range; deleting everything is `del({ all: true })`. Throws `KeyTooLarge`, `InvalidArgument`. */
 export function del(
-  target: BytesLike | KeyRange,
+  target: BytesLike | KeyRange | AllKeys,
   options: { readonly prev?: boolean | undefined } = {},
 ): Op<DeleteOpResult> {
   const isKey = typeof target === 'string' || isBytes(target)
@@ -61,7 +62,13 @@ export function get(key: BytesLike, options: { readonly revision?: number | unde
   }
 }
 
-/** Reads a range. With a revision, it reads that past state, without the transaction's own changes. Throws as `Store.range`. */
+/**
+ * Reads a range, and all of it unless there is a `limit`. With a revision, it reads that past state, without the
+ * transaction's own changes. Throws as `Store.range`.
+ *
+ * `commit` throws `LimitExceeded`, with `executed: 'yes'`, for a range that is too large for `Store.range`, or that has
+ * more than 4 MiB and is changed by the transaction both before and after this read.
+ */
 export function range(query: RangeQuery = {}): Op<RangeOpResult> {
   rangeOpRules.check(query, 'range')
   const request = rangeRequest(query)
@@ -78,11 +85,6 @@ export function expected<Kind extends OperationAnswer['kind']>(
 ): Extract<OperationAnswer, { readonly kind: Kind }> {
   if (answer.kind === kind) return answer as Extract<OperationAnswer, { readonly kind: Kind }>
   throw new NitroError('MalformedFrame', `the answer of a ${kind} is one of a ${answer.kind}`)
-}
-
-/** Whether the call comes from `keys.map(get)` or the like, which passes an index in place of the options. */
-function isArrayCallback(args: IArguments): boolean {
-  return typeof args[1] === 'number' && Array.isArray(args[2])
 }
 
 export function ownRange({ start, end, fromKey }: CodedRange): CodedRange {

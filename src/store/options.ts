@@ -50,7 +50,7 @@ const read = readRules.types
  * request a new one.
  */
 export function describesLease(options: object): boolean {
-  if ('ttl' in options || !('lease' in options) || options.lease === undefined) return false
+  if (!('lease' in options) || options.lease === undefined) return false
   return 'throwIfLost' in options || ('id' in options && options.id === options.lease)
 }
 
@@ -89,16 +89,15 @@ const expiry: UnsupportedOptions = {
 const manyKeys: UnsupportedOptions = {
   names: ['prefix', 'withPrefix', 'recursive', 'recurse'],
   type: 'boolean',
-  warns: true,
   advice: "select several keys with a range, such as { prefix: 'a/' }",
 }
-const selectors: readonly UnsupportedOptions[] = [
+const otherSelectors: readonly UnsupportedOptions[] = [
   {
     names: ['match', 'pattern', 'glob', 'suffix', 'where', 'prefixes'],
     advice: 'keys are selected by key, by prefix, or by start and end',
   },
   { names: ['keys', 'range'], type: 'object', advice: 'keys are selected by key, by prefix, or by start and end' },
-  { names: ['offset', 'skip'], warns: true, advice: 'begin at a key with start' },
+  { names: ['offset', 'skip'], advice: 'begin at a key with start' },
   {
     names: ['gt', 'after'],
     type: 'bytes',
@@ -111,8 +110,6 @@ const selectors: readonly UnsupportedOptions[] = [
     unless: (options) => 'end' in options,
     advice: "did you mean end? It excludes its key, so give key + '\\0' to end with one",
   },
-  // Without a prefix, the range would go on to the last key.
-  { ...manyKeys, warns: false, unless: (options) => 'prefix' in options },
   manyKeys,
 ]
 const filters: UnsupportedOptions = {
@@ -123,7 +120,6 @@ const dryRun: UnsupportedOptions = { names: ['dryRun'], advice: 'count the keys 
 const order: UnsupportedOptions = {
   names: ['sortOrder', 'order'],
   type: 'string',
-  warns: true,
   advice: 'use sort and reverse',
 }
 const retention: UnsupportedOptions = {
@@ -131,28 +127,29 @@ const retention: UnsupportedOptions = {
   unless: describesLease,
   advice: "events expire by the stream's retainMs",
 }
-const writing = { unsupported: [conditions, guards], ignoresCallback: true }
+const writing = { unsupported: [conditions, guards] }
+const ranged = { defined: ['key', 'prefix'], unsupported: otherSelectors } as const
+const ordered = { ...ranged, unsupported: [...otherSelectors, order] }
 
-export type PutOpOptions = Pick<WriteOptions, 'ttlMs' | 'ttl' | 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
+export type PutOpOptions = Pick<WriteOptions, 'ttlMs' | 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
 
 export const putOpRules = new OptionRules<PutOpOptions>(
   {
-    ttlMs: 'number!',
-    lease: 'number!',
+    ttlMs: 'number',
+    lease: 'number',
     prev: 'boolean',
-    ignoreValue: 'boolean!',
-    ignoreLease: 'boolean!',
-    ttl: 'number!',
+    ignoreValue: 'boolean',
+    ignoreLease: 'boolean',
   },
   writing,
 )
 export const conditionalRules = new OptionRules<ConditionalOptions>(
-  { ttlMs: 'number!', lease: 'number!', ...request, ttl: 'number!' },
+  { ttlMs: 'number', lease: 'number', ...request },
   writing,
 )
 export const putRules = new OptionRules<WriteOptions>({ ...conditionalRules.types, ...putOpRules.types }, writing)
 export const updateRules = new OptionRules<UpdateOptions>({ ...conditionalRules.types, attempts: 'number' }, writing)
-export const addRules = new OptionRules<AddOptions>({ ttlMs: 'number', ...request }, { critical: true, ...writing })
+export const addRules = new OptionRules<AddOptions>({ ttlMs: 'number', ...request }, writing)
 export const expireRules = new OptionRules<RequestOptions>(request, {
   unsupported: [
     conditions,
@@ -160,7 +157,6 @@ export const expireRules = new OptionRules<RequestOptions>(request, {
     { names: ['gt', 'lt'], advice: 'it always replaces the expiry, so compare with timeToLive first' },
   ],
 })
-export const keyTimeRules = new OptionRules<ReadOptions>(read)
 /** An object that also has a deadline, a signal or a lease may be shared with a lock or a put. */
 const commitExpiry: UnsupportedOptions = {
   ...expiry,
@@ -170,7 +166,7 @@ const commitExpiry: UnsupportedOptions = {
 export const commitRules = new OptionRules<RequestOptions>(request, { unsupported: [conditions, guards, commitExpiry] })
 export const getRules = new OptionRules<GetOptions>({ revision: 'number', ...read }, { unsupported: [manyKeys] })
 export const historyRules = new OptionRules<HistoryOptions>({ limit: 'number', ...getRules.types })
-export const compactRules = new OptionRules<CompactOptions>({ erase: 'boolean!', ...request })
+export const compactRules = new OptionRules<CompactOptions>({ erase: 'boolean', ...request })
 export const deleteRules = new OptionRules<DeleteOptions>(
   { prev: 'boolean', ...request },
   { unsupported: [conditions, guards, manyKeys, dryRun] },
@@ -183,9 +179,14 @@ export const deleteRangeRules = new OptionRules<DeleteRangeOptions>(
 )
 
 export const keyRangeRules = new OptionRules<KeyRange>(
-  { prefix: 'bytes!', start: 'bytes!', end: 'bytes!', key: 'bytes!' },
-  { unsupported: selectors },
+  { prefix: 'bytes', start: 'bytes', end: 'bytes', key: 'bytes' },
+  ranged,
 )
+/** The range of a delete or a condition. Unlike a read, it has no use for an undefined bound, which would widen it. */
+export const exactRangeRules = new OptionRules<KeyRange>(keyRangeRules.types, {
+  ...ranged,
+  defined: [...ranged.defined, 'start', 'end'],
+})
 export const rangeOpRules = new OptionRules<RangeQuery>(
   {
     ...keyRangeRules.types,
@@ -193,41 +194,36 @@ export const rangeOpRules = new OptionRules<RangeQuery>(
     limit: 'number',
     reverse: 'truthy',
     sort: 'string',
-    minModRevision: 'number!',
-    maxModRevision: 'number!',
-    minCreateRevision: 'number!',
-    maxCreateRevision: 'number!',
+    minModRevision: 'number',
+    maxModRevision: 'number',
+    minCreateRevision: 'number',
+    maxCreateRevision: 'number',
     keysOnly: 'truthy',
     countOnly: 'truthy',
   },
-  { unsupported: [...selectors, order] },
+  ordered,
 )
-export const rangeRules = new OptionRules<RangeOptions>(
-  { ...rangeOpRules.types, ...read },
-  { unsupported: [...selectors, order] },
-)
+export const rangeRules = new OptionRules<RangeOptions>({ ...rangeOpRules.types, ...read }, ordered)
 export const entriesRules = new OptionRules<RangeOptions & EntriesOptions>(
   { ...rangeRules.types, continueIfCompacted: 'boolean' },
-  { unsupported: [...selectors, order] },
+  ordered,
 )
 export const watchRules = new OptionRules<WatchOptions>(
   {
     ...keyRangeRules.types,
     fromRevision: 'number',
     prev: 'boolean',
-    filter: 'any!',
+    filter: 'any',
     progressMs: 'numeric',
     staleAfterMs: 'number',
     signal: 'signal',
   },
-  { unsupported: selectors },
+  ranged,
 )
 export const followRules = new OptionRules<FollowOptions>(
   { prev: 'boolean', signal: 'signal', consistency: 'string', staleAfterMs: 'number' },
   {
-    unsupported: [
-      { names: ['fromRevision'], warns: true, advice: 'it begins with the current state; watch() can begin earlier' },
-    ],
+    unsupported: [{ names: ['fromRevision'], advice: 'it begins with the current state; watch() can begin earlier' }],
   },
 )
 
@@ -240,7 +236,6 @@ const untypedWrites = storeOnly('prev', 'ignoreValue')
 export const collectionRules = new OptionRules<CollectionOptions<unknown>>(
   { schema: 'any', keepUnknownFields: 'boolean' },
   {
-    critical: true,
     unsupported: [
       { names: expiryNames, advice: 'give ttlMs to each write' },
       { names: ['indexes'], advice: 'only records have indexes' },
@@ -249,14 +244,13 @@ export const collectionRules = new OptionRules<CollectionOptions<unknown>>(
 )
 export const collectionPutRules = new OptionRules<CollectionPutOptions>(
   { ...conditionalRules.types, ignoreLease: 'boolean' },
-  { critical: true, unsupported: [untypedWrites] },
+  { unsupported: [untypedWrites] },
 )
 export const collectionPutOpRules = new OptionRules<CollectionPutOpOptions>(
   { ttlMs: 'number', lease: 'number', ignoreLease: 'boolean' },
-  { critical: true, unsupported: [untypedWrites] },
+  { unsupported: [untypedWrites] },
 )
 export const collectionDeleteRules = new OptionRules<RequestOptions>(request, {
-  critical: true,
   unsupported: [untypedWrites],
 })
 export const collectionListRules = new OptionRules<CollectionListOptions>(
@@ -271,9 +265,9 @@ export const collectionListRules = new OptionRules<CollectionListOptions>(
     ...getRules.types,
   },
   {
-    critical: true,
+    defined: ['prefix'],
     unsupported: [
-      ...selectors,
+      ...otherSelectors,
       order,
       storeOnly('key', 'sort', 'keysOnly', 'countOnly', ...filters.names.filter((name) => name !== 'limit')),
     ],
@@ -289,9 +283,9 @@ export const collectionWatchRules = new OptionRules<CollectionWatchOptions>(
     signal: 'signal',
   },
   {
-    critical: true,
+    defined: ['id', 'prefix'],
     unsupported: [
-      ...selectors,
+      ...otherSelectors,
       { names: ['key'], advice: 'did you mean id?' },
       storeOnly('start', 'end', 'prev', 'filter'),
     ],
@@ -300,7 +294,6 @@ export const collectionWatchRules = new OptionRules<CollectionWatchOptions>(
 export const mirrorRules = new OptionRules<MirrorOptions>(
   { staleAfterMs: 'number', ...request },
   {
-    critical: true,
     unsupported: [
       {
         names: ['prefix', 'start', 'end', 'limit', 'filter', 'where'],
@@ -310,12 +303,12 @@ export const mirrorRules = new OptionRules<MirrorOptions>(
   },
 )
 
-export const leaseRules = new OptionRules<SessionOptions>({ ttlMs: 'number', id: 'number', ...request, ttl: 'number' })
+export const leaseRules = new OptionRules<SessionOptions>({ ttlMs: 'number', id: 'number', ...request })
 export const timeToLiveRules = new OptionRules<TimeToLiveOptions>({ keys: 'boolean', ...read })
 
 export const docRules = new OptionRules<DocumentOptions>(
-  { initial: 'function', history: 'string', lease: 'number!', ...request },
-  { unsupported: [expiry], ignoresCallback: true },
+  { initial: 'function', history: 'string', lease: 'number', ...request },
+  { unsupported: [expiry] },
 )
 const onlyPrefix: UnsupportedOptions = {
   names: ['start', 'end', 'match', 'pattern'],
@@ -323,19 +316,19 @@ const onlyPrefix: UnsupportedOptions = {
   advice: 'it selects only by prefix',
 }
 export const docsRules = new OptionRules<DocumentsOptions>(
-  { prefix: 'bytes!', limit: 'number', ...read },
-  { unsupported: [onlyPrefix] },
+  { prefix: 'bytes', limit: 'number', ...read },
+  { defined: ['prefix'], unsupported: [onlyPrefix] },
 )
 export const keepDocsRules = new OptionRules<KeepDocumentsOptions>(
-  { prefix: 'bytes!', history: 'string' },
-  { unsupported: [onlyPrefix] },
+  { prefix: 'bytes', history: 'string' },
+  { defined: ['prefix'], unsupported: [onlyPrefix] },
 )
 export const deleteDocRules = new OptionRules<RequestOptions>(request, {
   unsupported: [{ ...conditions, advice: 'it takes no condition' }],
 })
 export const appendUpdateRules = new OptionRules<AppendUpdateOptions>(
-  { createRevision: 'number!', ...request },
-  { ignoresCallback: true },
+  { createRevision: 'number', ...request },
+  { defined: ['createRevision'] },
 )
 
 export const streamAppendRules = new OptionRules<StreamAppendOptions>(
@@ -346,38 +339,44 @@ export const streamAppendRules = new OptionRules<StreamAppendOptions>(
       guards,
       retention,
       { names: ['id'], type: 'bytes', advice: 'give it in each event, as in [{ value, id }]' },
-      { names: ['key'], type: 'bytes', warns: true, advice: 'give it in each event, as in [{ value, key }]' },
-      { names: ['delayMs', 'dueAtMs'], warns: true, advice: 'give it in each event, as in [{ value, delayMs }]' },
+      { names: ['key'], type: 'bytes', advice: 'give it in each event, as in [{ value, key }]' },
+      { names: ['delayMs', 'dueAtMs'], advice: 'give it in each event, as in [{ value, delayMs }]' },
     ],
   },
 )
 export const streamReadRules = new OptionRules<StreamReadOptions>(
   {
     from: 'any',
-    partitions: 'any!',
+    partitions: 'any',
     maxBytes: 'number',
     waitMs: 'number',
-    number: 'number!',
+    number: 'number',
     traceContext: 'truthy',
     ...read,
   },
-  { unsupported: [{ names: ['limit', 'count'], warns: true, advice: 'a page is limited by maxBytes' }] },
+  { unsupported: [{ names: ['limit', 'count'], advice: 'a page is limited by maxBytes' }] },
 )
 export const streamGroupRules = new OptionRules<StreamGroupOptions>(
-  { guard: 'any!', number: 'number!', ...request },
-  { ignoresCallback: true },
+  { guard: 'any', number: 'number', ...request },
+  { defined: ['guard'] },
 )
 export const streamSettingsRules = new OptionRules<StreamSettings>(
-  { partitions: 'number', retainBytes: 'number!', retainMs: 'number!' },
+  { partitions: 'number', retainBytes: 'number', retainMs: 'number' },
   { unsupported: [retention] },
 )
-export const streamRemoveRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes!', ...read })
-export const streamStatusRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
+export const streamRemoveRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
+export const streamStatusRules = new OptionRules<ReadOptions & { group: string }>(
+  { group: 'bytes', ...read },
+  { defined: ['group'] },
+)
 export const streamListRules = new OptionRules<ReadOptions & { prefix: string }>(
-  { prefix: 'string!', ...read },
-  { unsupported: [onlyPrefix, { names: ['limit'], warns: true, advice: 'leave the loop when you have enough' }] },
+  { prefix: 'string', ...read },
+  {
+    defined: ['prefix'],
+    unsupported: [onlyPrefix, { names: ['limit'], advice: 'leave the loop when you have enough' }],
+  },
 )
 export const eventRules = new OptionRules<NewStreamEvent>(
-  { value: 'any', key: 'bytes', id: 'bytes!', traceContext: 'any', delayMs: 'number', dueAtMs: 'number' },
+  { value: 'any', key: 'bytes', id: 'bytes', traceContext: 'any', delayMs: 'number', dueAtMs: 'number' },
   { unsupported: [{ names: ['ttl'], advice: retention.advice }] },
 )

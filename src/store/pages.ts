@@ -10,7 +10,13 @@ import { defaultLimits } from '../../execution/codec.ts'
 import type { RangeRequest } from '../../execution/codec.ts'
 import type { RangeResult } from '../api/index.ts'
 
-type ReadPage = (request: RangeRequest) => Promise<RangeResult>
+export type ReadPage = (request: RangeRequest) => Promise<RangeResult>
+
+interface PagingOptions {
+  readonly continueIfCompacted?: boolean | undefined
+  /** The answer to the request, if the caller has it already. */
+  readonly firstPage?: RangeResult | undefined
+}
 
 /** Records per page. */
 const pageRecords = Math.min(1000, defaultLimits.rangeRecords)
@@ -22,16 +28,16 @@ const pageRecords = Math.min(1000, defaultLimits.rangeRecords)
 export async function* pagesOf(
   read: ReadPage,
   first: RangeRequest,
-  continueIfCompacted = false,
+  { continueIfCompacted = false, firstPage }: PagingOptions = {},
 ): AsyncGenerator<RangeResult, void, undefined> {
   let left = first.limit || Infinity
   /** The number of keys in the range of `request` at its revision, if that is known. */
   let count: number | undefined
-  for (let request = first; ;) {
+  for (let request = first, known = firstPage; ; known = undefined) {
     request = { ...request, limit: Math.min(left, pageRecords) }
     let page: RangeResult
     try {
-      page = await read(request)
+      page = known ?? (await read(request))
     } catch (error) {
       if (!isNitroError(error, 'Compacted')) throw error
       if (!continueIfCompacted && count === undefined) throw withAdvice(error)
@@ -91,7 +97,7 @@ async function isUnwritten(read: ReadPage, request: RangeRequest, newer: RangeRe
 }
 
 function withAdvice(cause: NitroError): NitroError {
-  const advice = 'with { continueIfCompacted: true } the loop goes on at the newest revision'
+  const advice = 'with { continueIfCompacted: true } a loop, such as entries(), goes on at the newest revision'
   const message = `${cause.message}; ${advice}`
   return new NitroError('Compacted', message, { details: cause.details, cause })
 }

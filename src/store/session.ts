@@ -15,7 +15,7 @@
  * A failed renewal proves nothing, but `LeaseNotFound` ends the session. A session that has passed the bound stays lost
  * even if a late acknowledgement would have extended it, because its owner may already have read the state `lost`.
  */
-import { NitroError, durationOf, isNitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type { Leases, OpenSession, RequestOptions, Session, SessionOptions, SessionState } from '../api/index.ts'
@@ -64,7 +64,7 @@ export class Sessions {
     const { leases, time } = this.ports
     leaseRules.check(options, 'session')
     const { id, timeoutMs, signal } = options
-    const ttlMs = durationOf(options, 'ttl', false) ?? defaultTtlMs
+    const ttlMs = options.ttlMs ?? defaultTtlMs
     const sentMs = time.nowMs()
     const { unexplainedMs } = time
     const granted = await leases.grant({ ttlMs, id, timeoutMs, signal })

@@ -2,7 +2,7 @@
  * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
  * and decodes the responses into entries. Its only state is a buffer for arguments, and the queues of conflicting updates.
  */
-import { ByteReader, ByteWriter, NitroError, copyData, isNitroError } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, copyData, isArrayCallback, isNitroError } from '../../base/index.ts'
 import {
   decodeCompactResult,
   decodeDeleteResult,
@@ -25,6 +25,7 @@ import type { KeyRange as CodedRange, RangeRequest } from '../../execution/codec
 import type {
   AddOptions,
   AddResult,
+  AllKeys,
   BytesLike,
   Change,
   Collection,
@@ -102,9 +103,10 @@ import {
   watchRules,
 } from './options.ts'
 import { pagesOf } from './pages.ts'
-import { LeasedWrite, sendOrFallBack } from './ttl.ts'
+import { LeasedWrite, remainingOf, sendOrFallBack } from './ttl.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
+import { wholeHistory, wholeRange } from './whole-reads.ts'
 
 /**
  * The size of an arena, a buffer that holds the arguments of many puts and is freed with the last command that uses it.
@@ -197,7 +199,7 @@ export class EngineStore implements Store {
   get(key: BytesLike, options?: GetOptions): Promise<Entry | undefined> {
     let args: Uint8Array
     try {
-      if (options !== undefined) getRules.check(options, 'get')
+      if (options !== undefined && !isArrayCallback(arguments)) getRules.check(options, 'get')
       const revision = checkNumber(options?.revision, 'revision')
       // Copied, because the caller may reuse its buffer, and the request keeps its arguments until it is answered.
       args = typeof key === 'string' ? keyBytes(key) : new Uint8Array(keyBytes(key))
@@ -209,11 +211,11 @@ export class EngineStore implements Store {
   }
 
   async delete(key: BytesLike, options?: DeleteOptions): Promise<DeleteResult> {
-    deleteRules.check(options, 'delete')
+    if (!isArrayCallback(arguments)) deleteRules.check(options, 'delete')
     return this.remove({ start: keyBytes(key) }, options)
   }
 
-  async deleteRange(range: KeyRange, options?: DeleteRangeOptions): Promise<DeleteResult> {
+  async deleteRange(range: KeyRange | AllKeys, options?: DeleteRangeOptions): Promise<DeleteResult> {
     const coded = rangeToDelete(range, options, 'deleteRange')
     // Callers who know range() put the options into the range.
     const inRange = range as DeleteRangeOptions
@@ -242,7 +244,12 @@ export class EngineStore implements Store {
 
   async range(options: RangeOptions = {}): Promise<RangeResult> {
     rangeRules.check(options, 'range')
-    return this.page(rangeRequest(options), options)
+    const request = rangeRequest(options)
+    const beganMs = this.ports.clock.monotonicMs()
+    const page = await this.page(request, options)
+    if (!page.more || request.limit !== 0) return page
+    const remaining = remainingOf(this.ports, options, beganMs)
+    return wholeRange((rest) => this.page(rest, { consistency: options.consistency, ...remaining() }), request, page)
   }
 
   private async page(request: RangeRequest, options?: ReadOptions): Promise<RangeResult> {
@@ -255,12 +262,12 @@ export class EngineStore implements Store {
 
   private async *readEntries(options: EntriesOptions): AsyncIterable<Entry> {
     entriesRules.check(options, 'entries')
-    const { sort = 'key', countOnly } = options as RangeOptions
+    const { sort = 'key', countOnly, continueIfCompacted } = options as RangeOptions & EntriesOptions
     if (countOnly) throw new NitroError('InvalidArgument', 'entries with countOnly would give nothing')
     if (sort !== 'key') throw new NitroError('InvalidArgument', 'entries come in the order of keys; range has others')
     const pacer = new Pacer(this.ports)
     const read = (request: RangeRequest): Promise<RangeResult> => this.page(request, options)
-    for await (const { entries } of pagesOf(read, rangeRequest(options), options.continueIfCompacted === true)) {
+    for await (const { entries } of pagesOf(read, rangeRequest(options), { continueIfCompacted })) {
       for (const entry of entries) {
         if (pacer.isDue()) await pacer.turn()
         yield entry
@@ -271,9 +278,16 @@ export class EngineStore implements Store {
   async history(key: BytesLike, options: HistoryOptions = {}): Promise<KeyHistory> {
     historyRules.check(options, 'history')
     const revision = checkNumber(options.revision, 'revision')
-    const args = encodeHistoryArgs({ key: keyBytes(key), revision, limit: checkLimit(options.limit) })
-    const { versions, ...facts } = decodeHistoryResult(await this.engine.query('kv', 'history', args, options))
-    return { ...facts, versions: versions.map((version) => new StoredVersion(version)) }
+    const request = { key: new Uint8Array(keyBytes(key)), limit: checkLimit(options.limit) }
+    const read = async (from: number, reading: ReadOptions): Promise<KeyHistory> => {
+      const args = encodeHistoryArgs({ ...request, revision: from })
+      const { versions, ...facts } = decodeHistoryResult(await this.engine.query('kv', 'history', args, reading))
+      return { ...facts, versions: versions.map((version) => new StoredVersion(version)) }
+    }
+    const remaining = remainingOf(this.ports, options)
+    const page = await read(revision, options)
+    if (request.limit !== 0) return page
+    return wholeHistory((from) => read(from, { consistency: options.consistency, ...remaining() }), page)
   }
 
   async compact(revision: number, options?: CompactOptions): Promise<WriteResult> {
@@ -338,14 +352,14 @@ export class EngineStore implements Store {
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {
     return follow(
-      { read: (of, reading) => this.wholeRange(of, reading), watch: (watched) => this.watch(watched) },
+      { read: (of, reading) => this.stateOf(of, reading), watch: (watched) => this.watch(watched) },
       followRules.copy(watchRules.copy(range)),
       followRules.copy(options),
     )
   }
 
   collection<T = unknown, Input = T>(prefix: string, options?: CollectionOptions<T, Input>): Collection<T, Input> {
-    return createCollection({ store: this, ports: this.ports, read: this.wholeRange.bind(this) }, prefix, options)
+    return createCollection({ store: this, ports: this.ports, read: this.stateOf.bind(this) }, prefix, options)
   }
 
   async updates(key: BytesLike): Promise<UpdateLog> {
@@ -380,8 +394,8 @@ export class EngineStore implements Store {
     return this.documents.keepDocs(options)
   }
 
-  /** Reads all records of a range at one revision. Throws `Compacted`, as `entries` does. */
-  private async wholeRange(range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
+  /** Reads all records of a range at one revision, however many. Throws `Compacted`, as `entries` does. */
+  private async stateOf(range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
     const entries: Entry[] = []
     let revision: number | undefined
     for await (const page of pagesOf((request) => this.page(request, options), codedRange(range))) {
@@ -412,6 +426,6 @@ function suggestSteps(error: unknown): never {
   throw new NitroError(code, `${message}; { atomic: false } deletes them in several revisions`, { details, executed })
 }
 
-function hasWriteOptions({ ttlMs, ttl, lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
-  return (ttlMs ?? ttl ?? lease ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
+function hasWriteOptions({ ttlMs, lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
+  return (ttlMs ?? lease ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
 }

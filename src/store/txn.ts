@@ -12,7 +12,7 @@ import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
 import { explainTxnError } from './stream-operations.ts'
 import { appendsWithExtras, sendWithExtras, withStreamArgs } from './stream-extras.ts'
-import { LeasedWrite, hasTtl, sendOrFallBack } from './ttl.ts'
+import { LeasedWrite, hasTtl, remainingOf, sendOrFallBack } from './ttl.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
 export function txn(): Txn {
@@ -168,7 +168,7 @@ class TxnBuilder implements Op<Outcome> {
     if (this.depth > depthMax) throw limitExceeded('transactionDepth', depthMax)
     if (this.operations > operationsMax) throw limitExceeded('transactionOperations', operationsMax)
     const { engine, ports } = store
-    const beganMs = ports.clock.monotonicMs()
+    const remaining = remainingOf(ports, options)
     const { txn: request } = this.operation
     let payload: Uint8Array
     try {
@@ -176,11 +176,7 @@ class TxnBuilder implements Op<Outcome> {
     } catch (error) {
       throw explainTxnError(error, request)
     }
-    const answer = await completeTruncatedReads(engine, request, decodeTxnResult(payload), {
-      ...ports,
-      beganMs,
-      options,
-    })
+    const answer = await completeTruncatedReads(engine, request, decodeTxnResult(payload), remaining)
     return { ...this.outcome(answer), revision: answer.revision }
   }
 }

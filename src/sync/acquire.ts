@@ -82,7 +82,7 @@ export class Acquirer {
     this.pool.close()
   }
 
-  /** Waits as long as the options say. Resolves with undefined if `wait` is 0 and there is no grant at once. */
+  /** Waits as long as the options say. Resolves with undefined if `waitMs` is 0 and there is no grant at once. */
   acquire(wanted: AcquireRequest, options: AcquireOptions): Promise<Grant | undefined> {
     if (!isTracing()) return this.waitFor(wanted, options)
     return inChildSpan(`${kindOf(wanted.resource.kind)}.acquire`, () => this.waitFor(wanted, options))
@@ -113,8 +113,8 @@ export class Acquirer {
   }
 
   /** Gets the session for the grant. Several acquisitions may wait for one session to open, so each applies its own `timeoutMs` here. */
-  private async session({ ttl, session, timeoutMs }: AcquireOptions, signal: AbortSignal): Promise<SharedSession> {
-    const opening = this.pool.get(ttl, session)
+  private async session({ ttlMs, session, timeoutMs }: AcquireOptions, signal: AbortSignal): Promise<SharedSession> {
+    const opening = this.pool.get(ttlMs, session)
     if (timeoutMs === undefined) return unlessAborted(opening, signal)
     const late = (): Error =>
       new NitroError('Timeout', `no session was opened within ${timeoutMs} ms`, { executed: 'no' })
@@ -122,15 +122,15 @@ export class Acquirer {
   }
 
   /** Aborts `stop` when the caller's signal aborts or the wait limit is reached. */
-  private limit(stop: AbortController, { signal, wait }: AcquireOptions): () => void {
+  private limit(stop: AbortController, { signal, waitMs }: AcquireOptions): () => void {
     signal?.throwIfAborted()
     const detach = onAbort(signal, () => stop.abort(signal?.reason))
-    const untilMs = wait === undefined || wait === 0 ? Infinity : this.ports.clock.monotonicMs() + wait
+    const untilMs = waitMs === undefined || waitMs === 0 ? Infinity : this.ports.clock.monotonicMs() + waitMs
     let timer: Timer | undefined
     const plan = (): void => {
       if (untilMs === Infinity) return
       const leftMs = untilMs - this.ports.clock.monotonicMs()
-      if (leftMs <= 0) stop.abort(waitTimeoutError(wait))
+      if (leftMs <= 0) stop.abort(waitTimeoutError(waitMs))
       else timer = this.ports.scheduler.after(Math.min(leftMs, timerMsMax), plan)
     }
     plan()
@@ -172,7 +172,7 @@ export class Acquirer {
   private async request(attempt: Attempt): Promise<Grant | undefined> {
     const { wanted, options, shared, acquireId, stop } = attempt
     const { resource } = wanted
-    const maxHoldMs = options.maxHold ?? 0
+    const maxHoldMs = options.maxHoldMs ?? 0
     const sentMs = this.time.nowMs()
     const args = encodeAcquireArgs({
       ...resource,
@@ -180,7 +180,7 @@ export class Acquirer {
       capacity: wanted.capacity,
       lease: shared.session.lease,
       acquireId,
-      wait: options.wait !== 0,
+      wait: options.waitMs !== 0,
       maxHoldMs,
       label: utf8(options.label ?? ''),
       value: wanted.value ?? none,

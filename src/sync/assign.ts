@@ -61,9 +61,9 @@ export class GroupMember implements Assignment {
     while (!signal.aborted) {
       let grant: Grant | undefined
       try {
-        const { ttl, label, timeoutMs } = options
+        const { ttlMs, label, timeoutMs } = options
         const wanted = { resource, mode: 'shared', capacity: 0, value: this.digest } as const
-        grant = await acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
+        grant = await acquirer.acquire(wanted, { ttlMs, label, timeoutMs, signal })
         if (grant !== undefined) await this.followMembership(grant)
       } catch (error) {
         if (signal.aborted) break

@@ -7,7 +7,7 @@ import { decodeCellResult, decodeSetResult, encodeCellArgs, encodeSetArgs, syncC
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import { readRules, waitRules } from '../api/codec.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
-import { usableLimit, withinLimits } from '../waiting/index.ts'
+import { timeLimitOf, withinLimits } from '../waiting/index.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
 import { retryThroughOutages } from './entries.ts'
@@ -23,13 +23,13 @@ export class Cell {
   constructor(ports: SyncPorts, resource: SyncResource, defaults: RequestOptions = {}) {
     this.ports = ports
     this.resource = resource
-    this.defaults = defaults
+    this.defaults = { signal: defaults.signal, timeoutMs: timeLimitOf(defaults.timeoutMs) }
   }
 
   /** Checks a caller's options, and returns those that a request takes. Throws `InvalidArgument`. */
   requestOptions(options: ReadOptions | undefined, by: string): ReadOptions {
     readRules.check(options, by)
-    const { signal, consistency, timeoutMs = usableLimit(this.defaults.timeoutMs) } = options ?? {}
+    const { signal, consistency, timeoutMs = this.defaults.timeoutMs } = options ?? {}
     return { signal, consistency, timeoutMs }
   }
 

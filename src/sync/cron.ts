@@ -21,11 +21,9 @@ export function cronOf({ cron: given = '', timeZone = 'UTC' }: OnceOptions): Sch
     const fields = pattern.getPattern()?.trim().split(/\s+/)
     // Croner does not check where a step such as `70/5` starts, and would search a thousand years for that minute.
     if (fields !== undefined) new Cron(fields.join(' ').replaceAll(/(\d)\/\d+/g, '$1')).stop()
-    // `Cron` takes null for the zone of the machine, but `CronDate` refuses it.
-    const zone = pattern.options.timezone ?? undefined
     const next =
       fields !== undefined && hasFixedTimes(fields)
-        ? onceForEach(timesOf(new Cron(cron, { utcOffset: 0, sloppyRanges: true })), zone)
+        ? onceForEach(timesOf(new Cron(cron, { utcOffset: 0, sloppyRanges: true })), timeZone)
         : timesOf(pattern)
     // An unknown time zone throws only at the first use.
     next(0)
@@ -46,7 +44,7 @@ function hasFixedTimes(fields: readonly string[]): boolean {
 }
 
 /** Turns local times into the moments at which the clocks of a zone first reach or pass them. */
-function onceForEach(localTimes: Schedule, zone: string | undefined): Schedule {
+function onceForEach(localTimes: Schedule, zone: string): Schedule {
   return (afterMs) => {
     for (let localMs = localTimes(localTime(afterMs, zone)); localMs !== undefined; localMs = localTimes(localMs)) {
       const timeMs = firstReached(localMs, zone)
@@ -56,7 +54,7 @@ function onceForEach(localTimes: Schedule, zone: string | undefined): Schedule {
   }
 }
 
-function firstReached(localMs: number, zone: string | undefined): number {
+function firstReached(localMs: number, zone: string): number {
   const byOffsetAt = (timeMs: number): number => localMs - (localTime(timeMs, zone) - timeMs)
   const candidates = [byOffsetAt(localMs - dayMs), byOffsetAt(localMs + dayMs)]
   const exactMs = candidates.find((timeMs) => localTime(timeMs, zone) === localMs)
@@ -68,7 +66,7 @@ function firstReached(localMs: number, zone: string | undefined): number {
 }
 
 /** What the clocks of a zone show, in whole seconds, as if it were UTC. */
-function localTime(timeMs: number, zone: string | undefined): number {
+function localTime(timeMs: number, zone: string): number {
   const { year, month, day, hour, minute, second } = new CronDate(new Date(timeMs), zone)
   return Date.UTC(year, month, day, hour, minute, second)
 }

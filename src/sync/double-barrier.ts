@@ -36,9 +36,9 @@ export async function enterTogether(
   // Participants on one client can get their grants after one of them has left their common round.
   const earlier = last.sequences.includes(grant.sequence) ? [] : last.sequences
   try {
-    return await withinLimits(ports.scheduler, limits, async (signal) => {
+    return await withinLimits(ports.scheduler, limits, async (signal, mustWait) => {
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
-      const together = await untilOpen(ports, grant, count, either)
+      const together = await untilOpen(ports, grant, count, either, mustWait)
       if (together.size - earlier.filter((one) => together.has(one)).length < count) {
         const message =
           'a double barrier has counted participants of its last round; await leave() to keep rounds apart'
@@ -54,11 +54,20 @@ export async function enterTogether(
 }
 
 /** Resolves when the barrier opens, with the sequences of the participants that are in. */
-async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: AbortSignal): Promise<Set<number>> {
+async function untilOpen(
+  ports: SyncPorts,
+  grant: Grant,
+  count: number,
+  signal: AbortSignal,
+  mustWait: () => void,
+): Promise<Set<number>> {
   const range = syncRange(grant.resource)
   const compare = countComparer(ports, grant, count)
   if (ports.doubtWatches !== undefined) {
-    const isOver = ({ size }: KeyEntries): boolean => size >= count
+    const isOver = ({ size }: KeyEntries): boolean => {
+      if (size < count) mustWait()
+      return size >= count
+    }
     const entries = await untilConfirmed(ports, { range, signal, isOver, everSince: grant.token })
     entries.forEach(compare)
     return new Set([...entries.values()].map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
@@ -68,6 +77,7 @@ async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: 
   records.forEach(compare)
   const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   if (inside.size >= count) return inside
+  mustWait()
   await watchKeys(ports, range, grant.token + 1, signal, ({ key, kind, entry }) => {
     if (entry !== undefined) compare(entry)
     const sequence = decodeSyncKey(key)?.sequence ?? 0

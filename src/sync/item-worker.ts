@@ -82,13 +82,13 @@ export class ItemWorker {
     const wanted = { resource: this.resource, mode: 'exclusive', capacity: 1 } as const
     while (!signal.aborted) {
       try {
-        const { ttl, label, timeoutMs } = options
-        const wait = this.role === 'standby' ? 0 : undefined
+        const { ttlMs, label, timeoutMs } = options
+        const waitMs = this.role === 'standby' ? 0 : undefined
         if (this.role === 'standby') {
           await followEntries(acquirer.ports, this.resource, signal, (entries) => entries.size === 0)
           await pause(acquirer.ports.scheduler, standbyMs, signal)
         }
-        this.grant = await acquirer.acquire(wanted, { ttl, label, timeoutMs, signal, wait })
+        this.grant = await acquirer.acquire(wanted, { ttlMs, label, timeoutMs, signal, waitMs })
         if (this.grant !== undefined) await this.workUnder(this.grant)
       } catch (error) {
         if (signal.aborted) break
@@ -123,7 +123,7 @@ export class ItemWorker {
     this.watching?.abort()
     for (const detach of detachers) detach()
     const grace = new AbortController()
-    await Promise.race([worked, pause(acquirer.ports.scheduler, options.grace ?? graceDefaultMs, grace.signal)])
+    await Promise.race([worked, pause(acquirer.ports.scheduler, options.graceMs ?? graceDefaultMs, grace.signal)])
     grace.abort()
   }
 

@@ -31,7 +31,7 @@ export class JobPlan {
     this.description = describeSchedule(options)
     this.schedule = schedule
     this.runsMissed = options.missed === 'run'
-    const ttlMs = options.ttl ?? timeToLiveMs
+    const ttlMs = options.ttlMs ?? timeToLiveMs
     this.takeoverMs = ttlMs + takeoverSlackMs
     this.delayedTakeoverMs = this.takeoverMs + ttlMs
   }

@@ -16,7 +16,7 @@ export interface Grants {
 }
 
 interface Waiter {
-  readonly maxHold: number | undefined
+  readonly maxHoldMs: number | undefined
   grant(hold: MemoryHold): void
 }
 
@@ -46,16 +46,20 @@ export class MemoryLocks implements Grants {
     return this.acquire(`leader ${id}`, id, options)
   }
 
-  private async acquire(key: string, id: string, { wait, maxHold, signal, ttl }: AcquireOptions): Promise<MemoryHold> {
+  private async acquire(
+    key: string,
+    id: string,
+    { waitMs, maxHoldMs, signal, ttlMs }: AcquireOptions,
+  ): Promise<MemoryHold> {
     nameBytes(id)
-    checkTimes({ ttl, maxHold, wait })
+    checkTimes({ ttlMs, maxHoldMs, waitMs })
     checkSignal(signal)
     signal?.throwIfAborted()
     this.queues.get(key)?.holder?.look()
     const queue = this.queues.get(key) ?? { holder: undefined, waiters: [] }
     this.queues.set(key, queue)
-    if (queue.holder === undefined) return this.hold(key, queue, id, maxHold)
-    if (wait === 0) throw waitTimeoutError(wait)
+    if (queue.holder === undefined) return this.hold(key, queue, id, maxHoldMs)
+    if (waitMs === 0) throw waitTimeoutError(waitMs)
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined
       const settle = (end: () => void): void => {
@@ -65,12 +69,12 @@ export class MemoryLocks implements Grants {
         if (at >= 0) queue.waiters.splice(at, 1)
         end()
       }
-      const waiter: Waiter = { maxHold, grant: (hold) => settle(() => resolve(hold)) }
+      const waiter: Waiter = { maxHoldMs, grant: (hold) => settle(() => resolve(hold)) }
       const detach = onAbort(signal, () => settle(() => reject(signal?.reason)))
-      const untilMs = this.clock.monotonicMs() + (wait ?? Infinity)
+      const untilMs = this.clock.monotonicMs() + (waitMs ?? Infinity)
       const plan = (): void => {
         const leftMs = untilMs - this.clock.monotonicMs()
-        if (leftMs <= 0) settle(() => reject(waitTimeoutError(wait)))
+        if (leftMs <= 0) settle(() => reject(waitTimeoutError(waitMs)))
         else if (leftMs < Infinity) timer = this.scheduler.after(Math.min(leftMs, timerMsMax), plan)
       }
       queue.waiters.push(waiter)
@@ -78,12 +82,12 @@ export class MemoryLocks implements Grants {
     })
   }
 
-  private hold(key: string, queue: Queue, id: string, maxHold: number | undefined): MemoryHold {
-    const hold = new MemoryHold(id, ++this.lastToken, maxHold, this.clock, this.scheduler, () => {
+  private hold(key: string, queue: Queue, id: string, maxHoldMs: number | undefined): MemoryHold {
+    const hold = new MemoryHold(id, ++this.lastToken, maxHoldMs, this.clock, this.scheduler, () => {
       queue.holder = undefined
       const next = queue.waiters[0]
       if (next === undefined) this.queues.delete(key)
-      else next.grant(this.hold(key, queue, id, next.maxHold))
+      else next.grant(this.hold(key, queue, id, next.maxHoldMs))
     })
     queue.holder = hold
     return hold
@@ -105,7 +109,7 @@ export class MemoryHold implements Hold {
   constructor(
     id: string,
     token: number,
-    maxHold: number | undefined,
+    maxHoldMs: number | undefined,
     clock: Clock,
     scheduler: Scheduler,
     free: () => void,
@@ -115,7 +119,7 @@ export class MemoryHold implements Hold {
     this.clock = clock
     this.scheduler = scheduler
     this.free = free
-    this.untilMs = clock.monotonicMs() + (maxHold ?? Infinity)
+    this.untilMs = clock.monotonicMs() + (maxHoldMs ?? Infinity)
     this.watchHold()
   }
 

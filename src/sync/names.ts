@@ -2,7 +2,7 @@
  * Validates the names and numbers passed to `sync`, and converts names to and from the state machine's resource
  * identifiers.
  */
-import { NitroError, isBytes, utf8 } from '../../base/index.ts'
+import { NitroError, isBytes, keyUtf8, utf8 } from '../../base/index.ts'
 import { defaultLimits, syncKinds } from '../../execution/codec.ts'
 import type { SyncHolding, SyncResource } from '../../execution/codec.ts'
 import type { BytesLike, Party, SyncKind } from '../api/index.ts'
@@ -14,15 +14,9 @@ export function bytesOf(input: BytesLike, what: string): Uint8Array {
   throw new NitroError('InvalidArgument', `${what} must be a string or a Uint8Array, not ${typeof input}`)
 }
 
-/** Half of a surrogate pair. Encoders replace it, so names that differ only in such a half would become the same name. */
-const loneSurrogate = /\p{Surrogate}/u
-
 /** The bytes of a name. Throws `KeyTooLarge`, `InvalidArgument`. */
 export function nameBytes(input: BytesLike, what = 'the name'): Uint8Array {
-  if (typeof input === 'string' && loneSurrogate.test(input)) {
-    throw new NitroError('InvalidArgument', `${what} has half of a surrogate pair: it is no Unicode text`)
-  }
-  const bytes = bytesOf(input, what)
+  const bytes = typeof input === 'string' ? keyUtf8(input, what) : bytesOf(input, what)
   const limit = defaultLimits.syncNameBytes
   if (bytes.length >= 1 && bytes.length <= limit) return bytes
   const message = `${what} has ${bytes.length} bytes; it must have 1 to ${limit}`

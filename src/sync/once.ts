@@ -144,13 +144,13 @@ export class ScheduledJob implements OnceJob {
   /** Waits for the lock, and runs the job at its times until the grant is lost or the job is stopped. */
   private async takeTurn(plan: JobPlan): Promise<void> {
     const { resource, options } = this.facts
-    const { ttl, label, timeoutMs } = options
+    const { ttlMs, label, timeoutMs } = options
     const { signal } = this.stopping
-    const clock = new ClusterClock(this.acquirer, resource, { ttl, timeoutMs, signal })
+    const clock = new ClusterClock(this.acquirer, resource, { ttlMs, timeoutMs, signal })
     await this.learnSince(plan, clock)
     const value = utf8(`${plan.description} since ${this.sinceMs}`)
     const wanted = { resource, mode: 'exclusive', capacity: 1, value } as const
-    const grant = await this.acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
+    const grant = await this.acquirer.acquire(wanted, { ttlMs, label, timeoutMs, signal })
     this.grant = grant
     if (grant === undefined) return
     const stored = await this.cell.read({ timeoutMs, signal })

@@ -31,20 +31,20 @@ export function checkAcquire({ value }: Pick<AcquireRequest, 'value'>, options: 
 }
 
 /** Checks the times of an acquisition, in the same way for memory and for a cluster. Throws `InvalidArgument`. */
-export function checkTimes({ ttl, maxHold, wait }: Pick<AcquireOptions, 'ttl' | 'maxHold' | 'wait'>): void {
+export function checkTimes({ ttlMs, maxHoldMs, waitMs }: Pick<AcquireOptions, 'ttlMs' | 'maxHoldMs' | 'waitMs'>): void {
   const { leaseTtlMsMin, leaseTtlMsMax } = defaultLimits
-  // A lease lasts at least `leaseTtlMsMin`. A shorter `ttl` is refused, because the lock would silently last longer than requested.
-  checkMs(ttl, 'ttlMs', leaseTtlMsMin, leaseTtlMsMax)
-  checkMs(maxHold, 'maxHoldMs', 1, leaseTtlMsMax)
-  if (wait !== Infinity) checkMs(wait, 'waitMs', 0)
+  // A lease lasts at least `leaseTtlMsMin`. A shorter `ttlMs` is refused, because the lock would silently last longer than requested.
+  checkMs(ttlMs, 'ttlMs', leaseTtlMsMin, leaseTtlMsMax)
+  checkMs(maxHoldMs, 'maxHoldMs', 1, leaseTtlMsMax)
+  if (waitMs !== Infinity) checkMs(waitMs, 'waitMs', 0)
 }
 
 /**
- * The error when `wait` has elapsed. Its detail `waitMs` distinguishes it from the timeout of an unresponsive cluster.
+ * The error when `waitMs` has elapsed. Its detail `waitMs` distinguishes it from the timeout of an unresponsive cluster.
  */
-export function waitTimeoutError(wait: number | undefined): NitroError {
-  const message = wait === 0 ? 'others hold it, or wait for it' : `not granted within ${wait} ms`
-  return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: wait ?? 0 } })
+export function waitTimeoutError(waitMs: number | undefined): NitroError {
+  const message = waitMs === 0 ? 'others hold it, or wait for it' : `not granted within ${waitMs} ms`
+  return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: waitMs ?? 0 } })
 }
 
 /** Throws `InvalidArgument` unless `signal` is an abort signal or undefined. */

@@ -3,11 +3,19 @@
  * across a cluster when given its `sync`.
  */
 import { NitroError, OptionRules, checkObject } from '../../base/index.ts'
-import type { BytesLike, Hold, PlainLeader, PlainLockOptions, PlainSync, PlainUnlockOptions } from '../api/index.ts'
+import type {
+  AcquireOptions,
+  BytesLike,
+  Hold,
+  PlainLeader,
+  PlainLockOptions,
+  PlainSync,
+  PlainUnlockOptions,
+} from '../api/index.ts'
 import { MemoryLocks } from './memory-locks.ts'
 import type { Grants } from './memory-locks.ts'
 import { namespaceBytes } from './names.ts'
-import { acquireRules, plainUnlockRules, readSyncOptions } from './option-rules.ts'
+import { plainLockRules, plainUnlockRules, readSyncOptions } from './option-rules.ts'
 import { checkFunction } from './options.ts'
 
 /** Options of {@link plainSync}. */
@@ -18,7 +26,7 @@ export interface PlainSyncOptions {
   readonly namespace?: BytesLike | undefined
 }
 
-const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes!' })
+const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes' })
 
 /**
  * Creates a minimal API for locks and elections, backed by memory or by a cluster. An application can start in memory
@@ -44,10 +52,7 @@ class NamedLocks implements PlainSync {
   }
 
   async lock(id: string, options: PlainLockOptions = {}): Promise<number> {
-    const lock = await this.grants.lock(id, {
-      ...readSyncOptions(options, acquireRules, 'lock'),
-      namespace: this.namespace,
-    })
+    const lock = await this.grants.lock(id, this.acquireOptions(options, 'lock'))
     this.held.set(id, lock)
     const gone = (): void => {
       if (this.held.get(id) === lock) this.held.delete(id)
@@ -68,14 +73,16 @@ class NamedLocks implements PlainSync {
   }
 
   async leader(id: string, options: PlainLockOptions = {}): Promise<PlainLeader> {
-    const leader = await this.grants.leader(id, {
-      ...readSyncOptions(options, acquireRules, 'leader'),
-      namespace: this.namespace,
-    })
+    const leader = await this.grants.leader(id, this.acquireOptions(options, 'leader'))
     const resign = async (): Promise<void> => {
       leader.throwIfLost()
       await leader.resign()
     }
     return { id, token: leader.token, signal: leader.signal, resign }
+  }
+
+  private acquireOptions(given: PlainLockOptions, by: string): AcquireOptions {
+    const { ttl, wait, ...options } = readSyncOptions(given, plainLockRules, by)
+    return { ...options, ttlMs: options.ttlMs ?? ttl, waitMs: options.waitMs ?? wait, namespace: this.namespace }
   }
 }

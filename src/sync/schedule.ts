@@ -2,7 +2,7 @@
  * Computes the run times of scheduled jobs. Cron support is in a separate file, because its parser would be a fifth of
  * the browser bundle.
  */
-import { NitroError, warnOnce } from '../../base/index.ts'
+import { NitroError } from '../../base/index.ts'
 import type { OnceOptions } from '../api/index.ts'
 import { checkMs } from './names.ts'
 
@@ -11,28 +11,28 @@ export type Schedule = (afterMs: number) => number | undefined
 
 /** Makes the schedule that the options describe, that of a cron expression by `cronOf`. Throws `InvalidArgument`. */
 export function scheduleOf<Cron>(options: OnceOptions, cronOf: (options: OnceOptions) => Cron): Schedule | Cron {
-  const { every, cron } = options
-  if ((every === undefined) === (cron === undefined))
+  const { everyMs, cron } = options
+  if ((everyMs === undefined) === (cron === undefined))
     throw new NitroError('InvalidArgument', 'a job needs `everyMs` or `cron`, and not both')
-  warnOfTimeZone(options)
+  checkTimeZone(options)
   if (cron !== undefined) return cronOf(options)
-  const intervalMs = checkMs(every, 'everyMs', 1) as number
+  const intervalMs = checkMs(everyMs, 'everyMs', 1) as number
   return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
 }
 
-/** These mistakes only warn, since a refusal or another zone would stop or move jobs that are in use. */
-function warnOfTimeZone({ cron, timeZone = 'UTC' }: OnceOptions): void {
-  if (cron !== undefined && !timeZone) {
-    const message = 'timeZone is empty, so cron goes by the time zone of each machine; leave it out for UTC'
-    warnOnce('empty timeZone', () => message)
-  } else if (cron === undefined && timeZone !== 'UTC') {
-    warnOnce('timeZone without cron', () => 'timeZone has no effect on everyMs; use cron for a local time of day')
-  }
+function checkTimeZone({ cron, timeZone = 'UTC' }: OnceOptions): void {
+  // The parser would take the time zone of each machine.
+  if (!timeZone) throw new NitroError('InvalidArgument', 'timeZone is empty; name one, or leave it out for UTC')
+  if (cron !== undefined || timeZone === 'UTC') return
+  throw new NitroError(
+    'InvalidArgument',
+    'timeZone has no effect on everyMs; leave it out, or use cron for a local time of day',
+  )
 }
 
 /** The schedule as people read it. Instances compare these texts to see whether a schedule has changed, so the form must stay. */
-export function describeSchedule({ every, cron, timeZone = 'UTC' }: OnceOptions): string {
-  return cron === undefined ? `every ${every} ms` : `${cron} (${timeZone})`.trim().replaceAll(/\s+/g, ' ')
+export function describeSchedule({ everyMs, cron, timeZone = 'UTC' }: OnceOptions): string {
+  return cron === undefined ? `every ${everyMs} ms` : `${cron} (${timeZone})`.trim().replaceAll(/\s+/g, ' ')
 }
 
 /**

@@ -68,10 +68,10 @@ export class SessionPool {
    * Returns the shared session for a time to live, or wraps the given one. Throws the errors of opening a session, and
    * `LockLost` if the given session has ended.
    */
-  async get(ttl: number | undefined, given: Session | undefined): Promise<SharedSession> {
+  async get(wantedMs: number | undefined, given: Session | undefined): Promise<SharedSession> {
     this.throwIfClosed()
     if (given !== undefined) return this.wrap(given)
-    const ttlMs = checkMs(ttl, 'ttl', 1) ?? timeToLiveMs
+    const ttlMs = checkMs(wantedMs, 'ttlMs', 1) ?? timeToLiveMs
     for (;;) {
       const opening = this.opened.get(ttlMs) ?? this.open(ttlMs)
       const shared = await opening
@@ -106,7 +106,7 @@ export class SessionPool {
   }
 
   private open(ttlMs: number): Promise<SharedSession> {
-    const opening = this.ports.session({ ttl: ttlMs }).then((session) => {
+    const opening = this.ports.session({ ttlMs }).then((session) => {
       const closeLater = (): void => this.closeWhenUnused(shared, ttlMs, () => this.forget(ttlMs, opening))
       const shared = new SharedSession(session, closeLater)
       closeLater()

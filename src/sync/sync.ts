@@ -106,7 +106,7 @@ export class EngineSync implements Sync {
     const options = readSyncOptions(given, acquireRules, 'tryLock')
     const resource = named('lock', name, options)
     const wanted = { resource, mode: 'exclusive', capacity: 1 } as const
-    const grant = await this.acquirer.acquire(wanted, { ...options, wait: 0 })
+    const grant = await this.acquirer.acquire(wanted, { ...options, waitMs: 0 })
     return grant && new HeldLock(grant)
   }
 
@@ -164,8 +164,7 @@ export class EngineSync implements Sync {
     const resource = named('doubleBarrier', name, options)
     const grant = await this.grant(resource, 'shared', 0, options, bytesOf(String(count), 'the count'))
     const done = this.acquirer.waiters.add((reason) => grant.end('lost', reason))
-    // A wait of 0 concerns only the entry itself, which never queues.
-    const limits = { signal: options.signal, wait: options.wait === 0 ? undefined : options.wait }
+    const limits = { signal: options.signal, waitMs: options.waitMs }
     return enterTogether(this.ports, grant, count, limits, this.lastRound).finally(done)
   }
 
@@ -198,7 +197,7 @@ export class EngineSync implements Sync {
   async removeJob(name: BytesLike, given: NameOptions = {}): Promise<boolean> {
     const { namespace, ...options } = readSyncOptions(given, nameRules, 'removeJob')
     const resource = resourceFor('once', name, namespace)
-    const grant = await this.acquirer.acquire({ resource, mode: 'exclusive', capacity: 1 }, { ...options, wait: 0 })
+    const grant = await this.acquirer.acquire({ resource, mode: 'exclusive', capacity: 1 }, { ...options, waitMs: 0 })
     if (grant === undefined) {
       throw new NitroError(
         'Conflict',
@@ -218,7 +217,7 @@ export class EngineSync implements Sync {
     const options = readSyncOptions(given, assignRules, 'assign')
     checkFunction(work, 'the work')
     checkAcquire({}, options)
-    checkMs(options.grace, 'graceMs', 0, timerMsMax)
+    checkMs(options.graceMs, 'graceMs', 0, timerMsMax)
     groupResource(options.group, '', options.namespace)
     return new GroupMember(this.acquirer, { ...options, items: checkedItems(options) }, work)
   }

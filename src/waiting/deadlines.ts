@@ -1,5 +1,5 @@
 /** Timeouts for promises. They limit only the wait, not the work itself, and leave no timer or listener behind. */
-import { NitroError, durationOf, timerMsMax, warnOnce } from '../../base/index.ts'
+import { NitroError, checkTimeout, timerMsMax } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { onAbort, unlessAborted } from './aborts.ts'
 
@@ -59,13 +59,9 @@ export function inTime<T>(
   return unlessAborted(timed, signal).finally(() => timer?.cancel())
 }
 
-/** Returns a time limit if a timer can keep it. Otherwise there is no limit, as in release 0.2.0, and a mistake gives a warning. */
-export function usableLimit(ms: number | undefined): number | undefined {
-  // The rules of the options have already warned of other types.
-  if (ms === undefined || !Number.isFinite(ms)) return undefined
-  if (ms > 0 && ms <= timerMsMax) return ms
-  warnOnce('time limit', () => `a time limit of ${ms} ms is ignored; it must be above 0 and at most ${timerMsMax}`)
-  return undefined
+/** Returns a time limit, or undefined for none, as which `Infinity` counts. Throws `InvalidArgument` unless a timer can keep it. */
+export function timeLimitOf(ms: number | undefined, what = 'timeoutMs'): number | undefined {
+  return ms === undefined || ms === null || ms === Infinity ? undefined : checkTimeout(ms, what)
 }
 
 /** The limits that a caller sets on waiting, as in `WaitOptions`. */
@@ -73,7 +69,6 @@ interface WaitLimits {
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
   readonly waitMs?: number | undefined
-  readonly wait?: number | undefined
 }
 
 /** How long a call that is not to wait may take to learn the current state. */
@@ -88,16 +83,18 @@ export async function withinLimits<T>(
   limits: WaitLimits,
   work: (signal: AbortSignal | undefined, mustWait: () => void) => Promise<T>,
 ): Promise<T> {
-  const { signal } = limits
+  const { signal, waitMs, timeoutMs } = limits
   // To a lock, this name with 0 means not to wait at all, so it must never mean to wait for ever.
-  const isUsedUp = typeof limits.waitMs === 'number' && !(limits.waitMs > 0)
+  const isUsedUp = typeof waitMs === 'number' && !(waitMs > 0)
   const limitMs = isUsedUp
-    ? (usableLimit(limits.timeoutMs) ?? lookMs)
-    : usableLimit(durationOf(limits, 'wait', false) ?? limits.timeoutMs)
+    ? (timeLimitOf(timeoutMs) ?? lookMs)
+    : typeof waitMs === 'number'
+      ? timeLimitOf(waitMs, 'waitMs')
+      : timeLimitOf(timeoutMs)
   if (limitMs === undefined) return work(signal, () => undefined)
   const late = new AbortController()
-  const giveUp = (waitMs: number): void =>
-    late.abort(new NitroError('Timeout', `gave up waiting after ${waitMs} ms`, { details: { waitMs } }))
+  const giveUp = (ms: number): void =>
+    late.abort(new NitroError('Timeout', `gave up waiting after ${ms} ms`, { details: { waitMs: ms } }))
   const timer = scheduler.after(limitMs, () => giveUp(limitMs))
   try {
     return await work(signal ? AbortSignal.any([signal, late.signal]) : late.signal, () => {

@@ -4,7 +4,7 @@
  */
 export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Wakeup } from './wakeup.ts'
-export { atMost, inTime, usableLimit, withinLimits } from './deadlines.ts'
+export { atMost, inTime, timeLimitOf, withinLimits } from './deadlines.ts'
 export { ElapsedTime } from './elapsed-time.ts'
 export { FairQueue } from './fair-queue.ts'
 export { Fifo } from './fifo.ts'

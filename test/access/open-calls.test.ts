@@ -125,7 +125,7 @@ test('a streaming call outlasts a rotation of the authority, but not a later rev
 test('a revocation ends what a certificate has open, also when the cluster has forgotten its expired holder', async () => {
   const { node, time } = world
   const { end } = openCall(node.auth, { certificate: new X509Certificate(tls.cert).raw })
-  const { id: ID } = await node.leases.grant({ ttl: 600_000 })
+  const { id: ID } = await node.leases.grant({ ttlMs: 600_000 })
   const renewals = callerWith(tls).open('etcdserverpb.Lease/LeaseKeepAlive', 'LeaseKeepAliveRequest')
   const renews = () => {
     renewals.send({ ID })

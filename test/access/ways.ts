@@ -113,7 +113,7 @@ async function etcdStreams(world: AccessWorld, caller: Caller, metadata): Promis
     return call
   }
   let watch = await openWatch()
-  const { id } = await leases.grant({ ttl: 3_600_000 })
+  const { id } = await leases.grant({ ttlMs: 3_600_000 })
   await store.put(`${election}/1`, '1', { lease: id })
   const renewals = caller.open('etcdserverpb.Lease/LeaseKeepAlive', 'LeaseKeepAliveRequest', metadata)
   const leaders = caller.open('v3electionpb.Election/Observe', 'LeaderRequest', metadata)

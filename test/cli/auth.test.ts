@@ -105,8 +105,13 @@ test('roles get permissions of keys, prefixes, ranges and programs', async () =>
     out: expect.stringContaining('read') as string,
     err: expect.stringContaining('nitrostate role grant-permission r read app/ --prefix\n') as string,
   })
-  const all = ['role', 'grant-permission', 'r', 'read', '', '--prefix']
-  expect((await runInHarness(all, { node, time: world.time })).code).toBe(0)
+  const unset = ['role', 'grant-permission', 'r', 'read', '', '--prefix']
+  expect(await runInHarness(unset, { node, time: world.time })).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('--all'),
+  })
+  expect((await run('role grant-permission r read --all')).code).toBe(0)
+  expect((await run('role revoke-permission r --all')).code).toBe(0)
   expect((await run('role list -o value')).out).toBe('app\nr\n')
   expect((await run('role delete r')).code).toBe(0)
 })

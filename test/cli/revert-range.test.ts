@@ -66,7 +66,7 @@ describe('leases', () => {
     await on.store.put('ended', 'v', { lease: ended })
     const { revision: rev } = await on.store.put(`mutex/${alive.toString(16)}`, '', { lease: alive })
     await on.node.leases.revoke(ended)
-    await on.store.deleteRange({})
+    await on.store.deleteRange({ all: true })
     await on.store.put('heartbeat', 'v', { lease: alive })
     await on.store.put(`election/${alive}`, 'v', { lease: alive })
     const leases = async () =>

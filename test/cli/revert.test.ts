@@ -36,7 +36,7 @@ describe('from history', () => {
   test('a run finishes although its own writes push the source out of history, and says that it cannot be undone', async () => {
     const { revert, fill, store, contents } = await openRevertNode({ initialSettings: { historyRevisions: 2 } })
     const rev = await fill(numbered(700))
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     const { code, result, err } = await revert(`--prefix a/ --rev ${rev}`)
     expect([code, result.transactions, result.undoRevision]).toEqual([0, 6, undefined])
     expect(err).toMatch(/take several transactions[^]*took 6 transactions[^]*only a backup can undo/)
@@ -48,7 +48,7 @@ describe('from history', () => {
     async (how) => {
       const on = await openRevertNode({ initialSettings: { historyRevisions: 2 } })
       const line = `--prefix a/ --rev ${await on.fill(numbered(700))}`
-      await on.store.deleteRange({})
+      await on.store.deleteRange({ all: true })
       let interrupt = () => {}
       const beforeWrite = (count) => {
         if (how === 'Ctrl-C') interrupt()
@@ -94,7 +94,7 @@ describe('from history', () => {
       d: 'w'.repeat(1 << 20),
     }
     const rev = await fill(values)
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     expect((await revert(`--all --rev ${rev}`)).result).toMatchObject({ created: 4, transactions: 4 })
     expect(JSON.stringify(await contents()) === JSON.stringify(values)).toBe(true)
   })
@@ -102,7 +102,7 @@ describe('from history', () => {
   test('a value that the cluster no longer takes is named, also by a dry run, and the others come back', async () => {
     const { revert, fill, store, contents, node } = await openRevertNode()
     const rev = await fill({ long: 'x'.repeat(100), short: 'x' })
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     await node.admin.configure({ valueBytes: 10 })
     expect((await revert(`--all --rev ${rev} --dry-run`)).result[0]).toEqual({
       action: 'skip',
@@ -119,7 +119,7 @@ describe('from history', () => {
   test('deletions come first, so a range fits back under a quota', async () => {
     const { revert, fill, store, contents } = await openRevertNode({ initialSettings: { quotaKeys: 200 } })
     const rev = await fill(numbered(200))
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     await fill(Object.fromEntries(Object.keys(numbered(200)).map((key) => [`z${key}`, 'new'])))
     expect((await revert(`--all --rev ${rev}`)).code).toBe(0)
     expect(await contents()).toEqual(numbered(200))
@@ -161,7 +161,7 @@ describe('leases', () => {
     await on.store.put('ended', 'v', { lease: ended })
     const { revision: rev } = await on.store.put(`mutex/${alive.toString(16)}`, '', { lease: alive })
     await on.node.leases.revoke(ended)
-    await on.store.deleteRange({})
+    await on.store.deleteRange({ all: true })
     await on.store.put('heartbeat', 'v', { lease: alive })
     await on.store.put(`election/${alive}`, 'v', { lease: alive })
     const leases = async () =>
@@ -212,7 +212,7 @@ describe('from a backup', () => {
     await fill(values)
     const plain = readFileSync(await backup())
     const file = await backup([right.publicKey])
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     const flipped = Buffer.from(plain)
     flipped[plain.length - 10] ^= 1
     for (const [source, code, says] of [

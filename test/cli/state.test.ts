@@ -28,7 +28,7 @@ afterAll(async () => {
 })
 
 beforeEach(async () => {
-  await node.store.deleteRange({})
+  await node.store.deleteRange({ all: true })
   for (const id of await node.leases.list()) await node.leases.revoke(id)
 })
 
@@ -144,7 +144,7 @@ describe('txn', () => {
 
   test('lines can say all that JSON can', async () => {
     const { revision } = await node.store.put('r/1', 'one')
-    await node.leases.grant({ ttl: 60_000, id: 12 })
+    await node.leases.grant({ ttlMs: 60_000, id: 12 })
     const input = `
       # comments, and keys that look like keywords
       if
@@ -193,7 +193,7 @@ describe('txn', () => {
     const examples = [...`${manual}\n${help}`.matchAll(written)].map(([, page, shell = '']) => page ?? shell)
     expect(examples).toHaveLength(3)
     for (const input of examples) {
-      await node.store.deleteRange({})
+      await node.store.deleteRange({ all: true })
       expect((await run('txn -o value', { input })).out).toBe('true\n')
       expect((await run('txn -o value', { input })).out).toBe('false\n')
     }
@@ -206,7 +206,7 @@ describe('txn', () => {
     const forms = [text, json, shouted, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r')]
     const saved = [...forms, ...forms.map((one) => `\ufeff${one}`)]
     for (const input of [...saved, ...saved.map((one) => Buffer.from(one, 'utf16le'))]) {
-      await node.store.deleteRange({})
+      await node.store.deleteRange({ all: true })
       expect((await run('txn -o value', { input })).out).toBe('true\n')
       expect((await node.store.get('Größe'))?.text()).toBe('日本')
     }
@@ -453,7 +453,7 @@ describe('lease', () => {
   })
 
   test('keep renews it until Ctrl-C', async () => {
-    await node.leases.grant({ ttl: 3_000, id: 9 })
+    await node.leases.grant({ ttlMs: 3_000, id: 9 })
     let interrupt: () => void = () => {}
     const keeping = run('lease keep 9', { onInterrupt: (call) => (interrupt = call) })
     await world.pass(10_000)
@@ -467,7 +467,7 @@ describe('lease', () => {
 
   test('keep exits with 4 when the lease is lost', async () => {
     expect((await run('lease keep 12345')).code).toBe(4)
-    await node.leases.grant({ ttl: 3_000, id: 9 })
+    await node.leases.grant({ ttlMs: 3_000, id: 9 })
     const keeping = run('lease keep 9')
     await world.pass(500)
     await node.leases.revoke(9)
@@ -477,7 +477,7 @@ describe('lease', () => {
   })
 
   test('keep exits with 4 when nobody answers until the bound, and with 5 when nobody ever did', async () => {
-    await node.leases.grant({ ttl: 3_000, id: 9 })
+    await node.leases.grant({ ttlMs: 3_000, id: 9 })
     let answers = 1
     const leases = {
       ...node.leases,

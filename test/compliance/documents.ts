@@ -155,7 +155,7 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
 
     test('a document ends with the lease that it began with', async () => {
       const key = `leased/${++names}`
-      const { id: lease } = await fixture.leases.grant({ ttl: 60_000 })
+      const { id: lease } = await fixture.leases.grant({ ttlMs: 60_000 })
       await using note = await fixture.store.doc(key, { lease })
       await note.change((doc) => doc.counter('edits').add(1)).anchored()
       const gone = new Promise<void>((resolve) => void note.on('deleted', resolve))

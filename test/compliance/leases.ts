@@ -26,23 +26,23 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
 
   describe('leases', () => {
     test('the machine chooses an id, or the caller does, once', async () => {
-      const chosen = await leases.grant({ ttl: 5_000 })
+      const chosen = await leases.grant({ ttlMs: 5_000 })
       expect(chosen).toEqual({ id: expect.any(Number), ttlMs: 5_000 })
-      expect(await leases.grant({ ttl: 5_000, id: 4_711 })).toEqual({ id: 4_711, ttlMs: 5_000 })
-      await expect(leases.grant({ ttl: 5_000, id: 4_711 })).rejects.toMatchObject({ code: 'LeaseExists' })
+      expect(await leases.grant({ ttlMs: 5_000, id: 4_711 })).toEqual({ id: 4_711, ttlMs: 5_000 })
+      await expect(leases.grant({ ttlMs: 5_000, id: 4_711 })).rejects.toMatchObject({ code: 'LeaseExists' })
       expect(await leases.list()).toEqual([chosen.id, 4_711].toSorted((a, b) => a - b))
     })
 
     test('a time to live below a second is raised to one, and no time is refused', async () => {
-      expect((await leases.grant({ ttl: 10 })).ttlMs).toBe(1_000)
+      expect((await leases.grant({ ttlMs: 10 })).ttlMs).toBe(1_000)
       for (const ttl of [0, -1, 1.5, Number.NaN]) {
-        await expect(leases.grant({ ttl })).rejects.toMatchObject({ code: 'InvalidArgument' })
+        await expect(leases.grant({ ttlMs: ttl })).rejects.toMatchObject({ code: 'InvalidArgument' })
       }
     })
 
     test('a put with a time to live ends by itself, and a later one without stays', async () => {
-      await store.put('t/1', 'x', { ttl: 2_000 })
-      await store.put('t/2', 'x', { ttl: 2_000 })
+      await store.put('t/1', 'x', { ttlMs: 2_000 })
+      await store.put('t/2', 'x', { ttlMs: 2_000 })
       await store.put('t/2', 'y')
       expect((await store.get('t/1'))?.lease).not.toBe(0)
       await opened.pass(1_000)
@@ -54,13 +54,15 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('a conditional put has one, too, and what was not written leaves no lease', async () => {
-      const first = await store.putIfAbsent('t/3', 'x', { ttl: 60_000 })
+      const first = await store.putIfAbsent('t/3', 'x', { ttlMs: 60_000 })
       expect(first.succeeded).toBe(true)
       const held = await leases.list()
-      expect((await store.putIfAbsent('t/3', 'y', { ttl: 60_000 })).succeeded).toBe(false)
-      await expect(store.put('t/4', '', { ttl: 60_000, ignoreValue: true })).rejects.toMatchObject({ code: 'NotFound' })
-      await expect(store.put('', 'x', { ttl: 60_000 })).rejects.toMatchObject({ code: 'KeyTooLarge' })
-      for (const wrong of [{ ttl: 0 }, { ttl: 5_000, lease: 7 }, { ttl: 5_000, ignoreLease: true }])
+      expect((await store.putIfAbsent('t/3', 'y', { ttlMs: 60_000 })).succeeded).toBe(false)
+      await expect(store.put('t/4', '', { ttlMs: 60_000, ignoreValue: true })).rejects.toMatchObject({
+        code: 'NotFound',
+      })
+      await expect(store.put('', 'x', { ttlMs: 60_000 })).rejects.toMatchObject({ code: 'KeyTooLarge' })
+      for (const wrong of [{ ttlMs: 0 }, { ttlMs: 5_000, lease: 7 }, { ttlMs: 5_000, ignoreLease: true }])
         await expect(store.put('t/5', 'x', wrong)).rejects.toMatchObject({ code: 'InvalidArgument' })
       // Leases are revoked in the background, after the response.
       await opened.pass(200)
@@ -68,7 +70,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('its keys go with it, in one revision', async () => {
-      const { id } = await leases.grant({ ttl: 60_000 })
+      const { id } = await leases.grant({ ttlMs: 60_000 })
       await store.put('l/1', 'x', { lease: id })
       await store
         .txn()
@@ -83,7 +85,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('a write decides anew about the lease, unless it keeps it; an update keeps it', async () => {
-      const { id } = await leases.grant({ ttl: 60_000 })
+      const { id } = await leases.grant({ ttlMs: 60_000 })
       await store.put('k', '1', { lease: id })
       await store.put('k', '2', { ignoreLease: true })
       await store.update('k', (entry) => `${entry?.text()}!`)
@@ -95,7 +97,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('its time and its keys can be asked for', async () => {
-      const { id } = await leases.grant({ ttl: 60_000 })
+      const { id } = await leases.grant({ ttlMs: 60_000 })
       await store.put('l/2', 'x', { lease: id })
       await store.put('l/1', 'x', { lease: id })
       await opened.pass(2_000)
@@ -109,8 +111,8 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('it ends by its time, unless it is kept alive', async () => {
-      const kept = await leases.grant({ ttl: 2_000 })
-      const left = await leases.grant({ ttl: 2_000 })
+      const kept = await leases.grant({ ttlMs: 2_000 })
+      const left = await leases.grant({ ttlMs: 2_000 })
       await store.put('kept', 'x', { lease: kept.id })
       await store.put('left', 'x', { lease: left.id })
       for (let i = 0; i < 4; i++) {
@@ -126,7 +128,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('of many keep-alives at once each gets its own answer', async () => {
-      const granted = await Promise.all(Array.from({ length: 20 }, (_, at) => leases.grant({ ttl: 2_000 + at })))
+      const granted = await Promise.all(Array.from({ length: 20 }, (_, at) => leases.grant({ ttlMs: 2_000 + at })))
       const answers = await Promise.allSettled([
         ...granted.map(({ id }) => leases.keepAlive(id)),
         leases.keepAlive(999_999),
@@ -136,7 +138,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('an aborted keep-alive rejects with the reason, and the others of its turn are answered', async () => {
-      const { id } = await leases.grant({ ttl: 5_000 })
+      const { id } = await leases.grant({ ttlMs: 5_000 })
       const controller = new AbortController()
       const reason = new Error('not any more')
       const aborted = leases.keepAlive(id, { signal: controller.signal })
@@ -151,7 +153,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
 
   describe('sessions', () => {
     test('a session keeps its lease, and with it its keys, as long as it is open', async () => {
-      const session = await opened.session({ ttl: 2_000 })
+      const session = await opened.session({ ttlMs: 2_000 })
       await store.put('mine', 'x', { lease: session.lease })
       await opened.pass(10_000)
       expect(session).toMatchObject({ state: 'held', ttlMs: 2_000 })
@@ -169,7 +171,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     })
 
     test('a revoked session is lost at its next renewal, and stays so', async () => {
-      const session = await opened.session({ ttl: 3_000 })
+      const session = await opened.session({ ttlMs: 3_000 })
       await leases.revoke(session.lease)
       await opened.pass(1_100)
       expect(session.state).toBe('lost')
@@ -181,7 +183,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
 
     test('the signal it was opened with closes it, with its reason', async () => {
       const controller = new AbortController()
-      const session = await opened.session({ ttl: 2_000, signal: controller.signal })
+      const session = await opened.session({ ttlMs: 2_000, signal: controller.signal })
       await store.put('mine', 'x', { lease: session.lease })
       const reason = new Error('enough')
       controller.abort(reason)
@@ -195,7 +197,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
     test('the end of its scope ends it', async () => {
       let lease = 0
       {
-        await using session = await opened.session({ ttl: 60_000, id: 77 })
+        await using session = await opened.session({ ttlMs: 60_000, id: 77 })
         ;({ lease } = session)
         expect(await leases.list()).toEqual([77])
       }

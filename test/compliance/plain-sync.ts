@@ -68,8 +68,8 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
     })
 
     test('maxHold counts from the grant, for whoever is granted, though nobody waits', async () => {
-      await sync.lock(id, { maxHold: 1_000 })
-      const second = seen(sync.lock(id, { maxHold: 1_000 }))
+      await sync.lock(id, { maxHoldMs: 1_000 })
+      const second = seen(sync.lock(id, { maxHoldMs: 1_000 }))
       const third = seen(sync.lock(id))
       await pass(500)
       expect(second.value).toBeUndefined()
@@ -82,7 +82,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
       await pass(2_000)
       await expect(sync.lock(id, { wait: 0 })).rejects.toMatchObject({ code: 'Timeout' })
       await sync.unlock(id, { token: third.value })
-      await sync.lock(id, { maxHold: 500 })
+      await sync.lock(id, { maxHoldMs: 500 })
       await pass(1_000 + graceMs)
       await expect(sync.unlock(id)).rejects.toMatchObject({ code: 'NotHeld' })
       await sync.lock(id, { wait: 0 })
@@ -90,7 +90,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
     })
 
     test('a limit of an earlier lock never ends a later one', async () => {
-      await sync.lock(id, { maxHold: 1_000 })
+      await sync.lock(id, { maxHoldMs: 1_000 })
       await sync.unlock(id)
       await sync.lock(id)
       await pass(2_000)
@@ -99,7 +99,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
     })
 
     test('a late unlock frees nobody else, when it says which grant it means', async () => {
-      const token = await sync.lock(id, { maxHold: 500 })
+      const token = await sync.lock(id, { maxHoldMs: 500 })
       const second = seen(sync.lock(id))
       await pass(1_000 + graceMs)
       expect(second.value).toBeGreaterThan(token)
@@ -133,7 +133,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
         await expect(sync.lock(id, options as object)).rejects.toMatchObject({ code: 'InvalidArgument' })
         await expect(sync.leader(id, options as object)).rejects.toMatchObject({ code: 'InvalidArgument' })
       }
-      await expect(sync.lock(id, { maxHold: -1 })).rejects.toMatchObject({ code: 'InvalidArgument' })
+      await expect(sync.lock(id, { maxHoldMs: -1 })).rejects.toMatchObject({ code: 'InvalidArgument' })
       await expect(sync.lock(id, { wait: 0.5 })).rejects.toMatchObject({ code: 'InvalidArgument' })
     })
   })
@@ -157,7 +157,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
     })
 
     test('is waited for as long as one wants, and told when it is over', async () => {
-      const first = await sync.leader(id, { maxHold: 1_000 })
+      const first = await sync.leader(id, { maxHoldMs: 1_000 })
       await expect(sync.leader(id, { wait: 0 })).rejects.toMatchObject({ code: 'Timeout' })
       const late = seen(sync.leader(id, { wait: 300 }))
       const second = seen(sync.leader(id))

@@ -1,6 +1,6 @@
 /**
  * Compliance suite for `Store`, run against both nodes and clients. Before each test, `open` returns an empty store,
- * either new or emptied by `deleteRange({})`. `close` is called after the test.
+ * either new or emptied by `deleteRange({ all: true })`. `close` is called after the test.
  */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { isNitroError, utf8 } from '../../base/index.ts'
@@ -189,7 +189,7 @@ export function storeSuite(open: () => Promise<OpenStore>): void {
       expect(await store.deleteRange({ prefix: 'a/' })).toEqual({ revision: before + 1, deleted: 3 })
       expect(keysOf((await store.range()).entries)).toEqual(['a', 'b', 'b/1'])
       expect((await store.deleteRange({ start: 'b' })).deleted).toBe(2)
-      expect((await store.deleteRange({})).deleted).toBe(1)
+      expect((await store.deleteRange({ all: true })).deleted).toBe(1)
     })
   })
 

@@ -58,9 +58,9 @@ export function leaderSuite(open: () => OpenSync): void {
     })
 
     test('a leader that resigns, or is lost, is followed by the next with nobody seen to lead in between', async () => {
-      const session = await opened.session({ ttl: 60_000 })
+      const session = await opened.session({ ttlMs: 60_000 })
       const first = await sync.leader(name, { value: 'first' })
-      const second = other.leader(name, { value: 'second', session: await opened.session({ ttl: 60_000 }) })
+      const second = other.leader(name, { value: 'second', session: await opened.session({ ttlMs: 60_000 }) })
       await opened.pass(100)
       const third = sync.leader(name, { value: 'third', session })
       await opened.pass(100)
@@ -109,7 +109,7 @@ export function leaderSuite(open: () => OpenSync): void {
     })
 
     test('that was deposed learns of it when it speaks', async () => {
-      const session = await opened.session({ ttl: 60_000 })
+      const session = await opened.session({ ttlMs: 60_000 })
       const leader = await sync.leader(name, { session })
       await opened.revoke(session.lease)
       await expect(leader.proclaim('still me')).rejects.toMatchObject({ code: 'NotHeld' })

@@ -99,8 +99,8 @@ function lockSuite(open: () => OpenSync): void {
       const lock = await sync.lock(name)
       expect(await other.tryLock(name)).toBeUndefined()
       const over = { code: 'Timeout', executed: 'no' }
-      await expect(other.lock(name, { wait: 0 })).rejects.toMatchObject({ ...over, details: { waitMs: 0 } })
-      const late = outcome(other.lock(name, { wait: 1_000 }))
+      await expect(other.lock(name, { waitMs: 0 })).rejects.toMatchObject({ ...over, details: { waitMs: 0 } })
+      const late = outcome(other.lock(name, { waitMs: 1_000 }))
       await opened.pass(900)
       expect(late.error).toBeUndefined()
       await opened.pass(200)
@@ -154,7 +154,7 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test('goes with its session, to the next who waits; unlocking it then is NotHeld and frees nobody else', async () => {
-      const session = await opened.session({ ttl: 3_000 })
+      const session = await opened.session({ ttlMs: 3_000 })
       const lock = await sync.lock(name, { session })
       const next = outcome(other.lock(name))
       await waiting(1)
@@ -175,7 +175,7 @@ function lockSuite(open: () => OpenSync): void {
 
     test('a waiter whose session ends is out of the queue, and told so', async () => {
       const lock = await sync.lock(name)
-      const session = await opened.session({ ttl: 3_000 })
+      const session = await opened.session({ ttlMs: 3_000 })
       const waiter = outcome(other.lock(name, { session }))
       await waiting(1)
       await opened.revoke(session.lease)
@@ -186,8 +186,8 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test('with maxHold it ends by itself, for its holder first', async () => {
-      const lock = await sync.lock(name, { maxHold: 1_000 })
-      const next = outcome(other.lock(name, { maxHold: 2_000 }))
+      const lock = await sync.lock(name, { maxHoldMs: 1_000 })
+      const next = outcome(other.lock(name, { maxHoldMs: 2_000 }))
       await waiting(1)
       while (next.value === undefined) {
         const held = lock.state
@@ -206,8 +206,8 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test("a wait is counted anew for each who waits: nobody is stuck behind somebody else's limit", async () => {
-      const first = await sync.lock(name, { maxHold: 5_000 })
-      const second = outcome(other.lock(name, { maxHold: 300 }))
+      const first = await sync.lock(name, { maxHoldMs: 5_000 })
+      const second = outcome(other.lock(name, { maxHoldMs: 300 }))
       await waiting(1)
       const third = outcome(sync.lock(name))
       await waiting(2)
@@ -220,7 +220,7 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test('stays held for as long as its process lives, however short its time to live', async () => {
-      const lock = await sync.lock(name, { ttl: 1_000 })
+      const lock = await sync.lock(name, { ttlMs: 1_000 })
       await opened.pass(15_000)
       expect(lock.state).toBe('held')
       expect(await isGuarded(lock)).toBe(true)
@@ -236,7 +236,7 @@ function lockSuite(open: () => OpenSync): void {
       expect(result).toBe(7)
       const failure = new Error('body')
       await expect(sync.withLock(name, () => Promise.reject(failure))).rejects.toBe(failure)
-      await expect(sync.withLock(name, () => opened.pass(2_000), { maxHold: 1_000 })).rejects.toMatchObject({
+      await expect(sync.withLock(name, () => opened.pass(2_000), { maxHoldMs: 1_000 })).rejects.toMatchObject({
         code: 'LockLost',
       })
       await opened.pass(opened.graceMs ?? graceMs)
@@ -272,7 +272,7 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test('by a session of its own is lost when that is closed, and the session can not be used again', async () => {
-      const session = await opened.session({ ttl: 60_000 })
+      const session = await opened.session({ ttlMs: 60_000 })
       const lock = await sync.lock(name, { session })
       const next = other.lock(name)
       await waiting(1)
@@ -328,9 +328,16 @@ function lockSuite(open: () => OpenSync): void {
     })
 
     test('impossible options are refused before anything is asked', async () => {
-      const times = [{ ttl: 0 }, { ttl: 999 }, { ttl: 1_000.5 }, { ttl: 2 ** 53 }, { wait: -1 }, { maxHold: 0 }]
+      const times = [
+        { ttlMs: 0 },
+        { ttlMs: 999 },
+        { ttlMs: 1_000.5 },
+        { ttlMs: 2 ** 53 },
+        { waitMs: -1 },
+        { maxHoldMs: 0 },
+      ]
       const kinds = [
-        { ttl: '10' },
+        { ttlMs: '10' },
         { label: 5 },
         { namespace: 5 },
         { namespace: null },
@@ -350,13 +357,13 @@ function lockSuite(open: () => OpenSync): void {
       const nobody = undefined as unknown as () => void
       await expect(sync.withLock(name, nobody)).rejects.toMatchObject({ code: 'InvalidArgument' })
       expect(await sync.inspect(name)).toMatchObject({ holders: [], waiters: [] })
-      expect(() => sync.once({ name, every: 1_000 }, nobody)).toThrow(invalid)
-      expect(() => sync.once({ name, every: 1_000, ttl: 10 }, () => undefined)).toThrow(invalid)
+      expect(() => sync.once({ name, everyMs: 1_000 }, nobody)).toThrow(invalid)
+      expect(() => sync.once({ name, everyMs: 1_000, ttlMs: 10 }, () => undefined)).toThrow(invalid)
       expect(() => sync.assign({ group: name, items: ['a'] }, nobody)).toThrow(invalid)
       for (const items of [undefined, 'ab', [5], [''], ['\ud800']]) {
         expect(() => sync.assign({ group: name, items: items as string[] }, () => undefined)).toThrow(invalid)
       }
-      expect(() => sync.assign({ group: name, items: [], ttl: 0 }, () => undefined)).toThrow(invalid)
+      expect(() => sync.assign({ group: name, items: [], ttlMs: 0 }, () => undefined)).toThrow(invalid)
       expect(() => sync.latch(name, undefined as unknown as { count: number })).toThrow(invalid)
       const noPermits = undefined as unknown as { permits: number }
       await expect(sync.semaphore(name, noPermits)).rejects.toMatchObject({ code: 'InvalidArgument' })

@@ -216,7 +216,7 @@ export function txnSuite(opened: () => Store): void {
       expect((await store.put('a', '2', { prev: true })).previous?.text()).toBe('1')
       expect('previous' in (await store.put('a', '3'))).toBe(false)
       await store.put('b', '1')
-      const deleted = await store.deleteRange({}, { prev: true })
+      const deleted = await store.deleteRange({ all: true }, { prev: true })
       expect(deleted.deleted).toBe(2)
       expect(textsOf(deleted.previous ?? [])).toEqual(['a=3', 'b=1'])
       expect(await store.delete('a', { prev: true })).toMatchObject({ deleted: 0, previous: [] })

@@ -118,7 +118,7 @@ export function watchSuite(open: () => Promise<OpenWatched>): void {
     test('all changes of one revision come together', async () => {
       await Promise.all([store.put('k/1', '1'), store.put('k/2', '2'), store.put('other', '3')])
       const watch = await watching({ prefix: 'k/', prev: true })
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       expect(await lines(watch, 1)).toEqual(['delete k/1 was 1, delete k/2 was 2'])
       await opened.programs.call('note', 'swap', { put: ['k/2', 'k/3'], drop: [] })
       await opened.programs.call('note', 'swap', { put: ['k/1'], drop: ['k/3'] })

@@ -142,7 +142,7 @@ describe('on a node', () => {
 
   test('a change counts only on the revision that was seen and keeps the lease; so does its command line', async () => {
     const { store } = node
-    const { id } = await node.leases.grant({ ttl: 3_600_000 })
+    const { id } = await node.leases.grant({ ttlMs: 3_600_000 })
     const byLine: typeof commit = async (_store, change) =>
       (await buildTxn(store.txn(), JSON.parse(transactionOf(change))).commit()).succeeded
         ? undefined

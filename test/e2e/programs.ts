@@ -47,7 +47,7 @@ await main('programs', async ({ report, directory }) => {
     const writers = [await cluster.client(), await cluster.client()]
 
     const callUnderLoad = async (method: string, victim?: string): Promise<readonly [string, string | undefined]> => {
-      await client.store.deleteRange({ prefix: '' })
+      await client.store.deleteRange({ all: true })
       await client.store.put('mistake/stored', stored)
       const load = new Load(writers, new ExpectedState())
       load.start(1)

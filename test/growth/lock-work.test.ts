@@ -31,7 +31,7 @@ test('a lock takes hardly more work in an old cluster', async () => {
   const work = []
   for (let round = 0; round < 10; round++) {
     const contend = async () => {
-      const session = await node.session({ ttl: 60_000 })
+      const session = await node.session({ ttlMs: 60_000 })
       for (let count = 0; count < 50; count++) await (await node.sync.lock('lock', { session })).unlock()
       await session.close()
     }

@@ -32,6 +32,10 @@ export function rangeOf(
   return 'key' in range ? { start: range.key, end: `${range.key}\0` } : range
 }
 
+export function rangeToDelete(range: RangeSpec) {
+  return 'prefix' in range && range.prefix === '' ? { all: true as const } : rangeOf(range)
+}
+
 export function queryOf(step: RangeStep): RangeQuery {
   const { range, revision, limit, reverse, sort, minMod, maxMod, minCreate, maxCreate, keysOnly, countOnly } = step
   return {
@@ -74,7 +78,7 @@ export function opOf(step: OpStep): Op {
     case 'put':
       return put(step.key, step.value, putOptions(step))
     case 'delete':
-      return del('key' in step.range ? step.range.key : rangeOf(step.range), { prev: step.prev })
+      return del('key' in step.range ? step.range.key : rangeToDelete(step.range), { prev: step.prev })
     case 'range':
       return rangeOp(queryOf(step))
     case 'txn':

@@ -12,6 +12,7 @@ import {
   eventOf,
   pageOf,
   rangeOf,
+  rangeToDelete,
   queryOf,
   putOptions,
   conditionOf,
@@ -58,7 +59,7 @@ export async function play(target: Target, steps: readonly Step[]): Promise<stri
 /** An empty store with a history of one revision, which deleted `a`. */
 async function emptied({ store, leases, answer, keeps }: Target): Promise<Model> {
   for (const id of await answer(leases.list())) await answer(leases.revoke(id))
-  await answer(store.deleteRange({}))
+  await answer(store.deleteRange({ all: true }))
   await answer(store.put('a', 'dust'))
   const { revision } = await answer(store.delete('a'))
   await answer(store.compact(revision))
@@ -186,7 +187,7 @@ class Player {
           revision,
           deleted,
           previous = [],
-        } = await answer(store.deleteRange(rangeOf(step.range), { prev: true }))
+        } = await answer(store.deleteRange(rangeToDelete(step.range), { prev: true }))
         return [revision, deleted, previous.map(entryOf)]
       }
       case 'range':
@@ -214,7 +215,7 @@ class Player {
       case 'post':
         return await answer(this.target.notice(step.fails ? 'fail' : 'post', [step.key, step.value]))
       case 'grant': {
-        const { id, ttlMs } = await answer(leases.grant({ ttl: step.ttlMs }))
+        const { id, ttlMs } = await answer(leases.grant({ ttlMs: step.ttlMs }))
         return [id, ttlMs]
       }
       case 'revoke': {

@@ -106,7 +106,7 @@ describe('in a cluster of four with a liar', () => {
     await amidWrites(async () => {
       for (let round = 0; round < 3; round++) {
         const client = await open()
-        const lease = await client.leases.grant({ ttl: 60_000 })
+        const lease = await client.leases.grant({ ttlMs: 60_000 })
         expect((await client.leases.timeToLive(lease.id)).remainingMs).toBeGreaterThan(50_000)
         const lock = await client.sync.lock('gate', { label: 'truth' })
         expect((await client.sync.inspect('gate')).holders.map(({ label }) => label)).toEqual(['truth'])

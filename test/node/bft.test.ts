@@ -30,7 +30,7 @@ describe('in a cluster of four of whom one may lie', () => {
 
   describe('the store of a client that asks several members', () => {
     storeSuite(async () => {
-      await client.store.deleteRange({})
+      await client.store.deleteRange({ all: true })
       return { store: client.store, close: () => Promise.resolve() }
     })
   })

@@ -14,7 +14,6 @@ import { guardOf, methodGuard, strictMethodGuard } from '../../src/node/containm
 import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 const run = (method: Method, guard = methodGuard, flags = flagsUpTo(10)): Uint8Array => {
   const box = new MachineHarness({ guard, flags, programs: [{ name: 'user', version: 1, methods: { method } }] })
@@ -280,12 +279,17 @@ test('this release of Node offers nothing to methods that was not looked at', ()
   )
 })
 
-test('a mistaken option is refused inside a method, whether or not the process has warned of it', () => {
-  const warnings = captureWarnings()
-  const method = () => new Doc({ replica: 1, pendingByteMax: 1 }).encode()
-  const first = run(method)
-  method()
-  expect(run(method)).toEqual(first)
-  expect(first).toEqual(run(() => new Doc({ replica: -1 }).encode()))
-  expect(warnings()).toEqual([expect.stringContaining('did you mean pendingBytesMax?')])
+// These are replicated results, so they must stay as they are when the rules for options change.
+test.each([
+  [{ pendingByteMax: 1 }, false],
+  [{ pendingBytesMax: 'many' }, false],
+  [{ wall: () => 0 }, false],
+  [{ wallSeconds: 1 }, false],
+  [{ wall: 1, wallMs: undefined }, true],
+  [{ wall: 1, wallMs: () => 0 }, true],
+  [{ pendingByteMax: 1, pendingBytesMax: undefined }, true],
+  [{ pendingBytesMax: '1000', capacity: undefined, timeout: 5 }, true],
+])('a Doc with the options %o is allowed inside a method: %s', (options, isAllowed) => {
+  const resultOf = (given) => run(() => new Doc({ replica: 1, ...given }).encode())
+  expect(resultOf(options)).toEqual(resultOf(isAllowed ? {} : { replica: -1 }))
 })

@@ -65,7 +65,7 @@ describe('a missing permission', () => {
 
   test('leaves the details as they are, and names no key that somebody else has attached to a lease', async () => {
     const [node] = await users.cluster('a')
-    const { id } = await node.leases.grant({ ttl: 60_000 })
+    const { id } = await node.leases.grant({ ttlMs: 60_000 })
     await node.store.put('theirs', '', { lease: id })
     await using client = await clientOf('a', ada)
     const error = await client.store.put('app/mine', '', { lease: id }).catch((thrown) => thrown)

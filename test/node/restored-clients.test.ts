@@ -67,7 +67,7 @@ test.each([
   const { replace } = await backedUp()
   const logged: string[] = []
   const client = await world.client(all, { logger: recording(logged) })
-  const session = await client.session({ ttl: 600_000 })
+  const session = await client.session({ ttlMs: 600_000 })
   const lock = await client.sync.lock('job', { session })
   await client.store.collection('m/').put('k', 'after')
   const mirror = await client.store.collection('m/').mirror()
@@ -118,7 +118,7 @@ test('a client with an identity learns that the restored cluster has another aut
 test('a long outage alone ends no watch and no session', async () => {
   const nodes = await world.form(...all)
   const client = await world.client(all)
-  const session = await client.session({ ttl: 600_000 })
+  const session = await client.session({ ttlMs: 600_000 })
   const next = client.store.watch({ key: 'k' })[Symbol.asyncIterator]().next()
   await world.pass(100)
   await Promise.all(nodes.map((node) => node.close({ transfer: false })))

@@ -78,7 +78,7 @@ test.each([
   await sync.latch('steps', { count: 2 }).countDown()
   let job
   await new Promise((resolve, onError) => {
-    job = sync.once({ name: 'clean', every: 1000, onError }, () => store.delete('old').then(resolve))
+    job = sync.once({ name: 'clean', everyMs: 1000, onError }, () => store.delete('old').then(resolve))
   })
   await job.stop()
   expect([await store.get('old'), await codeOf(store.put('k', ''))]).toEqual([undefined, 'NoSpace'])

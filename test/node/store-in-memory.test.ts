@@ -21,12 +21,12 @@ describe('the store of a node in memory', () => {
   })
 
   storeSuite(async () => {
-    await node.store.deleteRange({})
+    await node.store.deleteRange({ all: true })
     return { store: node.store, close: () => Promise.resolve() }
   })
 
   leaseSuite(async () => {
-    await node.store.deleteRange({})
+    await node.store.deleteRange({ all: true })
     const { store, leases, session } = node
     return { store, leases, session, pass: (ms) => world.pass(ms) }
   })

@@ -23,26 +23,26 @@ describe('in a cluster', () => {
   describe('the store of a follower', () => {
     storeSuite(async () => {
       const follower = followerOf(nodes)
-      await follower.store.deleteRange({})
+      await follower.store.deleteRange({ all: true })
       return { store: follower.store, close: () => Promise.resolve() }
     })
 
     leaseSuite(async () => {
       const { store, leases, session } = followerOf(nodes)
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, leases, session, pass: (ms) => world.pass(ms) }
     })
   })
 
   describe('the store of a client', () => {
     storeSuite(async () => {
-      await client.store.deleteRange({})
+      await client.store.deleteRange({ all: true })
       return { store: client.store, close: () => Promise.resolve() }
     })
 
     leaseSuite(async () => {
       const { store, leases, session } = client
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, leases, session, pass: (ms) => world.pass(ms) }
     })
   })

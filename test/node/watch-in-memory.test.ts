@@ -27,7 +27,7 @@ describe('watches of a node in memory', () => {
   })
 
   watchSuite(async () => {
-    await node.store.deleteRange({})
+    await node.store.deleteRange({ all: true })
     const { store, engine, programs } = node
     return { store, engine, programs, close: () => Promise.resolve() }
   })

@@ -28,7 +28,7 @@ describe('in a cluster', () => {
   describe('watches of a follower', () => {
     watchSuite(async () => {
       const { store, engine, programs } = followerOf(nodes)
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, engine, programs, close: () => Promise.resolve() }
     })
   })
@@ -36,7 +36,7 @@ describe('in a cluster', () => {
   describe('watches of a client', () => {
     watchSuite(async () => {
       const { store, engine, programs } = client
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, engine, programs, close: () => Promise.resolve() }
     })
 

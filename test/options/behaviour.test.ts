@@ -1,9 +1,8 @@
 /** The effect of the store's range and expiry options, and which objects callers may still pass as options. */
 import { expect, test } from 'vitest'
-import { del, get, keys, openNode, put } from '../../src/index.ts'
+import { del, get, keys, openNode, plainSync, put, range as rangeOp } from '../../src/index.ts'
 import { service } from '../../src/platform/service/index.ts'
 import { StreamFixture } from '../service/streams/fixture.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 // The store loads these on demand, and virtual time would run away meanwhile.
 await Promise.all([import('../../src/documents/index.ts'), import('../../src/store/updates.ts')])
@@ -18,8 +17,19 @@ async function withClient(run): Promise<void> {
 
 const invalid = { code: 'InvalidArgument' }
 
+// https://github.com/prisma/orm/issues/20169
 test.each(
   [
+    [{}],
+    [{ prefix: '' }],
+    [{ start: '' }],
+    [{ start: '\0' }],
+    [{ start: '', end: 'b' }],
+    [{ start: undefined, end: 'b' }],
+    [{ start: 'a/2', end: undefined }],
+    [{ all: 'false' }],
+    [{ all: true, prefix: 'a/' }],
+    [{ all: true, prefix: undefined }],
     [{ prefx: 'a/' }],
     [{ prefix: undefined }],
     [{ key: undefined }],
@@ -66,24 +76,95 @@ test.each([Promise.resolve({ n: 9 }), new Map([['n', 9]]), new URLSearchParams('
   'find refuses %o as where',
   (where) =>
     withClient(async (_, { app }) => {
-      const first = async () => {
+      const find = async () => {
         const found = app.records('r', { indexes: ['n'] }).find({ where })
         return found[Symbol.asyncIterator]().next()
       }
-      await expect(first()).rejects.toThrow('where must be an object')
+      await expect(find()).rejects.toThrow('where must be an object')
     }),
 )
 
-test('jobs and assignments warn of a session or maxHold, and run', () =>
+test('jobs and assignments refuse a session or maxHoldMs', () =>
   withClient(async (client) => {
     const session = await client.session()
-    const warnings = captureWarnings()
-    await new Promise((resolve) => void client.sync.once({ name: 'j', everyMs: 1000, maxHold: 60_000 }, resolve))
-    await new Promise((resolve) => void client.sync.assign({ group: 'g', items: ['i'], session }, resolve))
-    expect(warnings()).toEqual([
-      expect.stringContaining('limit a run with runTimeoutMs'),
-      expect.stringContaining('end it with signal'),
+    expect(() => client.sync.once({ name: 'j', everyMs: 1000, maxHoldMs: 60_000 }, () => {})).toThrow('runTimeoutMs')
+    expect(() => client.sync.assign({ group: 'g', items: ['i'], session }, () => {})).toThrow('end it with signal')
+  }))
+
+const first = (items) => items[Symbol.asyncIterator]().next()
+
+// https://github.com/prisma/orm/issues/8231
+test.each([undefined, null])('a selector or condition that is %s is refused', (missing) =>
+  withClient(async ({ store, sync, streams, trust }, { node }) => {
+    const users = store.collection('users/')
+    const calls = {
+      prefix: [
+        (options) => store.range(options),
+        (options) => first(store.entries(options)),
+        (options) => store.watch(options).opened,
+        (options) => first(store.follow(options)),
+        (options) => first(store.docs(options)),
+        (options) => store.keepDocs(options),
+        (options) => first(users.list(options)),
+        (options) => users.watch(options),
+        (options) => first(streams.list(options)),
+        (options) => sync.list(options),
+        (options) => sync.jobs(options),
+        (options) => sync.barriers(options),
+        rangeOp,
+        keys,
+      ],
+      key: [(options) => store.range(options), (options) => store.watch(options).opened, rangeOp, keys],
+      start: [keys],
+      end: [keys],
+      id: [(options) => users.watch(options)],
+      namespace: [(options) => sync.list(options), (options) => sync.jobs(options)],
+      group: [(options) => streams.status('a/s', options)],
+      guard: [(options) => streams.move('a/s', 'g', [], options), (options) => streams.moved('a/s', 'g', [], options)],
+      createRevision: [async (options) => (await store.updates('y')).append(Uint8Array.of(0, 0), options)],
+      token: [(options) => plainSync().unlock('l', options)],
+      user: [(options) => trust.invite(options), (options) => node.trust.invite(options)],
+      service: [(options) => trust.invite(options)],
+    }
+    for (const [name, all] of Object.entries(calls)) {
+      for (const call of all)
+        await expect((async () => call({ [name]: missing }))(), `${call}`).rejects.toThrow(`${name} is ${missing};`)
+    }
+  }),
+)
+
+test('a read takes an empty prefix, and undefined as a cursor, a bound or a limit', () =>
+  withClient(async ({ store }) => {
+    const unset = { start: undefined, end: undefined, limit: undefined, revision: undefined }
+    for (const query of [unset, { ...unset, prefix: '' }]) {
+      expect((await store.range(query)).entries).toHaveLength(3)
+      expect((await first(store.entries(query))).value.keyText()).toBe('a/1')
+    }
+    expect((await first(store.collection('c/').list(unset))).done).toBe(true)
+  }))
+
+test('a transaction deletes every key if it says so', () =>
+  withClient(async ({ store }) => {
+    const { results } = await store
+      .txn()
+      .then(del({ all: true }))
+      .commit()
+    expect(results[0].deleted).toBe(3)
+  }))
+
+test('half of an emoji is refused in names, where it would make two names one', () =>
+  withClient(async ({ store, auth, sync }, { app }) => {
+    const name = 'tag/😀'.slice(0, 5)
+    await auth.roleAdd('r')
+    for (const call of [
+      () => store.put(name, 'v'),
+      () => first(store.docs({ prefix: name })),
+      () => store.doc(name),
+      () => sync.lock(name),
+      () => auth.roleGrantPermission('r', { access: 'read', key: name }),
+      () => app.call('s', 'e', 1, { idempotencyKey: name }),
     ])
+      await expect(call()).rejects.toThrow('has a lone surrogate')
   }))
 
 test('a key or an entry selects one key, and an empty range selects all', () =>
@@ -105,7 +186,7 @@ test('a key or an entry selects one key, and an empty range selects all', () =>
     const { deleted, revision } = await store.deleteRange(entry)
     expect(deleted).toBe(1)
     expect((await followed.next()).value.revision).toBe(revision)
-    expect((await store.deleteRange({})).deleted).toBe(2)
+    expect((await store.deleteRange({ all: true })).deleted).toBe(2)
   }))
 
 test('options that stand in the range of a delete or follow are honoured', () =>
@@ -115,9 +196,9 @@ test('options that stand in the range of a delete or follow are honoured', () =>
     await expect(store.follow(range).next()).rejects.toBe('stop')
   }))
 
-test.each(['ttl', 'ttlMs'])('%s expires what is written with it', (name) =>
+test('ttlMs expires what is written with it', () =>
   withClient(async ({ store, leases, session, sync }, { app, pause }) => {
-    const options = { [name]: 2_000 }
+    const options = { ttlMs: 2_000 }
     await store.put('t/put', 'v', options)
     await store.putIfAbsent('t/absent', 'v', options)
     await store.update('b', () => 'v', options)
@@ -135,8 +216,35 @@ test.each(['ttl', 'ttlMs'])('%s expires what is written with it', (name) =>
     await pause(5_000)
     expect((await store.range({ start: 'b' })).count).toBe(0)
     expect(await app.records('r').get('i')).toBeUndefined()
-  }),
-)
+  }))
+
+test('a duration without its unit is refused, and the error names the right option', () =>
+  withClient(async ({ store, leases, session, sync, trust }) => {
+    const nothing = () => undefined
+    const calls = {
+      ttl: [
+        (options) => store.put('k', 'v', options),
+        (options) => store.put('k', 'v', { ...options, ttlMs: undefined }),
+        (options) => store.putIfAbsent('k', 'v', options),
+        (options) => store.update('k', nothing, options),
+        (options) => store.collection('c/').putIfAbsent('k', 1, options),
+        (options) => put('k', 'v', options),
+        (options) => leases.grant(options),
+        (options) => session(options),
+        (options) => sync.lock('l', options),
+        (options) => trust.invite(options),
+      ],
+      wait: [(options) => sync.lock('l', options), (options) => sync.barrier('b').pass(options)],
+      maxHold: [(options) => sync.lock('l', options), (options) => plainSync().lock('l', options)],
+      every: [(options) => sync.once({ name: 'j', ...options }, nothing)],
+      grace: [(options) => sync.assign({ group: 'g', items: [], ...options }, nothing)],
+    }
+    for (const [name, all] of Object.entries(calls)) {
+      for (const call of all)
+        await expect((async () => call({ [name]: 3_600 }))()).rejects.toThrow(`${name}Ms? It takes milliseconds`)
+    }
+    await expect(sync.lock('l', { wait: false })).rejects.toThrow('use waitMs')
+  }))
 
 test('an update may take longer than its time to live', () =>
   withClient(async ({ store }, { pause }) => {
@@ -169,7 +277,12 @@ test.each([
   { KEEPTTL: true },
   { ifVersion: null },
   { leaseId: 1 },
-  { ttl: 30, ttlMs: 30_000 },
+  { timeout: '5s' },
+  { deadline: 1 },
+  { prev: 1 },
+  new AbortController().signal,
+  () => undefined,
+  true,
   60,
   'NX',
 ])('a put with %o writes nothing', (options) =>
@@ -195,18 +308,16 @@ test('a mistake neither widens a permission nor removes a whole stream', () =>
       await expect(streams.remove('a/s', options)).rejects.toMatchObject(invalid)
   }))
 
-test('a typed client warns of a bare limit, and a broadcast refuses a selector', () =>
+test('a typed client refuses a bare limit, but not the index of map(), and a broadcast refuses a selector', () =>
   withClient(async (_, { app }) => {
-    const warnings = captureWarnings()
-    await expect(app.client(service('s', { e: {} })).e(1, 5_000)).rejects.toMatchObject({ code: 'ServiceNotFound' })
-    expect(warnings()).toEqual([expect.stringContaining('a call takes an object')])
+    const { e } = app.client(service('s', { e: {} }))
+    await expect(e(1, 5_000)).rejects.toThrow('a call takes an object')
+    for (const outcome of await Promise.allSettled([1, 2].map(e))) expect(outcome.reason.code).toBe('ServiceNotFound')
     await expect(app.broadcast('t', 1, { where: () => false })).rejects.toMatchObject(invalid)
   }))
 
 test('the nested options of a node are checked', async () => {
-  const warnings = captureWarnings()
-  await (await openNode({ sizes: { logSegmentByte: 1024 } })).close()
-  expect(warnings()).toEqual([expect.stringContaining('did you mean logSegmentBytes?')])
+  await expect(openNode({ sizes: { logSegmentByte: 1024 } })).rejects.toThrow('did you mean logSegmentBytes?')
   await expect(openNode({ companyLogins: { issuer: 'https://issuer.invalid', aud: 'a' } })).rejects.toThrow(
     'needs audience',
   )
@@ -219,14 +330,15 @@ test('a configuration, a context, an entry, a session or a lock may serve as opt
     const shared = [
       { env: 'test', port: '80', url: 'u', tls: true, release: 3, state: 'on', limits: {}, level: 'info', token: 't' },
       { signal: session.signal, deadline: 1, timeout: 5, timeoutMs: 5_000, session, NX: false, expires: undefined },
-      { prefix: 'a/', limit: 5, consistency: 'committed', prev: true, keysOnly: 1, wait: 100 },
+      { prefix: 'a/', limit: 5, consistency: 'committed', prev: true, keysOnly: 1, waitMs: 100 },
+      { signal: session.signal, deadline: new Date(0), user: 'ada', headers: {}, labels: {}, wait() {}, timeout() {} },
+      new Request('http://localhost/'),
       await store.get('b'),
       session,
       { ...session },
       { ...granted, lease: granted.id },
       await sync.lock('outer'),
     ]
-    const warnings = captureWarnings()
     for (const options of shared) {
       await store.put('k', 'v', options)
       await store.update('k', () => 'w', options)
@@ -240,7 +352,6 @@ test('a configuration, a context, an entry, a session or a lock may serve as opt
       await (await sync.lock('l', options)).unlock(options)
       await sync.barrier('b').raise(options)
     }
-    expect(warnings()).toEqual([])
   }))
 
 test('null, false and the index of map() are no options', () =>
@@ -251,7 +362,9 @@ test('null, false and the index of map() are no options', () =>
       .txn()
       .then(...['b'].map(get), ...['a/1', 'a/2'].map(del))
       .commit()
-    expect((await store.range()).count).toBe(1)
+    expect(await Promise.all(['a/1', 'b'].map(store.get, store))).toEqual([undefined, await store.get('b')])
+    expect(await Promise.all(['a/1', 'b'].map(store.delete, store))).toMatchObject([{ deleted: 0 }, { deleted: 1 }])
+    await expect(store.get('b', 1)).rejects.toMatchObject(invalid)
   }))
 
 test.each([
@@ -274,59 +387,45 @@ test.each(['leader', 'semaphore'])('%s refuses ifAvailable instead of waiting', 
 )
 
 test.each([
-  ['did you mean timeoutMs?', { timeout: '5s' }],
-  ['did you mean timeoutMs?', { deadline: 1 }],
-  ['prev must be true or false', { prev: 1 }],
-  ['not AbortSignal', new AbortController().signal],
-  ['not number', 0],
-  ['not function', () => undefined],
-  ['not boolean', true],
-])('a put writes, and warns once: %s', (message, options) =>
-  withClient(async ({ store }) => {
-    const warnings = captureWarnings()
-    await store.put('k', 'v', options)
-    await store.put('k', 'w', options)
-    expect((await store.get('k')).text()).toBe('w')
-    expect(warnings()).toEqual([expect.stringContaining(message)])
-  }),
+  { order: 'desc' },
+  { limt: 1 },
+  { recursive: true },
+  { offset: 2 },
+  { descending: true },
+  { reverse: 'false' },
+  { rev: 1 },
+  { prefx: 'a/' },
+  { match: 'a*' },
+  { minModRevison: 2 },
+])('a range with %o is refused', (options) =>
+  withClient(({ store }) => expect(store.range(options)).rejects.toMatchObject(invalid)),
 )
 
-test('a read warns of a mistaken order or limit, but refuses a mistaken selection', () =>
-  withClient(async ({ store }) => {
-    const warnings = captureWarnings()
-    expect((await store.range({ prefix: 'a/', order: 'desc', limt: 1, recursive: true })).entries).toHaveLength(2)
-    expect(warnings()).toHaveLength(3)
-    for (const range of [{ prefx: 'a/' }, { match: 'a*' }, { start: 'a/', recursive: true }, { minModRevison: 2 }])
-      await expect(store.range(range)).rejects.toMatchObject(invalid)
-  }))
-
-test('a duration of null is absent, and a lock ignores a wait that is no number', () =>
+test('a duration of null is absent, and one that is no number is refused', () =>
   withClient(async ({ store, sync }) => {
-    const warnings = captureWarnings()
     await store.put('k', 'v', { ttl: null, ttlMs: null })
     expect((await store.get('k')).lease).toBe(0)
-    await sync.lock('l', { ttlMs: null, maxHoldMs: null, waitMs: '5s' })
-    expect(warnings()).toEqual(['waitMs must be a number, not string'])
+    await sync.lock('l', { ttlMs: null, maxHoldMs: null })
+    await expect(sync.lock('m', { waitMs: '5s' })).rejects.toThrow('waitMs must be a number, not string')
   }))
 
-test('a session closes as the listener of a signal', () =>
+test('a session closes and a lock is released as the listener of a signal, but a callback is refused', () =>
   withClient(async (client) => {
-    const warnings = captureWarnings()
     const session = await client.session()
     await client.store.put('k', 'v', { lease: session.lease })
+    await expect(session.close(() => undefined)).rejects.toMatchObject(invalid)
     await session.close('SIGTERM')
     expect(await client.store.get('k')).toBeUndefined()
-    expect(warnings()).toEqual([expect.stringContaining('close takes an object')])
+    await (await client.sync.lock('l')).unlock('SIGTERM', 15)
+    expect(await client.sync.tryLock('l')).toBeDefined()
   }))
 
-test('a lock takes the shorter of two names, and a barrier ignores a time limit of 0', () =>
-  withClient(async ({ sync, leases }) => {
-    const warnings = captureWarnings()
-    const lock = await sync.lock('l', { ttl: 3_000, ttlMs: 6_000 })
-    expect((await leases.timeToLive(lock.lease)).grantedMs).toBe(3_000)
-    await sync.barrier('b').pass({ timeoutMs: 0 })
-    expect(await sync.barrier('b', { timeoutMs: 0 }).raise()).toBe(true)
-    expect(warnings()).toEqual([expect.stringContaining('give only ttlMs'), expect.stringContaining('0 ms is ignored')])
+test('a barrier refuses a time limit that no timer can keep, and takes Infinity for none', () =>
+  withClient(async ({ sync }) => {
+    await expect(sync.barrier('b').pass({ timeoutMs: 0 })).rejects.toThrow('timeoutMs is 0')
+    await expect(sync.barrier('b').pass({ waitMs: 2 ** 31 })).rejects.toThrow('waitMs is 2147483648')
+    expect(() => sync.barrier('b', { timeoutMs: 0 })).toThrow('timeoutMs is 0')
+    await sync.barrier('b', { timeoutMs: Infinity }).pass({ waitMs: Infinity })
   }))
 
 test('a mistake neither widens an invite nor allows plain text', async () => {
@@ -355,30 +454,12 @@ test('a waitMs of 0 checks once, and succeeds if there is nothing to wait for', 
     await barrier.pass(once)
     await barrier.raise()
     await expect(barrier.pass(once)).rejects.toMatchObject(timeout)
-    const [first, last] = await Promise.all([1, 2].map(() => sync.enter('e', { count: 2 })))
-    await expect(first.leave(once)).rejects.toMatchObject(timeout)
+    await expect(sync.enter('e', { count: 2, ...once })).rejects.toMatchObject(timeout)
+    await sync.enter('alone', { count: 1, ...once })
+    const [early, last] = await Promise.all([1, 2].map(() => sync.enter('e', { count: 2 })))
+    await expect(early.leave(once)).rejects.toMatchObject(timeout)
     await last.leave(once)
     const receipt = (await store.doc('d')).change((doc) => doc.counter('n').add(1))
     await expect(receipt.anchored(once)).rejects.toMatchObject(timeout)
     expect(await receipt.anchored()).toEqual(await receipt.anchored(once))
   }))
-
-test.each([() => undefined, true])('%o in place of the options is ignored by writes, but selects no keys', (options) =>
-  withClient(async ({ store, streams }) => {
-    captureWarnings()
-    await store.putIfAbsent('k1', 'v', options)
-    await store.putIfRevision('k2', 'v', 0, options)
-    await store.update('k3', () => 'v', options)
-    await store
-      .txn()
-      .then(put('k4', 'v', options))
-      .commit(options)
-    await store.doc('d', options)
-    await (await store.updates('y')).append(Uint8Array.of(0, 0), options)
-    await streams.append('a/s', [{ value: 'v' }], options)
-    await streams.begin('a/s', 'g', 1, options)
-    await expect(store.deleteRange(options)).rejects.toMatchObject(invalid)
-    await expect(streams.remove('a/s', options)).rejects.toMatchObject(invalid)
-    expect((await store.range({ prefix: 'k' })).count).toBe(4)
-  }),
-)

@@ -1,6 +1,5 @@
 /** Calls every public function that takes options as a caller without types might. The compiler supplies the functions and options. */
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { warnedKinds } from '../../base/index.ts'
+import { expect, test } from 'vitest'
 import { StreamFixture } from '../service/streams/fixture.ts'
 import { engineCalls, hostCalls, libraryCalls, serviceCalls } from './calls.ts'
 import type { Calls } from './calls.ts'
@@ -25,24 +24,6 @@ const exempt = [
 const strict =
   /^(openNode|handleShutdown|openMesh|saveSnapshot|prometheusMetrics|(session|keyv|rateLimit)Store|throttlerStorage|fastifyRateLimitStore|flexibleRateLimiter|socketIoAdapter|VirtualMesh|createApp|testDiscovery|mdns|verifyReceipt|Records|Settings.set|Queue\.(add|work|jobs|retryAll|discardAll|remove)|Stream\.(?!status)|App\.(?!run|subscribe))/
 
-/** Options that select data, set a condition or an expiry, or restrict access, and functions that have never ignored a mistake. */
-const critical = [
-  /^(Collection(Ops)?\.(?!get|update|putIfAbsent)|Store.(collection|add)|recoverCluster)/,
-  / (key|prefix|start|end|filter|except|(min|max)\w*Revision|createRevision|guard|number|schema)$/,
-  / (lease|ignoreLease|ignoreValue|maxHold(Ms)?|retain(Ms|Bytes))$/,
-  / (identity|trust|as|encryption|agree|verify|believes|insecure|linksPages|admitConnection|hosts|onBehalfOf|noPassword)$/,
-  /^((\w*Store|Collection)\.\w+|put) ttl/,
-  /^(\w*Sync\.\w+|plainSync) (namespace|session)$/,
-  /^Trust.invite (user|service|role|uses|ttl)/,
-  /^Store.compact erase$/,
-  /^EventStreams.(remove group|read partitions)/,
-  /^(PlainSync.unlock token|Admin.chooseState signed|restoreSnapshot (key|skipHashCheck|trial))/,
-]
-
-function reactionTo(name: string, option: string): string {
-  return [strict, ...critical].some((pattern) => pattern.test(`${name} ${option}`)) ? 'InvalidArgument' : 'Warning'
-}
-
 // The store loads this on demand, and virtual time would run away meanwhile.
 await import('../../src/store/updates.ts')
 
@@ -61,7 +42,6 @@ const rows = Object.entries(tables).flatMap(([part, calls]) => Object.keys(calls
 
 /** The code and message of the error that a call, or the first step of its iteration, gives. */
 function outcomeOf(call: Calls[string], options: unknown): Promise<string> {
-  warnedKinds.clear()
   const run = async () => {
     const result = await call(options)
     await result?.[Symbol.asyncIterator]?.().next()
@@ -86,12 +66,7 @@ test('the table has every public function that takes options', () => {
 const supplied =
   /^(connect (endpoints|ports)|Doc\S* replica|verifyReceipt clusterId|socketIoAdapter base|flexibleRateLimiter base|Stream\S* from)$/
 
-test.each(rows)('%s (%s) reports wrong options', async (name, part) => {
-  // A warning throws here, so that no call goes on to change the cluster or open a socket.
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((message) => {
-    throw Object.assign(new Error(String(message)), { code: 'Warning' })
-  })
-  onTestFinished(() => spy.mockRestore())
+test.each(rows)('%s (%s) refuses wrong options', async (name, part) => {
   const call = tables[part][name]
   // The extra field comes first, so the error would name it if it were refused.
   const extra = strict.test(name) ? {} : { requestId: 'r1' }
@@ -100,17 +75,18 @@ test.each(rows)('%s (%s) reports wrong options', async (name, part) => {
     const swapped = option.slice(0, -2) + option.at(-1) + option.at(-2)
     for (const typo of [option.toUpperCase(), swapped].filter((one) => one !== option)) {
       const outcome = await outcomeOf(call, { ...extra, [typo]: sampleOf(type) })
-      expect.soft(outcome).toMatch(new RegExp(`^${reactionTo(name, option)} ${typo}: .*did you mean ${option}(Ms)?\\?`))
+      expect.soft(outcome).toMatch(new RegExp(`^InvalidArgument ${typo}: .*did you mean ${option}(Ms)?\\?`))
     }
     for (const value of { number: [NaN, 'soon'], boolean: ['false'], AbortSignal: [new AbortController()] }[type] ??
       []) {
-      expect
-        .soft(await outcomeOf(call, { [option]: value }))
-        .toMatch(new RegExp(`^(InvalidArgument|Warning) .*${option}`))
+      expect.soft(await outcomeOf(call, { [option]: value })).toMatch(new RegExp(`^InvalidArgument .*${option}`))
     }
   }
-  // As a listener, close gets the name of a signal or an exit code.
-  for (const value of name === 'Node.close' ? [['a']] : [5_000, 'EX', ['a']]) {
-    expect.soft(await outcomeOf(call, value), JSON.stringify(value)).toMatch(/^(InvalidArgument|Warning)/)
+  // Where no option changes the result, a stray argument is allowed. Such a call would change the cluster here.
+  const hasOwnOptions = [...surface.get(name)].some(
+    ([option]) => !/^(signal|timeoutMs|consistency|transfer)$/.test(option),
+  )
+  for (const value of hasOwnOptions ? [5_000, 'EX', ['a'], () => undefined] : []) {
+    expect.soft(await outcomeOf(call, value), String(value)).toMatch(/^InvalidArgument/)
   }
 })

@@ -35,7 +35,7 @@ async function prepared(seed: number): Promise<World> {
   expect(await world.until(() => world.converged(), 10_000)).toBe(true)
   const client = await world.answer(world.client('owner').connect())
   const sentAtMs = world.clock.nowMs()
-  const { id } = await world.answer(client.leases.grant({ ttl: ttlMs }))
+  const { id } = await world.answer(client.leases.grant({ ttlMs }))
   await world.answer(client.store.put('lease/a', 'v', { lease: id }))
   return { world, client, lease: id, sentAtMs }
 }
@@ -112,7 +112,7 @@ test('a leader that falls after an hour without a write takes nothing from a lea
   const client = await world.answer(world.client('owner').connect())
   const longMs = hourMs + 300_000
   const sentAtMs = world.clock.nowMs()
-  const { id } = await world.answer(client.leases.grant({ ttl: longMs }))
+  const { id } = await world.answer(client.leases.grant({ ttlMs: longMs }))
   await world.answer(client.store.put('lease/a', 'v', { lease: id }))
   // Followers hear with the next heartbeat that it is committed.
   expect(await world.until(() => world.converged(), 100_000)).toBe(true)

@@ -37,7 +37,7 @@ afterEach(async () => {
   world.stop()
 })
 
-function start(schedule: Partial<OnceOptions> = { every: 1_000 }): void {
+function start(schedule: Partial<OnceOptions> = { everyMs: 1_000 }): void {
   job = client.sync.once({ name: 'sweep', onError: (error) => errors.push(error), ...schedule }, ({ scheduledMs }) =>
     runs.push({ scheduledMs, lateMs: trueMs() - scheduledMs }),
   )

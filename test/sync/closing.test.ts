@@ -58,7 +58,7 @@ describe.each(['client', 'node'])('a %s that closes', (kind) => {
     await other.lock('x')
     const queued = closing.sync.lock('x')
     await world.pass(500)
-    const outcomes = Promise.allSettled([queued, closing.sync.lock('x', { ttl: 20_000 })])
+    const outcomes = Promise.allSettled([queued, closing.sync.lock('x', { ttlMs: 20_000 })])
     await closing.close()
     expect((await outcomes)[1]).toMatchObject({ reason: { code: 'Closed' } })
     expect(await waiters()).toEqual([0])

@@ -163,7 +163,7 @@ describe('when replies are lost', () => {
 
   test('an acquisition waits for its session no longer than for any other request', async () => {
     box.fates.set('grant', ['no answer'])
-    const late = box.sync.lock(name, { ttl: 7_000, timeoutMs: 500 })
+    const late = box.sync.lock(name, { ttlMs: 7_000, timeoutMs: 500 })
     const seen = late.catch((error: unknown) => error)
     await world.pass(600)
     expect(await Promise.race([seen, Promise.resolve('nothing')])).toMatchObject({
@@ -171,7 +171,7 @@ describe('when replies are lost', () => {
       executed: 'no',
       details: {},
     })
-    const other = await box.sync.lock(name, { ttl: 6_000, timeoutMs: 500 })
+    const other = await box.sync.lock(name, { ttlMs: 6_000, timeoutMs: 500 })
     await other.unlock()
   })
 
@@ -185,16 +185,16 @@ describe('when replies are lost', () => {
   })
 
   test('a lease that was taken away unnoticed is replaced for the next lock', async () => {
-    const first = await box.sync.lock(name, { ttl: 60_000 })
+    const first = await box.sync.lock(name, { ttlMs: 60_000 })
     const [holder] = (await node.sync.inspect(name)).holders
     await node.leases.revoke(holder?.lease as number)
-    const second = await box.sync.lock(name, { ttl: 60_000 })
+    const second = await box.sync.lock(name, { ttlMs: 60_000 })
     expect(second.token).toBeGreaterThan(first.token)
     await second.unlock()
   })
 
   test('locks of one time to live share a lease, and it ends some time after the last of them', async () => {
-    const locks = await Promise.all(['a', 'b', 'c'].map((part) => box.sync.lock(name + part, { ttl: 2_000 })))
+    const locks = await Promise.all(['a', 'b', 'c'].map((part) => box.sync.lock(name + part, { ttlMs: 2_000 })))
     const listed = await node.sync.list({ prefix: name })
     const leases = new Set(listed.map(({ holder }) => holder?.lease as number))
     expect([listed.length, leases.size]).toEqual([3, 1])
@@ -211,12 +211,12 @@ describe('when many come and go', () => {
     const before = await node.leases.list()
     const held = await node.sync.lock(name)
     const tries = Array.from({ length: 50 }, (_, at) =>
-      box.sync.lock(name, { ttl: 3_000, wait: at % 2 === 0 ? 0 : 50 }),
+      box.sync.lock(name, { ttlMs: 3_000, waitMs: at % 2 === 0 ? 0 : 50 }),
     )
     const ends = Promise.allSettled(tries)
     await world.pass(500)
     expect((await ends).map(({ status }) => status)).toEqual(tries.map(() => 'rejected'))
-    for (let turn = 0; turn < 20; turn++) await (await box.sync.leader(`${name} led`, { ttl: 3_000 })).resign()
+    for (let turn = 0; turn < 20; turn++) await (await box.sync.leader(`${name} led`, { ttlMs: 3_000 })).resign()
     const own = (await node.leases.list()).filter((lease) => !before.includes(lease))
     expect(own.length).toBeLessThanOrEqual(2)
     await held.unlock()
@@ -225,10 +225,10 @@ describe('when many come and go', () => {
   })
 
   test('a time to live is neither rounded nor cut, and an acquisition that waits is no lease more', async () => {
-    const lock = await box.sync.lock(name, { ttl: 1_999 })
+    const lock = await box.sync.lock(name, { ttlMs: 1_999 })
     expect((await node.leases.timeToLive(lock.lease)).grantedMs).toBe(1_999)
     const before = await node.leases.list()
-    const waiting = box.sync.lock(name, { ttl: 1_999 })
+    const waiting = box.sync.lock(name, { ttlMs: 1_999 })
     await world.pass(100)
     expect(await node.leases.list()).toEqual(before)
     await lock.unlock()
@@ -242,7 +242,7 @@ describe('when many come and go', () => {
     const end = new Error('enough')
     const locks = Array.from({ length: 20 }, () => box.sync.lock(name, { signal }))
     const jobs = Array.from({ length: 20 }, (_, at) =>
-      box.sync.once({ name: `${name} ${at}`, every: 500, signal }, () => {}),
+      box.sync.once({ name: `${name} ${at}`, everyMs: 500, signal }, () => {}),
     )
     const observations = Array.from({ length: 20 }, () => box.sync.observe(name, { signal }))
     await world.pass(300)
@@ -271,7 +271,7 @@ describe('when many come and go', () => {
 
 describe('when a process is stopped', () => {
   test('it wakes knowing that it holds nothing, before it can act, and its guard knows as well', async () => {
-    const lock = await box.sync.lock(name, { ttl: 2_000 })
+    const lock = await box.sync.lock(name, { ttlMs: 2_000 })
     const next = node.sync.lock(name)
     await world.pass(100)
     box.process.stop()
@@ -293,7 +293,7 @@ describe('when a process is stopped', () => {
 
   test('never two say at one moment that they hold it, however long one is stopped', async () => {
     for (const stopMs of [500, 900, 1_300, 2_500]) {
-      const lock = await box.sync.lock(name, { ttl: 1_000 })
+      const lock = await box.sync.lock(name, { ttlMs: 1_000 })
       let successor: Lock | undefined
       const next = node.sync.lock(name).then((granted) => (successor = granted))
       await world.pass(50)
@@ -313,7 +313,7 @@ describe('when a process is stopped', () => {
 
   test('one that was stopped while it waited is not granted what it can no longer hold', async () => {
     const lock = await node.sync.lock(name)
-    const waiting = box.sync.lock(name, { ttl: 1_000 })
+    const waiting = box.sync.lock(name, { ttlMs: 1_000 })
     waiting.catch(() => undefined)
     await world.pass(100)
     box.process.stop()
@@ -326,7 +326,7 @@ describe('when a process is stopped', () => {
   })
 
   test('one that was stopped while its session was opened takes another session', async () => {
-    const locking = box.sync.lock(name, { ttl: 1_000 })
+    const locking = box.sync.lock(name, { ttlMs: 1_000 })
     box.process.stop()
     await world.pass(5_000)
     box.process.goOn()
@@ -338,7 +338,7 @@ describe('when a process is stopped', () => {
   })
 
   test('closed, it loses what it holds, and opens nothing', async () => {
-    const lock = await box.sync.lock(name, { ttl: 1_000 })
+    const lock = await box.sync.lock(name, { ttlMs: 1_000 })
     box.close()
     expect(lock.state).toBe('lost')
     expect(lock.signal.reason).toMatchObject({ code: 'LockLost', cause: { code: 'Closed' } })

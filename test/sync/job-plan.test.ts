@@ -9,7 +9,7 @@ const stored = { doneMs: 10_000, missedMs: 0, failures: 0, schedule: 'every 1000
 
 /** All times are in seconds. */
 function runsOf({ found = stored, since, now, missed, every = 10, jumpedTo = 0 }) {
-  const options = { name: 'x', every: every * 1_000, missed }
+  const options = { name: 'x', everyMs: every * 1_000, missed }
   const plan = new JobPlan(scheduleOf(options), options)
   const [runs, nowMs] = [[], now * 1_000]
   for (let record = plan.takenOver(found, since * 1_000, nowMs); plan.nextMs(record, nowMs) <= nowMs;) {

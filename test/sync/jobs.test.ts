@@ -1,6 +1,6 @@
 /** Scheduled jobs that run once per cluster, and work items that are assigned among its members. */
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -10,7 +10,6 @@ import { scheduleOf } from '../../src/sync/schedule.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
 import { members } from '../support/protocol.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 const world = new World()
 let nodes: Node[]
@@ -27,7 +26,7 @@ afterAll(async () => {
 
 describe('a schedule', () => {
   test('of an interval has its times at multiples, whenever one asks', () => {
-    const next = scheduleOf({ name: 'x', every: 60_000 }, cronOf)
+    const next = scheduleOf({ name: 'x', everyMs: 60_000 }, cronOf)
     expect([next(0), next(59_999), next(60_000), next(60_001)]).toEqual([60_000, 60_000, 120_000, 120_000])
   })
 
@@ -52,28 +51,25 @@ describe('a schedule', () => {
   })
 
   test.each([
-    [{ cron: '0 3 * * *', timeZone: '' }, ['time zone of each machine']],
-    [{ cron: '0 3 * * *', timeZone: null }, ['time zone of each machine']],
-    [{ every: 86_400_000, timeZone: 'Asia/Tokyo' }, ['no effect on everyMs']],
-    [{ cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }, []],
-    [{ cron: '0 3 * * *' }, []],
-    [{ every: 86_400_000, timeZone: 'UTC' }, []],
-    [{ every: 86_400_000 }, []],
-  ])('of %j warns of %j', (options, expected) => {
-    const warnings = captureWarnings()
-    scheduleOf({ name: 'x', ...options }, cronOf)
-    expect(warnings()).toEqual(expected.map((text) => expect.stringContaining(text)))
+    [{ cron: '0 3 * * *', timeZone: '' }, 'timeZone is empty'],
+    [{ cron: '0 3 * * *', timeZone: null }, 'timeZone is empty'],
+    [{ everyMs: 86_400_000, timeZone: 'Asia/Tokyo' }, 'no effect on everyMs'],
+  ])('of %j is refused: %s', (options, message) => {
+    expect(() => scheduleOf({ name: 'x', ...options }, cronOf)).toThrow(message)
   })
 
-  test.each([null, ''])('with the time zone %j goes by the zone of the machine, as in release 0.3.0', (timeZone) => {
-    onTestFinished(() => void vi.unstubAllEnvs())
-    vi.stubEnv('TZ', 'Asia/Tokyo')
-    const next = cronOf({ name: 'x', cron: '0 3 * * *', timeZone })
-    expect(next(Date.parse('2026-01-01T00:00:00Z'))).toBe(Date.parse('2026-01-01T18:00:00Z'))
+  test('by an interval may name UTC', () => {
+    expect(scheduleOf({ name: 'x', everyMs: 1_000, timeZone: 'UTC' }, cronOf)(0)).toBe(1_000)
   })
 
   test('that is none is refused', () => {
-    for (const options of [{}, { every: 0 }, { every: 5, cron: '* * * * *' }, { cron: 'soon' }, { cron: '* * *' }]) {
+    for (const options of [
+      {},
+      { everyMs: 0 },
+      { everyMs: 5, cron: '* * * * *' },
+      { cron: 'soon' },
+      { cron: '* * *' },
+    ]) {
       expect(() => scheduleOf({ name: 'x', ...options }, cronOf)).toThrow(
         expect.objectContaining({ code: 'InvalidArgument' }),
       )
@@ -88,7 +84,7 @@ describe('once', () => {
     const runs: { by: number; at: number; token: number }[] = []
     const start = world.time.wallMs()
     const jobs = clients.map(({ sync }, by) =>
-      sync.once({ name: 'tick', every: 1_000, ttl: 1_000 }, ({ scheduledMs, token }) => {
+      sync.once({ name: 'tick', everyMs: 1_000, ttlMs: 1_000 }, ({ scheduledMs, token }) => {
         runs.push({ by, at: scheduledMs, token })
       }),
     )
@@ -114,7 +110,7 @@ describe('once', () => {
     const cron = `${at.getUTCSeconds()} ${at.getUTCMinutes()} ${hour} ${day} ${at.getUTCFullYear()}`
     const runs: number[] = []
     const jobs = clients.map(({ sync }) =>
-      sync.once({ name: 'one time', cron, ttl: 1_000 }, ({ scheduledMs }) => runs.push(scheduledMs)),
+      sync.once({ name: 'one time', cron, ttlMs: 1_000 }, ({ scheduledMs }) => runs.push(scheduledMs)),
     )
     await world.pass(4_000)
     for (let turn = 0; turn < jobs.length; turn++) {
@@ -129,7 +125,7 @@ describe('once', () => {
   test('times at which nobody was there are skipped, or run once for all of them', async () => {
     const runs: Record<string, number[]> = { skip: [], run: [] }
     const begin = (missed: 'skip' | 'run') =>
-      clients[0]?.sync.once({ name: `missed ${missed}`, every: 1_000, missed }, ({ scheduledMs }) => {
+      clients[0]?.sync.once({ name: `missed ${missed}`, everyMs: 1_000, missed }, ({ scheduledMs }) => {
         runs[missed]?.push(scheduledMs)
       })
     for (const missed of ['skip', 'run'] as const) {
@@ -156,7 +152,7 @@ describe('once', () => {
     const seen: boolean[] = []
     const { sync, store } = clients[0] as Client
     const job = sync.once(
-      { name: 'failing', every: 500, onError: (error) => errors.push(error) },
+      { name: 'failing', everyMs: 500, onError: (error) => errors.push(error) },
       async (run: OnceRun) => {
         run.throwIfLost()
         seen.push(
@@ -192,7 +188,7 @@ test('a listener that throws ends nothing', async () => {
     throw new Error('the work')
   }
   const job = sync.once(
-    { name: 'loud', every: 300, onError },
+    { name: 'loud', everyMs: 300, onError },
     fail(() => runs++),
   )
   const member = sync.assign(
@@ -208,7 +204,8 @@ test('a listener that throws ends nothing', async () => {
 
 test('a grace that no timer can hold is refused', () => {
   const { sync } = clients[0] as Client
-  const join = (grace: number) => (): unknown => sync.assign({ group: 'g', items: ['a'], grace }, () => undefined)
+  const join = (grace: number) => (): unknown =>
+    sync.assign({ group: 'g', items: ['a'], graceMs: grace }, () => undefined)
   for (const grace of [2 ** 31, 2 ** 40, -1, 0.5]) {
     expect(join(grace)).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
   }
@@ -218,12 +215,12 @@ describe('a job or a member', () => {
   test('can be stopped from within, by what it runs', async () => {
     const { sync } = clients[0] as Client
     let runs = 0
-    const job = sync.once({ name: 'stops itself', every: 100 }, async () => {
+    const job = sync.once({ name: 'stops itself', everyMs: 100 }, async () => {
       runs++
       await job.stop()
     })
     let works = 0
-    const member = sync.assign({ group: 'leaves', items: ['a', 'b'], grace: 60_000 }, async () => {
+    const member = sync.assign({ group: 'leaves', items: ['a', 'b'], graceMs: 60_000 }, async () => {
       works++
       await member.leave()
     })
@@ -296,7 +293,7 @@ describe('assign', () => {
       owners.delete(owned.item)
     }
     const begin = (by: number): Assignment =>
-      (clients[by] as Client).sync.assign({ group: 'shards', items, ttl: 1_000 }, work(by))
+      (clients[by] as Client).sync.assign({ group: 'shards', items, ttlMs: 1_000 }, work(by))
     /** Lets the assignment settle after one change, and checks that only items with a new owner were interrupted. */
     const settled = async (loads: readonly number[]): Promise<void> => {
       const before = new Map(owners)
@@ -348,7 +345,7 @@ describe('assign', () => {
   test('work that does not end in its grace loses the item, and its guard fails', async () => {
     const { store } = clients[0] as Client
     let stuck: OwnedItem | undefined
-    const first = clients[0]?.sync.assign({ group: 'stuck', items: ['only'], grace: 500 }, (owned) => {
+    const first = clients[0]?.sync.assign({ group: 'stuck', items: ['only'], graceMs: 500 }, (owned) => {
       stuck = owned
       return new Promise(() => undefined)
     })

@@ -64,7 +64,7 @@ describe('what it is made of', () => {
     const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs }
     const never = { after: () => ({ cancel: () => undefined }), endOfTurn: () => undefined }
     const sync = plainSync({ cluster: new MemoryLocks(clock, never) })
-    await sync.lock('late', { maxHold: 100 })
+    await sync.lock('late', { maxHoldMs: 100 })
     await expect(sync.lock('late', { wait: 0 })).rejects.toMatchObject({ code: 'Timeout' })
     nowMs = 100
     expect(await sync.lock('late', { wait: 0 })).toBe(2)

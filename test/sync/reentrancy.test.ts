@@ -24,7 +24,7 @@ afterAll(async () => {
 const rounds: Record<string, (name: string, next: (part: object) => void) => void> = {
   withLock: (name, next) => void node.sync.withLock(name, ({ signal }) => next(signal)),
   once(name, next) {
-    const job = node.sync.once({ name, every: 10 }, () => job.stop().then(() => next(job)))
+    const job = node.sync.once({ name, everyMs: 10 }, () => job.stop().then(() => next(job)))
   },
   assign(group, next) {
     const member = node.sync.assign({ group, items: ['a'] }, () => member.leave().then(() => next(member)))

@@ -36,7 +36,7 @@ export function delCommand(context: CliContext): Command {
     .addOption(receiptOption())
     .addHelpText('after', examples)
     .action(async (key: string | undefined, options: DelOptions, self: Command) => {
-      const range = options.all === true ? {} : keyRange(options.prefix, options)
+      const range = options.all === true ? ({ all: true } as const) : keyRange(options.prefix, options)
       check(key, range !== undefined, options)
       await withClient(context, self, async ({ store }, { output, timeoutMs }) => {
         const result =

@@ -54,7 +54,12 @@ function listCommand(context: CliContext): Command {
     .action((prefix: string | undefined, { limit, consistency }: Options, command: Command) =>
       withDocuments(context, command, async ({ store }, { output = 'table', timeoutMs }) => {
         await printListing(context, output, { main: 'key', limit, what: 'documents' }, async function* (most) {
-          const listed = store.docs({ prefix, consistency, timeoutMs, limit: most < Infinity ? most + 1 : undefined })
+          const listed = store.docs({
+            prefix: prefix ?? '',
+            consistency,
+            timeoutMs,
+            limit: most < Infinity ? most + 1 : undefined,
+          })
           for await (const { key, sizeBytes, createRevision, modRevision, lease } of listed) {
             yield { key, sizeBytes: Measure.size(sizeBytes), createRevision, modRevision, lease }
           }

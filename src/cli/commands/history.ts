@@ -59,8 +59,6 @@ export function historyCommand(context: CliContext): Command {
           value: deleted ? undefined : value,
         }))
         await printRows(context, output, rows, 'value')
-        if (history.more && limit === undefined)
-          await note(context, 'There are older versions: see them with --limit or --rev.')
       })
     })
 }

@@ -3,7 +3,7 @@
  * identity.
  */
 import type { Command } from 'commander'
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, withoutUndefined } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { duration, integer } from '../arguments.ts'
@@ -50,7 +50,7 @@ export function inviteCommand(context: CliContext): Command {
         throw new NitroError('InvalidArgument', '--role is for a user: give --user too')
       }
       return withClient(context, command, async ({ trust }, { output, timeoutMs }) => {
-        const request = { user, role, service, learner, uses, ttlMs: ttl, timeoutMs }
+        const request = withoutUndefined({ user, role, service, learner, uses, ttlMs: ttl, timeoutMs })
         const { invite, number } = await trust.invite(request)
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')

@@ -1,6 +1,6 @@
 /** The CLI options that select a range of keys: a prefix, or `--start` and `--end`. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, withoutUndefined } from '../../../base/index.ts'
 import type { KeyRange } from '../../api/index.ts'
 
 /** Values of the options. */
@@ -25,7 +25,7 @@ export function keyRange(prefix: string | undefined, { start, end }: KeyRangeOpt
   }
   if (prefix !== undefined) return prefix === '' ? {} : { prefix }
   if (start === undefined && end === undefined) return undefined
-  return { start, end }
+  return withoutUndefined({ start, end })
 }
 
 function notEmpty(value: string): string {

@@ -43,7 +43,7 @@ function grantCommand(context: CliContext): Command {
     .addOption(new Option('--id <id>', 'id of the new lease (default: the next free one)').argParser(integer(1)))
     .action((ttl: number, { id: wanted }: { readonly id?: number }, command: Command) =>
       withClient(context, command, async ({ leases }, { output, timeoutMs }) => {
-        const { id, ttlMs } = await leases.grant({ ttl, id: wanted, timeoutMs })
+        const { id, ttlMs } = await leases.grant({ ttlMs: ttl, id: wanted, timeoutMs })
         await printRecord(context, output ?? 'table', { id, ttlMs }, 'id')
         const [bare = ''] = command.args
         if (/^\d+$/.test(bare))

@@ -119,7 +119,7 @@ function waitTime(text: string): number {
 }
 
 function acquireOptions({ ttl, wait, maxHold, label, namespace }: Options): AcquireOptions {
-  return { ttl, wait, maxHold, label, namespace }
+  return { ttlMs: ttl, waitMs: wait, maxHoldMs: maxHold, label, namespace }
 }
 
 function operands(own: readonly string[], countMax: number): readonly string[] {

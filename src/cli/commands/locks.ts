@@ -3,7 +3,7 @@
  * waiters. Its options also list and remove scheduled jobs.
  */
 import { type Command, Option } from 'commander'
-import { NitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, latin1, withoutUndefined } from '../../../base/index.ts'
 import type { JobStatus, SyncKind } from '../../api/index.ts'
 import { oneOf } from '../arguments.ts'
 import { displayBytes, escapeText } from '../bytes-text.ts'
@@ -45,10 +45,12 @@ export function locksCommand(context: CliContext): Command {
       }
       return withClient(context, command, async ({ sync }, { output = 'table', timeoutMs }) => {
         if (jobs === true) {
-          const rows = (await sync.jobs({ namespace, prefix, timeoutMs })).map((job) => jobRow(job, output))
+          const rows = (await sync.jobs(withoutUndefined({ namespace, prefix, timeoutMs }))).map((job) =>
+            jobRow(job, output),
+          )
           return printList(context, output, rows, { main: 'name', what: 'jobs' })
         }
-        const listed = await sync.list({ kind, namespace, prefix, timeoutMs })
+        const listed = await sync.list(withoutUndefined({ kind, namespace, prefix, timeoutMs }))
         const rows = listed.map(({ holder, kind, namespace, name, item, holding, waiting }) => ({
           kind,
           namespace,

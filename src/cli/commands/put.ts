@@ -43,11 +43,11 @@ export function putCommand(context: CliContext): Command {
       await withClient(context, command, async ({ store }, { output, timeoutMs }) => {
         const bytes = value === undefined || value === '-' ? await fromInput(context) : value
         if (ifRev !== undefined) {
-          const result = await store.putIfRevision(key, bytes, ifRev, { lease, ttl, timeoutMs })
+          const result = await store.putIfRevision(key, bytes, ifRev, { lease, ttlMs: ttl, timeoutMs })
           if (!result.succeeded) throw revisionMismatch(result.entry)
           return printRecord(context, output ?? 'table', { revision: result.revision }, 'revision')
         }
-        const { revision, previous } = await store.put(key, bytes, { lease, ttl, prev, timeoutMs })
+        const { revision, previous } = await store.put(key, bytes, { lease, ttlMs: ttl, prev, timeoutMs })
         const before = previous && { prevRevision: previous.modRevision, prevValue: previous.value }
         await printRecord(context, output ?? 'table', { revision, ...before }, 'revision')
       })

@@ -5,7 +5,7 @@ import type { Consistency, Entry, RangeOptions, RangeOrder } from '../../api/ind
 import type { Client } from '../../client/index.ts'
 import { integer, oneOf } from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
-import { note, type CliContext } from '../context.ts'
+import type { CliContext } from '../context.ts'
 import { printListing, tableRows } from '../listing.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
 import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
@@ -32,7 +32,7 @@ const orders: readonly RangeOrder[] = ['key', 'version', 'create', 'mod', 'value
 
 const examples = `
 Without --limit, a table ends after ${tableRows} keys; the other output formats print all keys. With
---sort by anything but the key, at most 10,000 keys are printed.
+--sort by anything but the key, the range may hold up to 64 MiB.
 
 Examples:
   nitrostate range config/                                  # all keys that begin with config/
@@ -109,14 +109,12 @@ async function print(
 ): Promise<void> {
   const main = keysOnly === true ? 'key' : 'value'
   await printListing(context, output, { main, limit, what: 'keys' }, async function* (most) {
-    for await (const entry of entriesOf(context, store, pageSize(query, most), continueIfCompacted))
-      yield rowOf(entry, keysOnly)
+    for await (const entry of entriesOf(store, pageSize(query, most), continueIfCompacted)) yield rowOf(entry, keysOnly)
   })
 }
 
-/** Reads a whole range page by page in key order. In any other order, reads only one page. */
+/** Reads a whole range page by page in key order. In any other order, reads it at once. */
 async function* entriesOf(
-  context: CliContext,
   store: Client['store'],
   query: RangeOptions,
   continueIfCompacted: true | undefined,
@@ -126,9 +124,10 @@ async function* entriesOf(
     yield* allEntries(store, { ...inKeyOrder, continueIfCompacted })
     return
   }
-  const { entries, more } = await store.range({ ...query, sort })
-  yield* entries
-  if (more && query.limit === undefined) await note(context, `There are more keys than these ${entries.length}.`)
+  const page = await store.range(query)
+  // A page ends after 4 MiB, which may be before the limit.
+  const isShort = page.more && page.entries.length < (query.limit ?? 0)
+  yield* (isShort ? await store.range({ ...query, limit: undefined }) : page).entries
 }
 
 /** Limits the query to the printed records plus one, which reveals whether there are more. */

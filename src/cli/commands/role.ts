@@ -28,6 +28,7 @@ Examples:
 interface RangeFlags {
   readonly prefix?: true
   readonly fromKey?: true
+  readonly all?: true
   readonly program?: true
   readonly service?: true
 }
@@ -102,7 +103,14 @@ function grantCommand(context: CliContext): Command {
     .argument('<role>', 'name of the role')
     .addArgument(oneOf(new Argument('<access>', 'what to allow'), ['read', 'write', 'readwrite'] satisfies Access[]))
   return withRange(command).action(
-    async (role: string, access: Access, key: string, end: string | undefined, flags: RangeFlags, self: Command) => {
+    async (
+      role: string,
+      access: Access,
+      key: string = '',
+      end: string | undefined,
+      flags: RangeFlags,
+      self: Command,
+    ) => {
       if (flags.service === true && access !== 'read') {
         const message =
           `with --service there is only "read", the right to call, and no "${access}"; ` +
@@ -131,7 +139,7 @@ function revokeCommand(context: CliContext): Command {
     .description('take a permission from a role; give the same keys as in the grant')
     .argument('<role>', 'name of the role')
   return withRange(command).action(
-    (role: string, key: string, end: string | undefined, flags: RangeFlags, self: Command) =>
+    (role: string, key: string = '', end: string | undefined, flags: RangeFlags, self: Command) =>
       change(context, self, { revoked: key, role }, async (auth, options) => {
         const range = rangeOf(key, end, flags)
         return range === 'calls'
@@ -143,10 +151,11 @@ function revokeCommand(context: CliContext): Command {
 
 function withRange(command: Command): Command {
   return command
-    .argument('<key>', 'the key, or the first key of a range')
+    .argument('[key]', 'the key, or the first key of a range')
     .argument('[end]', 'end of the range, which does not include this key')
     .option('--prefix', 'all keys that begin with <key>')
     .option('--from-key', 'all keys from <key> on')
+    .option('--all', 'every key of the store, in place of <key>')
     .option('--program', '<key> is the name of a program: "write" allows its methods, "read" its queries')
     .option(
       '--service',
@@ -158,21 +167,23 @@ function withRange(command: Command): Command {
 function rangeOf(
   given: string,
   end: string | undefined,
-  { prefix, fromKey, program, service }: RangeFlags,
+  { prefix, fromKey, all, program, service }: RangeFlags,
 ): 'calls' | { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array } {
-  if ([end, prefix, fromKey, program, service].filter((one) => one !== undefined).length > 1) {
-    throw new NitroError('InvalidArgument', 'give only one of these: [end]; --prefix; --from-key; --program; --service')
+  if ([end, prefix, fromKey, all, program, service].filter((one) => one !== undefined).length > 1) {
+    const choices = '[end]; --prefix; --from-key; --all; --program; --service'
+    throw new NitroError('InvalidArgument', `give only one of these: ${choices}`)
+  }
+  // An unset variable in a script must not select every key.
+  if ((given === '') !== (all === true)) {
+    throw new NitroError('InvalidArgument', 'give either a key that is not empty, or --all for every key')
   }
   if (service === true) return 'calls'
-  const all = Uint8Array.of(0)
   if (program === true) return { key: fromLatin1(programPermissionKey(given)) }
-  if (given === '') {
-    if (prefix === true || fromKey === true) return { key: all, rangeEnd: all }
-    throw new NitroError('InvalidArgument', 'the key is empty')
-  }
+  const zero = Uint8Array.of(0)
+  if (all === true) return { key: zero, rangeEnd: zero }
   const key = utf8(given)
-  if (fromKey === true) return { key, rangeEnd: all }
+  if (fromKey === true) return { key, rangeEnd: zero }
   if (prefix !== true) return end === undefined ? { key } : { key, rangeEnd: utf8(end) }
   const after = prefixEnd(latin1(key))
-  return { key, rangeEnd: after === undefined ? all : fromLatin1(after) }
+  return { key, rangeEnd: after === undefined ? zero : fromLatin1(after) }
 }

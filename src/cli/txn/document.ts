@@ -1,7 +1,7 @@
 /**
  * Builds the transaction of `nitrostate txn` from a JSON document. The text syntax is parsed into the same document.
  */
-import { NitroError, isBytes } from '../../../base/index.ts'
+import { NitroError, isBytes, withoutUndefined } from '../../../base/index.ts'
 import type { BytesLike, Condition, KeyRange, Op, RangeOrder, Txn } from '../../api/index.ts'
 import { del, get, key, keys, put, range, txn } from '../../store/index.ts'
 import { isBase64 } from '../bytes-text.ts'
@@ -73,8 +73,10 @@ function operationOf(document: unknown, where: string): Op {
     }
     case 'get':
       return members.finished(get(members.bytes('key'), { revision: members.number('revision') }))
-    case 'del':
-      return members.finished(del(members.target(), { prev: members.flag('prev') }))
+    case 'del': {
+      const target = members.flag('all') === true ? ({ all: true } as const) : members.target()
+      return members.finished(del(target, { prev: members.flag('prev') }))
+    }
     case 'range': {
       const target = members.target()
       const where1 = typeof target === 'object' && !isBytes(target) ? target : oneKey(target)
@@ -183,7 +185,7 @@ class Reader {
     if (kinds !== 1) throw this.wrong('give one of: "key", "prefix", "start" and "end"')
     if (only !== undefined) return only
     if (prefix !== undefined) return { prefix }
-    return end === undefined ? { start } : { start, end }
+    return withoutUndefined({ start, end })
   }
 
   /** The members that were not taken. */

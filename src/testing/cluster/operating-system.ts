@@ -166,7 +166,7 @@ export class OperatingSystem {
     })
     const hold = async (): Promise<Exit> => {
       const { sync } = await client.connect()
-      await using lock = await sync.lock(name, { ttl: lockTtlMs, label: this.name })
+      await using lock = await sync.lock(name, { ttlMs: lockTtlMs, label: this.name })
       const program = this.program(start, holder.group)
       const ended = new Promise<Exit>((resolve) =>
         program.onEnd.push((exit) => client.life.enter('exit', 1, () => resolve(exit))),

@@ -1,5 +1,5 @@
 /** The rows of the calls of `auth`: users, roles and permissions. Passwords are sent to the node, which hashes them. */
-import { NitroError, isBytes, utf8 } from '../../../base/index.ts'
+import { NitroError, isBytes, keyUtf8 } from '../../../base/index.ts'
 import { checkPermission, namespaceKeyRules, userAddRules } from '../../api/codec.ts'
 import type { Auth, Shown, UserManagement } from '../../api/index.ts'
 import type { CallParams } from '../envelopes.ts'
@@ -242,5 +242,5 @@ export function certificateOf(shown: Exclude<Shown, string>): Uint8Array {
 }
 
 function bytesOf(input: string | Uint8Array | undefined): Uint8Array {
-  return typeof input === 'string' ? utf8(input) : (input ?? new Uint8Array())
+  return typeof input === 'string' ? keyUtf8(input, 'the key') : (input ?? new Uint8Array())
 }

@@ -1,5 +1,5 @@
 /** The rows of the calls of `trust`: invites, revocation and encryption. */
-import { durationOf } from '../../../base/index.ts'
+import { withoutUndefined } from '../../../base/index.ts'
 import { deviceInfoOf, inviteRules } from '../../api/codec.ts'
 import type { Trust } from '../../api/index.ts'
 import { fieldsOf, inviteOf, noResult, trustStatusOf } from './results.ts'
@@ -27,10 +27,8 @@ export const trustCalls: MethodRows<Trust, 'trust.'> = {
     onLeader: false,
     request(options) {
       inviteRules.check(options, 'invite')
-      const { user, service, role, learner, uses, signal, timeoutMs } = options
-      const wish = { user, service, role, learner, uses, ttlMs: durationOf(options, 'ttl') }
-      const given = Object.fromEntries(Object.entries(wish).filter(([, value]) => value !== undefined))
-      return [given, { signal, timeoutMs }]
+      const { user, service, role, learner, uses, ttlMs, signal, timeoutMs } = options
+      return [withoutUndefined({ user, service, role, learner, uses, ttlMs }), { signal, timeoutMs }]
     },
     result(value) {
       const fields = fieldsOf(value)

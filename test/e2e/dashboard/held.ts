@@ -47,7 +47,7 @@ export async function held(report: Report, fixture: Fixture): Promise<void> {
   )
 
   await report.check('a lease is shown with its keys, and revoked', async () => {
-    const { id } = await leases.grant({ ttl: 600_000 })
+    const { id } = await leases.grant({ ttlMs: 600_000 })
     await store.put('seen/host-a', 'yes', { lease: id })
     await tab.go('#/data/leases')
     await tab.shows(/of 10 min\s+seen\/host-a/)

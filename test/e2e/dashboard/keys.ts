@@ -37,7 +37,7 @@ async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): 
   })
 
   await report.check('an edit by keyboard alone arrives at a watch, and the key keeps its lease', async () => {
-    const lease = await leases.grant({ ttl: 3_600_000 })
+    const lease = await leases.grant({ ttlMs: 3_600_000 })
     const { revision } = await store.put('config/mode', 'blue', { lease: lease.id })
     await using watch = store.watch({ key: 'config/mode' })
     await watch.opened

@@ -59,7 +59,7 @@ async function round({ sync, store }: Client, name: string): Promise<void> {
   const wait = random.chance(0.7) ? undefined : random.chance(0.5) ? 0 : Math.round(random.between(20, 1_000))
   let lock: Lock
   try {
-    lock = await sync.lock(name, { ttl: ttlMs, namespace: prefix, label, wait, signal: ending.signal })
+    lock = await sync.lock(name, { ttlMs, namespace: prefix, label, waitMs: wait, signal: ending.signal })
   } catch (error) {
     if (!ending.signal.aborted) emit({ kind: 'without', lock: name, code: codeOf(error) })
     return

@@ -19,7 +19,7 @@ export function startLocks({ clients, latencies, load }: LoadContext, round: num
 
   /** Increments the counter under the lock, and tries again after the release, when the guard must refuse it. */
   async function contend({ store, sync }: Client, label: string): Promise<void> {
-    const lock = await latencies.time('lock', () => sync.lock(name, { ttl: hangTimeoutMs, wait: hangTimeoutMs }))
+    const lock = await latencies.time('lock', () => sync.lock(name, { ttlMs: hangTimeoutMs, waitMs: hangTimeoutMs }))
     const { token } = lock
     const guard = lock.guard()
     ledger.note({ kind: 'granted', lock: name, token }, label)

@@ -14,7 +14,7 @@ export async function sessions(report: Report, cluster: Cluster): Promise<void> 
 
   await report.check('a session stays held while the leader is killed', async () => {
     // Long enough for an election on a busy machine.
-    await using session = await client.session({ ttl: 15_000 })
+    await using session = await client.session({ ttlMs: 15_000 })
     await client.store.put('owner', 'me', { lease: session.lease })
     const leader = await cluster.whole(names)
     await cluster.server(leader).kill()
@@ -32,7 +32,7 @@ export async function sessions(report: Report, cluster: Cluster): Promise<void> 
 
   await report.check('cut off from everybody, the owner knows before the cluster lets its key go', async () => {
     const owner = await cluster.client()
-    const session = await owner.session({ ttl })
+    const session = await owner.session({ ttlMs: ttl })
     await owner.store.put('owner', 'me', { lease: session.lease })
     for (const name of names) cluster.server(name).pause()
     // Timers fire in order, so the session's own one comes before this one however busy the machine is.

@@ -189,7 +189,7 @@ describe('links', () => {
     await world.node.store.put('mode', 'blue')
     const refusal = { code: 'PermissionDenied', details: { readOnly: true } }
     await expect(store.put('mode', 'red')).rejects.toMatchObject(refusal)
-    await expect(leases.grant({ ttl: 5_000 })).rejects.toMatchObject(refusal)
+    await expect(leases.grant({ ttlMs: 5_000 })).rejects.toMatchObject(refusal)
     await expect(auth.roleAdd('mine')).rejects.toMatchObject(refusal)
     await expect(admin.transferLeadership()).rejects.toMatchObject(refusal)
     await expect(store.delete('mode')).rejects.toMatchObject(refusal)

@@ -183,7 +183,7 @@ describe('through the port', () => {
     expect(await codeOf(client.admin.transferLeadership())).toBe('UserEmpty')
     expect(await codeOf(client.admin.snapshot()[Symbol.asyncIterator]().next() as Promise<unknown>)).toBe('UserEmpty')
     expect(await codeOf(client.admin.members())).toBe('UserEmpty')
-    expect(await codeOf(client.leases.grant({ ttl: 9_000 }))).toBe('UserEmpty')
+    expect(await codeOf(client.leases.grant({ ttlMs: 9_000 }))).toBe('UserEmpty')
     expect((await client.admin.status()).ready).toBe(true)
     expect((await a.admin.members()).length).toBe(3)
   })

@@ -48,12 +48,12 @@ describe('while permissions are in force', () => {
 
   describe('the store of a client of root', () => {
     storeSuite(async () => {
-      await root.store.deleteRange({})
+      await root.store.deleteRange({ all: true })
       return { store: root.store, close: () => Promise.resolve() }
     })
     leaseSuite(async () => {
       const { store, leases, session } = root
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, leases, session, pass }
     })
   })
@@ -61,7 +61,7 @@ describe('while permissions are in force', () => {
   describe('the leases of a node on behalf of a user with all keys', () => {
     leaseSuite(async () => {
       const { store, leases, session } = two
-      await store.deleteRange({})
+      await store.deleteRange({ all: true })
       return { store, leases, session, pass }
     })
   })

@@ -24,8 +24,8 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
   const { token } = await a.auth.authenticate('ada', 'lovelace')
   const ada: Leases = client?.leases ?? a.as(await a.auth.principalOf(token)).leases
   const anonymousLeases: Leases = nobody?.leases ?? a.as(anonymous).leases
-  const own = await ada.grant({ ttl: 60_000 })
-  const others = await a.leases.grant({ ttl: 60_000 })
+  const own = await ada.grant({ ttlMs: 60_000 })
+  const others = await a.leases.grant({ ttlMs: 60_000 })
   await a.store.put('app/x', '1', { lease: own.id })
   await a.store.put('secret', '1', { lease: others.id })
   // The renewals of one event loop turn form one command, but a denied one does not fail the others.
@@ -33,7 +33,7 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
   expect(await Promise.all(renewals)).toEqual(['ok', 'PermissionDenied', 'ok'])
   expect(await codeOf(ada.list())).toBe('PermissionDenied')
   const asked = [
-    anonymousLeases.grant({ ttl: 60_000 }),
+    anonymousLeases.grant({ ttlMs: 60_000 }),
     anonymousLeases.keepAlive(own.id),
     anonymousLeases.revoke(own.id),
     anonymousLeases.list(),
@@ -49,7 +49,7 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
 test('the lock of a user who may write it is kept as long as its client lives, over changes of permissions', async () => {
   const [a] = (await users.cluster('a')) as [Node]
   await using client = await asAda('a:1')
-  await using lock = await client.sync.lock('app/lock', { ttl: 3_000 })
+  await using lock = await client.sync.lock('app/lock', { ttlMs: 3_000 })
   await users.world.pass(10_000)
   await a.auth.roleAdd('other')
   await users.world.pass(10_000)

@@ -44,7 +44,7 @@ export const methodSamples = {
   'auth.roleDelete': ['team'],
   'auth.userDelete': ['bob'],
   'trust.status': [],
-  'trust.invite': [{ user: 'ada', ttl: 60_000 }],
+  'trust.invite': [{ user: 'ada', ttlMs: 60_000 }],
   'trust.invites': [],
   'trust.revoke': [99],
   'trust.devices': ['ada'],

@@ -18,7 +18,7 @@ afterAll(() => node.close())
 
 describe('the store', () => {
   storeSuite(async () => {
-    await node.store.deleteRange({})
+    await node.store.deleteRange({ all: true })
     return { store: node.store, close: () => Promise.resolve() }
   })
 })

@@ -14,7 +14,7 @@ test('a certificate works while users change and one member misnames its holder,
     await a.auth.roleAdd(`role ${round}`)
     expect(await store.get('shop/k')).toMatchObject({ version: round })
   }
-  await leases.timeToLive((await leases.grant({ ttl: 60_000 })).id)
+  await leases.timeToLive((await leases.grant({ ttlMs: 60_000 })).id)
   await expect(store.get('other')).rejects.toMatchObject({ code: 'PermissionDenied' })
   await a.trust.revoke('shop/billing')
   await world.pass(1_000)

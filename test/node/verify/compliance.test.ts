@@ -33,12 +33,12 @@ afterAll(async () => {
 
 describe('the store and the leases of a verifying client', () => {
   storeSuite(async () => {
-    await client.store.deleteRange({})
+    await client.store.deleteRange({ all: true })
     return { store: client.store, close: () => Promise.resolve() }
   })
   leaseSuite(async () => {
     const { store, leases, session } = client
-    await store.deleteRange({})
+    await store.deleteRange({ all: true })
     return { store, leases, session, pass }
   })
 })

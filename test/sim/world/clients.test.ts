@@ -22,7 +22,7 @@ beforeEach(async () => {
 
 async function locked(client: ClientProcess): Promise<{ readonly lock: Lock; write(): Promise<boolean> }> {
   const { sync, store } = await world.answer(client.connect())
-  const lock = await world.answer(sync.lock('a', { ttl }))
+  const lock = await world.answer(sync.lock('a', { ttlMs: ttl }))
   const write = async (): Promise<boolean> =>
     (await store.txn().if(lock.guard()).then(put('k', 'v')).commit()).succeeded
   return { lock, write }

@@ -1,7 +1,7 @@
 /** The dashboard's Jobs tab: lists scheduled jobs with their runners, last runs and next times. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { latin1 } from '../../../../base/index.ts'
+import { latin1, withoutUndefined } from '../../../../base/index.ts'
 import { syncKinds } from '../../../../execution/codec.ts'
 import type { JobOutcome, JobStatus } from '../../../api/index.ts'
 import { Command } from '../components/action.tsx'
@@ -59,7 +59,9 @@ export function Jobs(): VNode {
   const live = usePoll(
     async (signal) => {
       const requests = readablePrefixes(session, keyOf(typed)).flatMap(requestsOf)
-      const lists = requests.map((request) => session.client.sync.jobs({ ...request, ...committed, signal }))
+      const lists = requests.map((request) =>
+        session.client.sync.jobs({ ...withoutUndefined(request), ...committed, signal }),
+      )
       return (await Promise.all(lists)).flat()
     },
     [session, typed],

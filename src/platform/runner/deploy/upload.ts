@@ -49,7 +49,7 @@ export async function upload(
   { pieceBytes = pacing.pieceBytes, sent }: UploadOptions = {},
 ): Promise<Claim> {
   const { client, signal } = ports
-  const session = await client.session({ ttl: claimTtlMs })
+  const session = await client.session({ ttlMs: claimTtlMs })
   const close = async (): Promise<void> => session[Symbol.asyncDispose]()
   let at = 0
   try {

@@ -130,7 +130,7 @@ export class HostRegistration {
     // A malformed value does not belong to any runner.
     const holder = valueOf(readHost, found)
     if (holder !== undefined && !this.isOurs(holder)) throw await this.refusal(holder)
-    const session = await client.session({ ttl: hostTtlMs })
+    const session = await client.session({ ttlMs: hostTtlMs })
     try {
       signal.throwIfAborted()
       const value = bytesOf({ ...host, runner: machine.id })

@@ -44,7 +44,7 @@ export async function runPlanner(options: PlannerOptions): Promise<void> {
   while (!signal.aborted) {
     let leader: Leader | undefined
     try {
-      leader = await client.sync.leader(plannerElection, { ttl: leaderTtlMs, label: host, value: host, signal })
+      leader = await client.sync.leader(plannerElection, { ttlMs: leaderTtlMs, label: host, value: host, signal })
       lastReason = ''
       logger.info({ token: leader.token }, 'this runner plans for the cluster')
       metrics.set('nitrostate_runner_is_planner', 1)

@@ -1,5 +1,5 @@
 /** Builds the typed client of `app.client()`: one function for each endpoint of a service definition. */
-import { NitroError, checkObject } from '../../../../base/index.ts'
+import { NitroError, checkObject, isArrayCallback } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Definition, Endpoint, Endpoints } from '../definition/contract.ts'
 import type { ClientOf } from '../definition/inference.ts'
@@ -60,8 +60,9 @@ function functionOf(
   const { timeoutMs, input, output, reads, idempotent } = endpoint
   const defaults: EndpointDefaults = { timeoutMs, isIdempotent: reads === true || idempotent === true }
   const takesMany = input !== undefined && 'many' in input
-  const optionsOf = (options: CallOptions | undefined): CallOptions => {
-    if (!options) return standard
+  const optionsOf = (args: Parameters<EndpointFunction>): CallOptions => {
+    const [, options] = args
+    if (!options || isArrayCallback(args)) return standard
     // The spread drops a number or a bare signal, so the call would not see the mistake.
     if (typeof options !== 'object' || 'aborted' in options) callRules.check(options, 'a call')
     return { ...standard, ...options }
@@ -72,13 +73,15 @@ function functionOf(
     throw new NitroError('InvalidArgument', `${service} ${name} takes ${wanted}`)
   }
   if (output !== undefined && 'many' in output) {
-    return (given, options) => {
+    return (...args) => {
+      const [given] = args
       check(given)
-      return calls.invokeStreaming(defaults, service, name, given, optionsOf(options))
+      return calls.invokeStreaming(defaults, service, name, given, optionsOf(args))
     }
   }
-  return async (given, options) => {
+  return async (...args) => {
+    const [given] = args
     check(given)
-    return calls.invoke(defaults, service, name, given, optionsOf(options))
+    return calls.invoke(defaults, service, name, given, optionsOf(args))
   }
 }

@@ -2,7 +2,7 @@
  * Implements an app's outgoing calls, forwarded calls and broadcasts: validates options, encodes the input, runs
  * interceptors and starts the call.
  */
-import { NitroError, isBytes, isNitroError, nearestName, untraced } from '../../../../base/index.ts'
+import { NitroError, isBytes, isNitroError, keyUtf8, nearestName, untraced } from '../../../../base/index.ts'
 import { injectContext } from '../../../tracing/index.ts'
 import { parentCall } from '../parent-call.ts'
 import type { ParentCall } from '../parent-call.ts'
@@ -183,6 +183,7 @@ class AppCaller implements Caller, EndpointInvoker {
     standardMs = isMany(input) ? Infinity : this.ports.timeoutMs,
   ): EncodedRequest {
     const { timeoutMs, idempotent, idempotencyKey } = options
+    if (typeof idempotencyKey === 'string') keyUtf8(idempotencyKey, 'idempotencyKey')
     return {
       codec: codec.name,
       headers: headers ?? headersOf(options.headers, parent),

@@ -89,7 +89,7 @@ export class ClusterRegistration implements Registration {
   private async write(): Promise<Session> {
     const { store, session: open, namespace, drainMs } = this.ports
     const { signal } = this.stop
-    const session = await open({ ttl: ttlMs })
+    const session = await open({ ttlMs })
     this.session = session
     signal.throwIfAborted()
     const put = async (instance: Instance): Promise<void> => {

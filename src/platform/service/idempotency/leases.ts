@@ -68,7 +68,7 @@ export class ResponseLeases {
     const { clock, state } = this.ports
     const { leases } = await state()
     const sinceMs = clock.monotonicMs()
-    const { id } = await leases.grant({ ttl: retentionMs + leaseWindowMs })
+    const { id } = await leases.grant({ ttlMs: retentionMs + leaseWindowMs })
     this.granted.push({ id, sinceMs, answers: 0, bytes: 0 })
     while (this.granted[0] !== undefined && sinceMs - this.granted[0].sinceMs > retentionMs + leaseWindowMs)
       this.granted.shift()

@@ -21,10 +21,10 @@ export function clusterBackend(state: ClusterState, namespace: string): StreamBa
         {
           namespace,
           group: assignmentName(terms.name, terms.group, terms.number),
-          ttl: terms.ttlMs,
+          ttlMs: terms.ttlMs,
           items: Array.from({ length: terms.partitions }, (_, at) => String(at)),
           // Each partition decides for itself how long its handler may take.
-          grace: timerMsMax,
+          graceMs: timerMsMax,
           onError: terms.onError,
         },
         (owned) => own(grantOf(state, namespace, terms, owned)),

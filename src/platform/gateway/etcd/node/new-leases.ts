@@ -16,11 +16,11 @@ export class NewLeases {
   }
 
   /** Throws what `leases.grant` throws, except `LeaseExists`. */
-  async grant(leases: Leases, ttl: number, timeoutMs: number): ReturnType<Leases['grant']> {
+  async grant(leases: Leases, ttlMs: number, timeoutMs: number): ReturnType<Leases['grant']> {
     for (;;) {
       this.nextId ??= 2 ** 52 + Number(Buffer.from(this.random.bytes(8)).readBigUInt64BE() >> 13n)
       try {
-        return await leases.grant({ id: this.nextId++, ttl, timeoutMs })
+        return await leases.grant({ id: this.nextId++, ttlMs, timeoutMs })
       } catch (error) {
         if (!isNitroError(error, 'LeaseExists')) throw error
         this.nextId = undefined

@@ -65,7 +65,7 @@ class LeaseService {
     await checkRoomForLease(this.backend, call)
     const granted = await (id === 0
       ? this.backend.newLeases.grant(leases, ttl, timeoutMs)
-      : leases.grant({ id, ttl, timeoutMs }))
+      : leases.grant({ id, ttlMs: ttl, timeoutMs }))
     return { header: this.backend.header(), ID: granted.id, TTL: secondsOf(granted.ttlMs) }
   }
 

@@ -103,7 +103,7 @@ export class ModuleWorkload {
       const calls = Array.from({ length: burst }, () => call('loop', { n: tooManyIterations }))
       return Promise.all([...calls, call('add')])
     }
-    const { id } = await target.leases.grant({ ttl: 2_000 })
+    const { id } = await target.leases.grant({ ttlMs: 2_000 })
     await target.store.put(`${name}-neighbour/${id}`, '', { lease: id })
     return call('revoke', { n: id })
   }

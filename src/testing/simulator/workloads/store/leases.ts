@@ -48,7 +48,9 @@ async function grant(context: OperationContext): Promise<void> {
   shared.ttlMsMax = Math.max(shared.ttlMsMax, ttl)
   if (ttl === slidingTtlMs) return slide(context)
   const begun = facts(context)
-  const granted = await context.attempt('grants', () => context.connection.leases.grant({ ttl, ...context.options }))
+  const granted = await context.attempt('grants', () =>
+    context.connection.leases.grant({ ttlMs: ttl, ...context.options }),
+  )
   if (granted === undefined || 'refused' in granted) return
   const { id, ttlMs } = granted.value
   context.world.tell({ ...begun, what: 'granted', id, ttlMs })

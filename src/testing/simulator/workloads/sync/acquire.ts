@@ -32,10 +32,10 @@ export async function acquire<H extends Hold>(
   const ttlMs = random.pick(ttlsMs)
   const session = random.chance(0.3) ? await worker.session(ttlMs) : undefined
   const lot = random.between(0, 1)
-  const wait = lot < 0.15 ? 0 : lot < 0.4 ? Math.floor(random.between(50, 2_500)) : undefined
+  const waitMs = lot < 0.15 ? 0 : lot < 0.4 ? Math.floor(random.between(50, 2_500)) : undefined
   const limits = {
-    ...(wait === undefined ? {} : { wait }),
-    ...(random.chance(0.12) ? { maxHold: Math.floor(random.between(200, 2_500)) } : {}),
+    ...(waitMs === undefined ? {} : { waitMs }),
+    ...(random.chance(0.12) ? { maxHoldMs: Math.floor(random.between(200, 2_500)) } : {}),
     ...(random.chance(0.15) ? { timeoutMs: Math.floor(random.between(30, 600)) } : {}),
   }
   const cancel = cancelling(worker)
@@ -45,11 +45,11 @@ export async function acquire<H extends Hold>(
   let outcome: AcquireOutcome
   let owned: OwnedGrant<H> | undefined
   try {
-    const hold = await ask({ ttl: ttlMs, label, session, ...limits, ...cancel.options })
+    const hold = await ask({ ttlMs, label, session, ...limits, ...cancel.options })
     owned = { label, resource, ttlMs, hold, hasWriteInFlight: false }
     outcome = { how: 'granted', token: hold.token }
   } catch (error) {
-    outcome = outcomeOf(error, wait)
+    outcome = outcomeOf(error, waitMs)
   }
   cancel.end()
   worker.world.tell({ kind: 'acquire ended', client, label, outcome })
@@ -67,12 +67,12 @@ const enough = new Error('waited long enough')
 
 const sessionErrors: ReadonlySet<string> = new Set(['LockLost', 'LeaseLost', 'LeaseNotFound'])
 
-function outcomeOf(error: unknown, wait: number | undefined): AcquireOutcome {
+function outcomeOf(error: unknown, waitMs: number | undefined): AcquireOutcome {
   if (error === enough) return { how: 'cancelled' }
   if (!isNitroError(error)) throw error
   if (sessionErrors.has(error.code)) return { how: 'session lost' }
-  if (error.code === 'Timeout' && error.executed === 'no' && wait !== undefined) {
-    return { how: wait === 0 ? 'refused' : 'timed out' }
+  if (error.code === 'Timeout' && error.executed === 'no' && waitMs !== undefined) {
+    return { how: waitMs === 0 ? 'refused' : 'timed out' }
   }
   return { how: 'failed', code: error.code }
 }

@@ -64,21 +64,21 @@ export class SyncWorker {
   }
 
   /** Opens a session of the client's own, or reuses an open one; undefined if that fails. */
-  async session(ttl: number): Promise<Session | undefined> {
-    const known = this.sessions.get(ttl)
+  async session(ttlMs: number): Promise<Session | undefined> {
+    const known = this.sessions.get(ttlMs)
     if (known?.state === 'held' || known?.state === 'uncertain') return known
-    const opened = await this.attempt(() => this.connection.session({ ttl, timeoutMs: 5_000 }))
+    const opened = await this.attempt(() => this.connection.session({ ttlMs, timeoutMs: 5_000 }))
     if (opened === undefined || 'code' in opened) return undefined
-    this.sessions.set(ttl, opened)
+    this.sessions.set(ttlMs, opened)
     return opened
   }
 
   /** Closes one of those sessions, and with it ends everything that it holds. */
   async leave(): Promise<void> {
-    const [ttl] = this.sessions.keys()
-    if (ttl === undefined) return
-    const session = this.sessions.get(ttl)
-    this.sessions.delete(ttl)
+    const [ttlMs] = this.sessions.keys()
+    if (ttlMs === undefined) return
+    const session = this.sessions.get(ttlMs)
+    this.sessions.delete(ttlMs)
     await this.attempt(() => session?.close({ timeoutMs: 1_000 }) ?? Promise.resolve())
   }
 
