@@ -403,7 +403,8 @@ export interface Sync {
   barrier(name: BytesLike, options?: NameOptions): Barrier
   /**
    * Enters a double barrier. Resolves when `count` participants have entered. Await `leave()` before you enter again.
-   * Warns if participants of the last round were counted, or if one has a different count.
+   * Throws `Conflict` if it would open only by counting participants of the last round, and `CapacityMismatch` if an
+   * earlier participant has another count.
    */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   /** Returns a handle to the countdown latch of this name. */

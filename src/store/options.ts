@@ -364,7 +364,10 @@ export const streamSettingsRules = new OptionRules<StreamSettings>(
   { partitions: 'number', retainBytes: 'number', retainMs: 'number' },
   { unsupported: [retention] },
 )
-export const streamRemoveRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
+export const streamRemoveRules = new OptionRules<ReadOptions & { group: string }>(
+  { group: 'bytes', ...read },
+  { defined: ['group'] },
+)
 export const streamStatusRules = new OptionRules<ReadOptions & { group: string }>(
   { group: 'bytes', ...read },
   { defined: ['group'] },

@@ -6,11 +6,13 @@
  * at which the count was reached, even if some participants have left since. The value of a grant is its
  * count as text; that of an older release is empty.
  */
+import { NitroError } from '../../base/index.ts'
 import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
 import type { KvEntry } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
-import { Reporter, onAbort, withinLimits } from '../waiting/index.ts'
+import { onAbort, withinLimits } from '../waiting/index.ts'
+import { otherCount } from './cell.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
 import { followEntries } from './entries.ts'
@@ -40,9 +42,7 @@ export async function enterTogether(
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
       const together = await untilOpen(ports, grant, count, either, mustWait)
       if (together.size - earlier.filter((one) => together.has(one)).length < count) {
-        const message =
-          'a double barrier has counted participants of its last round; await leave() to keep rounds apart'
-        new Reporter(ports.logger).warn(message, { barrier: text(grant.resource.name) })
+        throw new NitroError('Conflict', 'others are still in the last round; await leave() before you enter again')
       }
       onAbort(grant.signal, () => (last.sequences = [...together]))
       return new Participant(ports, grant, together)
@@ -62,24 +62,22 @@ async function untilOpen(
   mustWait: () => void,
 ): Promise<Set<number>> {
   const range = syncRange(grant.resource)
-  const compare = countComparer(ports, grant, count)
   if (ports.doubtWatches !== undefined) {
-    const isOver = ({ size }: KeyEntries): boolean => {
-      if (size < count) mustWait()
-      return size >= count
+    const isOver = (entries: KeyEntries): boolean => {
+      checkCounts(entries.values(), grant, count)
+      if (entries.size < count) mustWait()
+      return entries.size >= count
     }
     const entries = await untilConfirmed(ports, { range, signal, isOver, everSince: grant.token })
-    entries.forEach(compare)
     return new Set([...entries.values()].map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   }
   const args = encodeRangeArgs({ ...range, revision: grant.token, limit: 0 })
   const { records } = decodeRangeResult(await ports.engine.query('kv', 'range', args, { signal }))
-  records.forEach(compare)
+  checkCounts(records, grant, count)
   const inside = new Set(records.map(({ key }) => decodeSyncKey(key)?.sequence ?? 0))
   if (inside.size >= count) return inside
   mustWait()
-  await watchKeys(ports, range, grant.token + 1, signal, ({ key, kind, entry }) => {
-    if (entry !== undefined) compare(entry)
+  await watchKeys(ports, range, grant.token + 1, signal, ({ key, kind }) => {
     const sequence = decodeSyncKey(key)?.sequence ?? 0
     if (kind === 'delete') inside.delete(sequence)
     else inside.add(sequence)
@@ -88,15 +86,12 @@ async function untilOpen(
   return inside
 }
 
-/** Returns a function that warns, once, of a participant with another count. */
-function countComparer({ logger }: SyncPorts, { resource }: Grant, count: number): (entry: KvEntry) => void {
-  let hasWarned = false
-  return ({ value }) => {
-    const otherCount = Number(text(decodeSyncEntry(value).value))
-    if (hasWarned || otherCount === 0 || otherCount === count) return
-    hasWarned = true
-    const fields = { barrier: text(resource.name), count, otherCount }
-    new Reporter(logger).warn('the participants of a double barrier have different counts', fields)
+/** Throws `CapacityMismatch` if a participant who has entered before this one has another count. */
+function checkCounts(entries: Iterable<KvEntry>, grant: Grant, count: number): void {
+  for (const { key, value } of entries) {
+    const theirs = Number(text(decodeSyncEntry(value).value))
+    const isEarlier = (decodeSyncKey(key)?.sequence ?? 0) < grant.sequence
+    if (isEarlier && theirs !== 0 && theirs !== count) throw otherCount(theirs, count)
   }
 }
 

@@ -83,6 +83,11 @@ class NamedLocks implements PlainSync {
 
   private acquireOptions(given: PlainLockOptions, by: string): AcquireOptions {
     const { ttl, wait, ...options } = readSyncOptions(given, plainLockRules, by)
-    return { ...options, ttlMs: options.ttlMs ?? ttl, waitMs: options.waitMs ?? wait, namespace: this.namespace }
+    return {
+      ...options,
+      ttlMs: options.ttlMs ?? ttl ?? undefined,
+      waitMs: options.waitMs ?? wait ?? undefined,
+      namespace: this.namespace,
+    }
   }
 }

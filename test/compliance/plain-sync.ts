@@ -123,7 +123,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
       await sync.unlock(`${id}/a`)
       await sync.unlock(`${id}-a`)
       await expect(sync.lock('')).rejects.toMatchObject({ code: 'KeyTooLarge' })
-      for (const ttl of [0, 999, 1_000.5, 2 ** 53, '2000', null]) {
+      for (const ttl of [0, 999, 1_000.5, 2 ** 53, '2000']) {
         await expect(sync.lock(id, { ttl: ttl as number })).rejects.toMatchObject({ code: 'InvalidArgument' })
       }
       for (const name of ['\ud800', 5, undefined]) {

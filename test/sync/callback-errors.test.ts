@@ -1,6 +1,6 @@
 /** Where the errors of callbacks go when no caller receives them. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { silentLogger, warnedKinds } from '../../base/index.ts'
+import { silentLogger } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { whenAborted } from '../../src/waiting/index.ts'
 import { World } from '../node/world.ts'
@@ -110,11 +110,9 @@ test.each(['leaves', 'closes'])('nothing is reported when a member %s', async (h
 })
 
 test.each(['retryCount', 'retryDelay', 'retryJitter', 'driftFactor', 'automaticExtensionThreshold'])(
-  "Redlock's %s gives a warning, and the lock",
+  "Redlock's %s is refused",
   async (name) => {
-    warnedKinds.clear()
-    expect(await client.sync.withLock('x', ({ state }) => state, { [name]: 0 })).toBe('held')
-    expect(warn.mock.calls).toEqual([[expect.stringContaining(name), 'NitroStateWarning']])
+    await expect(client.sync.lock('x', { [name]: 0 })).rejects.toThrow(`${name}: lock has no such option`)
   },
 )
 

@@ -4,7 +4,6 @@ import { Acquirer } from '../../src/sync/acquire.ts'
 import { groupResource, resourceFor } from '../../src/sync/names.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 let world
 let node
@@ -105,24 +104,22 @@ test('other permits are refused with advice that works', async () => {
   expect((await node.sync.semaphore('pool', { permits: 3 })).state).toBe('held')
 })
 
-test.each([
-  [3, 0],
-  [2, 2],
-])('a double barrier with the counts 3 and %i, and an older client, gives %i warnings', async (count, expected) => {
-  const warnings = captureWarnings()
-  const old = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
-  await old.acquire({ resource: resourceFor('doubleBarrier', 'b'), mode: 'shared', capacity: 0 }, {})
-  await Promise.all([node.sync.enter('b', { count: 3 }), node.sync.enter('b', { count })])
-  expect(warnings()).toEqual(Array(expected).fill(expect.stringContaining('different counts')))
+test('a double barrier refuses a participant with another count', async () => {
+  const first = node.sync.enter('counted', { count: 3 })
+  await expect(node.sync.enter('counted', { count: 2 })).rejects.toMatchObject({ code: 'CapacityMismatch' })
+  await Promise.all([first, ...[1, 2].map(() => node.sync.enter('counted', { count: 3 }))])
 })
 
-test('a double barrier warns if a client meets its last round again, which leave() prevents', async () => {
-  const warnings = captureWarnings()
+test('a double barrier counts an older client, which names no count', async () => {
+  const old = new Acquirer({ ...world.clientPorts, engine: node.engine, session: node.session })
+  await old.acquire({ resource: resourceFor('doubleBarrier', 'b'), mode: 'shared', capacity: 0 }, {})
+  expect((await node.sync.enter('b', { count: 2 })).state).toBe('held')
+})
+
+test('a double barrier does not open for the participants of its last round, whom leave() waits for', async () => {
   const enter = () => node.sync.enter('rounds', { count: 2, waitMs: 5_000 })
   for (let round = 0; round < 2; round++) await Promise.all([enter(), enter()].map(async (one) => (await one).leave()))
   const [fast] = await Promise.all([enter(), enter()])
-  expect(warnings()).toEqual([])
   await fast[Symbol.asyncDispose]()
-  await enter()
-  expect(warnings()).toEqual([expect.stringContaining('leave()')])
+  await expect(enter()).rejects.toMatchObject({ code: 'Conflict', message: expect.stringContaining('leave()') })
 })

@@ -2,7 +2,7 @@
  * One run of `snapshot revert`: it checks the permissions, copies the source, compares it with the cluster, and only then
  * writes. Whatever is wrong with the source is therefore found while nothing has changed.
  */
-import { NitroError, hex, isNitroError } from '../../../base/index.ts'
+import { NitroError, hex, isNitroError, withoutUndefined } from '../../../base/index.ts'
 import { defaultLimits } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import { del } from '../../store/index.ts'
@@ -23,7 +23,11 @@ export async function runRevert(context: CliContext, client: Client, request: Re
   const { selection, source, timeoutMs } = request
   const { revision } = await client.store.range({ ...selection, countOnly: true, timeoutMs })
   // Permissions are checked for both branches, and this one never runs.
-  if (!request.isDryRun) await client.store.txn().else(del(selection)).commit({ timeoutMs })
+  if (!request.isDryRun)
+    await client.store
+      .txn()
+      .else(del(withoutUndefined(selection)))
+      .commit({ timeoutMs })
   const { clusterId } = await client.admin.status({ timeoutMs })
   const bounds = [selection.start, selection.end].map((key) => (key === undefined ? '' : hex(key)))
   const names = [clusterId, ...bounds, 'file' in source ? 'backup' : String(source.revision)]
