@@ -6,12 +6,11 @@
  * at which the count was reached, even if some participants have left since. The value of a grant is its
  * count as text; that of an older release is empty.
  */
-import { NitroError } from '../../base/index.ts'
 import { decodeRangeResult, decodeSyncEntry, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
 import type { KvEntry } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Together, WaitOptions } from '../api/index.ts'
-import { onAbort, withinLimits } from '../waiting/index.ts'
+import { Reporter, onAbort, withinLimits } from '../waiting/index.ts'
 import { otherCount } from './cell.ts'
 import { untilConfirmed } from './confirmed-wait.ts'
 import type { KeyEntries } from './confirmed-wait.ts'
@@ -42,7 +41,9 @@ export async function enterTogether(
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
       const together = await untilOpen(ports, grant, count, either, mustWait)
       if (together.size - earlier.filter((one) => together.has(one)).length < count) {
-        throw new NitroError('Conflict', 'others are still in the last round; await leave() before you enter again')
+        const message =
+          'a double barrier has counted participants of its last round; await leave() to keep rounds apart'
+        new Reporter(ports.logger).warn(message, { barrier: text(grant.resource.name) })
       }
       onAbort(grant.signal, () => (last.sequences = [...together]))
       return new Participant(ports, grant, together)

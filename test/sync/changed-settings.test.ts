@@ -4,6 +4,7 @@ import { Acquirer } from '../../src/sync/acquire.ts'
 import { groupResource, resourceFor } from '../../src/sync/names.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
+import { captureWarnings } from '../support/warnings.ts'
 
 let world
 let node
@@ -116,10 +117,13 @@ test('a double barrier counts an older client, which names no count', async () =
   expect((await node.sync.enter('b', { count: 2 })).state).toBe('held')
 })
 
-test('a double barrier does not open for the participants of its last round, whom leave() waits for', async () => {
+test('a double barrier warns if a client meets its last round again, which leave() prevents', async () => {
+  const warnings = captureWarnings()
   const enter = () => node.sync.enter('rounds', { count: 2, waitMs: 5_000 })
   for (let round = 0; round < 2; round++) await Promise.all([enter(), enter()].map(async (one) => (await one).leave()))
   const [fast] = await Promise.all([enter(), enter()])
+  expect(warnings()).toEqual([])
   await fast[Symbol.asyncDispose]()
-  await expect(enter()).rejects.toMatchObject({ code: 'Conflict', message: expect.stringContaining('leave()') })
+  await enter()
+  expect(warnings()).toEqual([expect.stringContaining('leave()')])
 })
