@@ -108,7 +108,7 @@ test('a range without a limit is the same in every order, whether one answer has
     const node = await world.open(name, { limits })
     nodes.push(node)
     await node.ready()
-    for (const [at, key] of [...'dbfagcedbhb'].entries()) await node.store.put(key, String(at % 3))
+    for (const [at, key] of 'dbfagcedbhb'.split('').entries()) await node.store.put(key, String(at % 3))
     return node.store
   }
   const [tight, roomy] = [await open('tight', { rangeRecords: 2 }), await open('roomy', {})]

@@ -128,7 +128,7 @@ test.each([undefined, null])('a selector or condition that is %s is refused', (m
     }
     for (const [name, all] of Object.entries(calls)) {
       for (const call of all)
-        await expect((async () => call({ [name]: missing }))(), `${call}`).rejects.toThrow(`${name} is ${missing};`)
+        await expect((async () => call({ [name]: missing }))(), String(call)).rejects.toThrow(`${name} is ${missing};`)
     }
   }),
 )
