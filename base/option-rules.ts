@@ -29,8 +29,6 @@ export type OptionType =
   | 'signal'
   | 'any'
 
-export type OptionRule = OptionType | `${OptionType}!`
-
 /** Fields that a function cannot honour. */
 export interface UnsupportedOptions {
   readonly names: readonly string[]
@@ -40,14 +38,12 @@ export interface UnsupportedOptions {
   readonly significant?: false | null | undefined
   /** Recognises options in which these fields are harmless. */
   readonly unless?: (options: object) => boolean
-  readonly warns?: boolean
   /** What to do instead. */
   readonly advice: string
 }
 
 /** What a function refuses besides wrong types and misspelt names. */
 interface Policy<Options> {
-  readonly critical?: boolean
   /** Rejects every unknown field. */
   readonly strict?: boolean
   /**
@@ -123,17 +119,15 @@ const cachedNamesMax = 256
 
 /** The options of a function. The compiler demands one entry for each field of `Options`. */
 export class OptionRules<Options> {
-  readonly types: Readonly<Record<keyof Options, OptionRule>>
+  readonly types: Readonly<Record<keyof Options, OptionType>>
   private readonly known: ReadonlyMap<string, OptionType>
   private readonly policy: Policy<Options>
   /** Cached by field name, so that a reused options object does not cost a spelling comparison on every call. */
   private readonly objections = new Map<string, readonly Objection[]>()
 
-  constructor(types: Readonly<Record<keyof Options, OptionRule>>, policy: Policy<Options> = {}) {
+  constructor(types: Readonly<Record<keyof Options, OptionType>>, policy: Policy<Options> = {}) {
     this.types = types
-    this.known = new Map(
-      Object.entries<OptionRule>(types).map(([name, rule]) => [name, rule.replace('!', '') as OptionType]),
-    )
+    this.known = new Map(Object.entries<OptionType>(types))
     this.policy = policy
   }
 
@@ -261,13 +255,6 @@ function checkDefined(options: Readonly<Record<string, unknown>>, names: readonl
 /** Whether these arguments come from `keys.map(get)` or the like, which passes an index in place of the options. */
 export function isArrayCallback(args: ArrayLike<unknown>): boolean {
   return typeof args[1] === 'number' && Array.isArray(args[2])
-}
-
-export function durationOf(
-  options: { readonly ttlMs?: number | undefined; readonly ttl?: number | undefined },
-  name: 'ttl',
-): number | undefined {
-  return options.ttlMs ?? options[name]
 }
 
 /** A name without case, separators and unit of time: `TTL`, `ttl_ms` and `ttlSeconds` all give `ttl`. */

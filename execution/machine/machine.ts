@@ -83,7 +83,7 @@ const machineRules = new OptionRules<MachineOptions>({
   flags: 'any',
   modules: 'any',
   print: 'any',
-  guard: 'any!',
+  guard: 'any',
   checkPrograms: 'truthy',
   leaseGraceMs: 'number',
   opensOnce: 'truthy',

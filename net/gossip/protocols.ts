@@ -7,7 +7,7 @@ import type { Clock, Random, Scheduler, Timer, Value } from '../../base/index.ts
 import type { Neighbours } from './neighbours.ts'
 import { checkHandler, checkName, encodeWithin } from './values.ts'
 
-const tellRules = new OptionRules<{ except: string }>({ except: 'string!' })
+const tellRules = new OptionRules<{ except: string }>({ except: 'string' })
 
 const protocolRules = new OptionRules<GossipProtocol>(
   { name: 'any', version: 'any', start: 'any', message: 'any', opened: 'any', joined: 'any', left: 'any' },

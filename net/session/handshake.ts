@@ -26,8 +26,8 @@ import type { Link } from '../link/transport.ts'
 const connectRules = new OptionRules<ConnectOptions>({
   scheduler: 'any',
   timeoutMs: 'numeric',
-  verify: 'function!',
-  believes: 'function!',
+  verify: 'function',
+  believes: 'function',
 })
 
 const acceptRules = /* @__PURE__ */ new OptionRules<AcceptOptions>({

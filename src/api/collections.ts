@@ -47,7 +47,7 @@ export type CollectionPutOpOptions = Pick<WriteOptions, 'ttlMs' | 'lease' | 'ign
 /** Options of {@link Collection.list}. */
 export interface CollectionListOptions extends GetOptions {
   /** Only ids that begin with this text. It excludes `start` and `end`, and must not be undefined. */
-  readonly prefix?: string | undefined
+  readonly prefix?: string
   /** The first id. */
   readonly start?: string | undefined
   /** Only ids before this one. */
@@ -67,9 +67,9 @@ export interface CollectionWatchOptions extends Pick<
   'fromRevision' | 'progressMs' | 'staleAfterMs' | 'signal'
 > {
   /** Only this id. It must not be undefined. */
-  readonly id?: string | undefined
+  readonly id?: string
   /** Only ids that begin with this text. It must not be undefined. */
-  readonly prefix?: string | undefined
+  readonly prefix?: string
 }
 
 /** A change to one id. `invalid` means that a value was written which is not JSON, or which the schema refuses. */

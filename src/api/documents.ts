@@ -185,7 +185,7 @@ export interface DocumentEntry {
 
 /** Options of {@link DocumentStore.docs}: which documents, and how many at most. */
 export interface DocumentsOptions extends ReadOptions {
-  readonly prefix?: BytesLike | undefined
+  readonly prefix?: BytesLike
   readonly limit?: number | undefined
 }
 

@@ -164,7 +164,7 @@ export interface StreamGroupOptions extends RequestOptions {
    * The result of `guard()` on a lock or an assigned item. If that grant is no longer held, the request fails with
    * `NotHeld` and changes nothing.
    */
-  readonly guard?: Condition | undefined
+  readonly guard?: Condition
   /**
    * The {@link StreamPage.number} from an earlier read. The request throws `NotFound` if that stream has been removed,
    * even if its name has been reused.
@@ -286,15 +286,12 @@ export interface EventStreams {
   /**
    * Removes a stream and its groups, or only `group` if that is given. Returns false if there was nothing to remove.
    */
-  remove(stream: string, options?: RequestOptions & { readonly group?: string | undefined }): Promise<boolean>
+  remove(stream: string, options?: RequestOptions & { readonly group?: string }): Promise<boolean>
   /**
    * Returns a stream's settings, size and groups (only `group` if that is given), or undefined if the stream does not
    * exist.
    */
-  status(
-    stream: string,
-    options?: ReadOptions & { readonly group?: string | undefined },
-  ): Promise<StreamStatus | undefined>
+  status(stream: string, options?: ReadOptions & { readonly group?: string }): Promise<StreamStatus | undefined>
   /** All streams whose names begin with `prefix`, by name. */
-  list(options?: ReadOptions & { readonly prefix?: string | undefined }): AsyncIterable<StreamInfo>
+  list(options?: ReadOptions & { readonly prefix?: string }): AsyncIterable<StreamInfo>
 }

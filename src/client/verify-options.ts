@@ -43,10 +43,10 @@ export interface VerifySettings extends Omit<VerifyOptions, 'clusterId'> {
 }
 
 const verifyRules = new OptionRules<VerifyOptions>({
-  clusterId: 'string!',
-  minEpoch: 'number!',
-  signer: 'object!',
-  onReceipt: 'function!',
+  clusterId: 'string',
+  minEpoch: 'number',
+  signer: 'object',
+  onReceipt: 'function',
 })
 
 /** Refuses fields of `verify` that are written beside it. */

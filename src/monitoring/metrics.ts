@@ -33,7 +33,7 @@ export interface PrometheusOptions {
   readonly registry?: MetricsRegistry | undefined
 }
 
-const rules = new OptionRules<PrometheusOptions>({ registry: 'any' }, { critical: true, strict: true })
+const rules = new OptionRules<PrometheusOptions>({ registry: 'any' }, { strict: true })
 
 /** From 0.1 ms to 10 s, which covers the range from a sync on NVMe to a failing disk. */
 const secondsBuckets = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]

@@ -279,10 +279,10 @@ function checkUseOfFiles({ certByAddress, certFile, discover, tls, trustedCaFile
 }
 
 const oidcRules = new OptionRules<OidcProvider>({
-  issuer: 'string!',
-  audience: 'any!',
-  user: 'string!',
-  roles: 'string!',
+  issuer: 'string',
+  audience: 'any',
+  user: 'string',
+  roles: 'string',
 })
 
 function checkOidcProvider(service: OidcProvider): void {

@@ -53,7 +53,7 @@ export interface VerifiedReceipt extends ProvenRequest {
 
 const rules = new OptionRules<VerifyReceiptOptions>(
   { clusterId: 'string', minEpoch: 'number', allowRefusal: 'boolean' },
-  { strict: true, critical: true },
+  { strict: true },
 )
 
 /**

@@ -49,7 +49,7 @@ import type {
   StreamWaitingKeys,
 } from '../api/index.ts'
 import { Pacer, type PacerPorts } from '../waiting/index.ts'
-import { checkNumber, requireNumber } from './input.ts'
+import { checkNumber, requireNumber, toBytes } from './input.ts'
 import {
   streamAppendRules,
   streamListRules,
@@ -223,27 +223,18 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       return decodeStreamSettings(await command(stream, 'set', args, options))
     },
 
-    async remove(
-      stream: string,
-      options: RequestOptions & { readonly group?: string | undefined } = {},
-    ): Promise<boolean> {
+    async remove(stream: string, options: RequestOptions & { readonly group?: string } = {}): Promise<boolean> {
       // A group name passed here by mistake must not remove the whole stream.
       checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
       streamRemoveRules.check(options, 'remove')
       const { group } = options
-      if (group === undefined && 'group' in options) {
-        throw new NitroError(
-          'InvalidArgument',
-          'group is undefined, so remove would delete the whole stream; if you mean that, leave it out',
-        )
-      }
       const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
       return decodeStreamChanged(await command(stream, 'remove', args, options))
     },
 
     async status(
       stream: string,
-      options: ReadOptions & { readonly group?: string | undefined } = {},
+      options: ReadOptions & { readonly group?: string } = {},
     ): Promise<StreamStatus | undefined> {
       streamStatusRules.check(options, 'status')
       const name = streamBytes(stream)
@@ -265,9 +256,9 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       }
     },
 
-    async *list(options: ReadOptions & { readonly prefix?: string | undefined } = {}): AsyncIterable<StreamInfo> {
+    async *list(options: ReadOptions & { readonly prefix?: string } = {}): AsyncIterable<StreamInfo> {
       streamListRules.check(options, 'list')
-      const prefix = utf8(options.prefix ?? '')
+      const prefix = toBytes(options.prefix ?? '', 'prefix')
       const pacer = new Pacer(ports)
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)

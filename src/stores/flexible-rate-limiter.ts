@@ -38,7 +38,7 @@ const secondLimiterMessage =
 
 const rules = new OptionRules<FlexibleRateLimiterOptions<never, unknown>>(
   { ...limiterRules.types, base: 'function' },
-  { critical: true, strict: true },
+  { strict: true },
 )
 
 /** Marks the options of `consume`, which the library passes on to the method that also serves `penalty` and `reward`. */

@@ -9,7 +9,7 @@ export interface PrefixOptions {
   readonly prefix?: string | undefined
 }
 
-export const prefixRules = new OptionRules<PrefixOptions>({ prefix: 'string' }, { critical: true, strict: true })
+export const prefixRules = new OptionRules<PrefixOptions>({ prefix: 'string' }, { strict: true })
 
 const longestName = 256
 

@@ -31,7 +31,7 @@ export interface KeyvStoreOptions extends PrefixOptions, TimeoutOptions {
 
 const keyvRules = new OptionRules<KeyvStoreOptions>(
   { ...prefixRules.types, ...timeoutTypes, maxBytes: 'number' },
-  { critical: true, strict: true },
+  { strict: true },
 )
 
 /** What Keyv calls. Times to live are in milliseconds. */

@@ -22,5 +22,5 @@ export interface LimiterOptions extends PrefixOptions, TimeoutOptions {
 
 export const limiterRules = new OptionRules<LimiterOptions>(
   { ...prefixRules.types, ...timeoutTypes, refuseLocally: 'boolean', countInBackground: 'boolean' },
-  { critical: true, strict: true },
+  { strict: true },
 )

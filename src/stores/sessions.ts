@@ -80,7 +80,7 @@ interface FastifyRequest {
 
 const rules = new OptionRules<SessionStoreOptions>(
   { base: 'function', prefix: 'string', ttlMs: 'number', renewLazily: 'boolean' },
-  { critical: true, strict: true },
+  { strict: true },
 )
 
 /**

@@ -53,7 +53,7 @@ const rules = new OptionRules<SocketIoAdapterOptions<unknown>>(
     heartbeatInterval: 'number',
     heartbeatTimeout: 'number',
   },
-  { critical: true, strict: true },
+  { strict: true },
 )
 /** The numbers that `socket.io-adapter` gives to the messages between servers. */
 const messageTypes = { initialHeartbeat: 1, broadcast: 3, join: 4, leave: 5, disconnect: 6 }

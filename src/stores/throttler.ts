@@ -8,7 +8,7 @@ import { KeySpace, type PrefixOptions, checkStore, prefixRules } from './key-spa
 
 const rules = new OptionRules<PrefixOptions & TimeoutOptions>(
   { ...prefixRules.types, ...timeoutTypes },
-  { critical: true, strict: true },
+  { strict: true },
 )
 
 /** The state of one caller. The times are in seconds. */

@@ -463,3 +463,11 @@ test('a waitMs of 0 checks once, and succeeds if there is nothing to wait for', 
     await expect(receipt.anchored(once)).rejects.toMatchObject(timeout)
     expect(await receipt.anchored()).toEqual(await receipt.anchored(once))
   }))
+
+test('the index of map() is no option of a collection', () =>
+  withClient(async ({ store }) => {
+    const [users, ids] = [store.collection('users/'), ['ada', 'bob']]
+    await users.put('bob', 2)
+    expect(await Promise.all(ids.map(users.get))).toMatchObject([undefined, { value: 2 }])
+    expect(await Promise.all(ids.map(users.delete))).toMatchObject([{ deleted: 0 }, { deleted: 1 }])
+  }))

@@ -13,9 +13,9 @@ import { openIdentity } from './open-identity.ts'
 /** The options that decide which cluster is reached, and as whom. The client checks the others. */
 const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' | 'invite' | 'trust'>>({
   endpoints: 'any',
-  identity: 'any!',
+  identity: 'any',
   invite: 'string',
-  trust: 'string!',
+  trust: 'string',
 })
 
 /** Options of `connect` with an identity or an invite. Both contain endpoints, so `endpoints` is optional. */

@@ -91,7 +91,7 @@ const rules = new OptionRules<BackupOptions>(
     keyFile: 'string',
     timeoutMs: 'number',
   },
-  { strict: true, critical: true },
+  { strict: true },
 )
 
 /** Throws `InvalidArgument`. */

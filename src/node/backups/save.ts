@@ -33,7 +33,7 @@ export interface SaveSnapshotResult {
 
 const rules = new OptionRules<SaveSnapshotOptions>(
   { encryptTo: 'any', secret: 'boolean', onProgress: 'function', ...requestRules.types },
-  { strict: true, critical: true },
+  { strict: true },
 )
 const freshnessMs = 3_000
 

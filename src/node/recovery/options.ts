@@ -55,23 +55,20 @@ export interface RecoverResult {
   readonly restored: RestoreResult | undefined
 }
 
-const rules = new OptionRules<RecoverOptions>(
-  {
-    directories: 'any',
-    dataDir: 'string',
-    name: 'string',
-    listen: 'string',
-    save: 'string',
-    programs: 'object',
-    limits: 'object',
-    checkPrograms: 'boolean',
-    callTimeoutMs: 'number',
-    acceptChangedResults: 'boolean',
-    upTo: 'number',
-    onReading: 'function',
-  },
-  { critical: true },
-)
+const rules = new OptionRules<RecoverOptions>({
+  directories: 'any',
+  dataDir: 'string',
+  name: 'string',
+  listen: 'string',
+  save: 'string',
+  programs: 'object',
+  limits: 'object',
+  checkPrograms: 'boolean',
+  callTimeoutMs: 'number',
+  acceptChangedResults: 'boolean',
+  upTo: 'number',
+  onReading: 'function',
+})
 
 /** Throws `InvalidArgument`. */
 export function checkRecoverOptions(options: RecoverOptions): void {

@@ -31,7 +31,7 @@ type ClosingNode = Pick<Node, 'close' | 'stopped'>
 
 const rules = new OptionRules<ShutdownOptions>(
   { server: 'any', beforeClose: 'function', drainMs: 'number', logger: 'object' },
-  { strict: true, critical: true },
+  { strict: true },
 )
 const defaultDrainMs = 20_000
 /** Well above the 110 s that `Node.close` may wait, so that only a node that hangs reaches it. */

@@ -88,7 +88,7 @@ const meshRules = new OptionRules<MeshOptions>(
     protocols: 'any',
     identity: 'any',
     users: 'any',
-    insecure: 'truthy!',
+    insecure: 'truthy',
     allowOrigin: 'any',
     logger: 'any',
     metrics: 'any',

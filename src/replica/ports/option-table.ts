@@ -3,7 +3,7 @@
  * default, and its value reaches every part as `settings.NAME`. The other options make ports, or follow rules between options.
  */
 import { NitroError, checkTimeout } from '../../../base/index.ts'
-import type { OptionRule } from '../../../base/index.ts'
+import type { OptionType } from '../../../base/index.ts'
 import type { MachineLimits } from '../../../execution/index.ts'
 import { bad } from './discovery-options.ts'
 import { memoryModes } from './memory.ts'
@@ -17,7 +17,7 @@ export const defaultTimeoutMs = 10_000
 type Resolve<Given, Value = Given> = (given: Given | undefined, name: string, isInMemory: boolean) => Value
 
 interface OptionRow {
-  readonly type: OptionRule
+  readonly type: OptionType
   readonly resolve?: Resolve<never, unknown>
 }
 
@@ -30,15 +30,15 @@ const table = {
   join: { type: 'any' },
   discover: { type: 'any' },
   joinSecret: { type: 'any' },
-  voters: { type: 'number!' },
-  bootstrapExpect: { type: 'number!' },
-  onQuorumLoss: { type: 'string!' },
-  zone: { type: 'string!' },
-  removeAfterMs: { type: 'number!' },
+  voters: { type: 'number' },
+  bootstrapExpect: { type: 'number' },
+  onQuorumLoss: { type: 'string' },
+  zone: { type: 'string' },
+  removeAfterMs: { type: 'number' },
   learner: { type: 'boolean', resolve: isTrue },
-  insecure: { type: 'truthy!' },
+  insecure: { type: 'truthy' },
   programs: { type: 'any' },
-  acceptChangedResults: { type: 'boolean!', resolve: isTrue },
+  acceptChangedResults: { type: 'boolean', resolve: isTrue },
   checkPrograms: { type: 'boolean', resolve: isTrue },
   consensus: { type: 'any', resolve: choice(protocols, 'raft', 'raft or bft') },
   operator: { type: 'any' },
@@ -50,12 +50,12 @@ const table = {
   tls: { type: 'any' },
   foundingSecret: { type: 'any' },
   invite: { type: 'any' },
-  certificateTtlMs: { type: 'numeric!', resolve: orDefault(Infinity) },
+  certificateTtlMs: { type: 'numeric', resolve: orDefault(Infinity) },
   certFile: { type: 'any' },
   keyFile: { type: 'any' },
   trustedCaFile: { type: 'any' },
-  trustedCaUser: { type: 'string!' },
-  certByAddress: { type: 'string!' },
+  trustedCaUser: { type: 'string' },
+  certByAddress: { type: 'string' },
   allowOrigin: { type: 'any' },
   companyLogins: { type: 'any' },
   print: { type: 'any' },
@@ -63,7 +63,7 @@ const table = {
   electionTimeoutMs: { type: 'numeric' },
   timeoutMs: { type: 'number', resolve: (ms: number | undefined) => checkTimeout(ms ?? defaultTimeoutMs) },
   callTimeoutMs: {
-    type: 'number!',
+    type: 'number',
     resolve: whole({
       min: 0,
       default: defaultCallTimeoutMs,
@@ -71,12 +71,12 @@ const table = {
     }),
   },
   minFreeDiskBytes: {
-    type: 'number!',
+    type: 'number',
     resolve: whole({ min: 0, default: undefined, must: 'a whole number of bytes, 0 or more' }),
   },
   backup: { type: 'any' },
   scrubIntervalMs: {
-    type: 'number!',
+    type: 'number',
     resolve: whole({
       min: 1000,
       orZero: true,
@@ -86,11 +86,11 @@ const table = {
     }),
   },
   sizes: { type: 'any' },
-  watchMemory: { type: 'string!', resolve: choice(memoryModes, 'shared', 'dedicated, shared or off') },
-  thread: { type: 'boolean!' },
+  watchMemory: { type: 'string', resolve: choice(memoryModes, 'shared', 'dedicated, shared or off') },
+  thread: { type: 'boolean' },
   ports: { type: 'any' },
   limits: { type: 'any', resolve: orDefault<Partial<MachineLimits>>({}) },
-  initialSettings: { type: 'object!' },
+  initialSettings: { type: 'object' },
   authTokenTtlMs: { type: 'any', resolve: checked(isWholeFrom(1), 3_600_000, 'whole milliseconds from 1 on') },
   flagsUpTo: { type: 'any', resolve: checked(isWholeFrom(0), undefined, 'the number of a flag, or 0 for none') },
 } as const satisfies Record<string, OptionRow>
@@ -105,7 +105,7 @@ export type MemberOptions = { readonly [Name in ResolvedName]: ReturnType<Table[
 const rows = Object.entries<OptionRow>(table)
 
 export const optionTypes = Object.fromEntries(rows.map(([name, { type }]) => [name, type])) as Readonly<
-  Record<keyof Table, OptionRule>
+  Record<keyof Table, OptionType>
 >
 
 /** Checks bounds, and fills in defaults. Inherited options count. Throws `InvalidArgument`. */

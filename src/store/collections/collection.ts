@@ -1,5 +1,5 @@
 /** Implements `store.collection()` by the store's own methods. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, isArrayCallback } from '../../../base/index.ts'
 import { isPromise } from '../../api/codec.ts'
 import type {
   Collection,
@@ -50,7 +50,8 @@ export function createCollection<T, Input>(
     prefix,
     op: collectionOps(store, format),
     key: (id) => key(format.keyOf(id)),
-    async get(id, options) {
+    async get(id, passed) {
+      const options = isArrayCallback(arguments) ? undefined : passed
       const deadline = new Deadline(ports, options)
       const entry = await deadline.send(order.after(id, undefined), options, (_, rest) =>
         store.get(format.keyOf(id), rest),
@@ -95,7 +96,8 @@ export function createCollection<T, Input>(
         entry: entry && (written === undefined ? await read(entry, deadline) : typedEntry(id, written, entry)),
       }
     },
-    async delete(id, options) {
+    async delete(id, passed) {
+      const options = isArrayCallback(arguments) ? undefined : passed
       collectionDeleteRules.check(options, 'delete')
       const deadline = new Deadline(ports, options)
       return order.write(id, undefined, (ready) =>

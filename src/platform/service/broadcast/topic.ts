@@ -10,7 +10,7 @@ import type { Schema } from '../definition/contract.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import type { Instance } from '../discovery/discovery.ts'
 
-const topicRules = new OptionRules<{ schema: Schema }>({ schema: 'any!' })
+const topicRules = new OptionRules<{ schema: Schema }>({ schema: 'any' })
 
 /** The service whose endpoints are topics. */
 export const topicsService = 'topics'

@@ -25,7 +25,7 @@ export interface ProtobufOptions {
 
 const optionRules = new OptionRules<ProtobufOptions>(
   { importPaths: 'any' },
-  { unsupported: [{ names: ['includeDirs'], warns: true, advice: 'did you mean importPaths?' }] },
+  { unsupported: [{ names: ['includeDirs'], advice: 'did you mean importPaths?' }] },
 )
 
 /** One `rpc` of a `.proto` file. */

@@ -26,7 +26,7 @@ interface FileOptions {
 
 const fileRules = new OptionRules<FileOptions>(
   { format: 'string', prefix: 'string', optional: 'boolean' },
-  { strict: true, critical: true },
+  { strict: true },
 )
 
 /**

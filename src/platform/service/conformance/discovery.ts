@@ -19,10 +19,7 @@ export interface DiscoverySuiteOptions {
   readonly outages?: boolean | undefined
 }
 
-const suiteRules = new OptionRules<DiscoverySuiteOptions>(
-  { lists: 'string', outages: 'boolean' },
-  { strict: true, critical: true },
-)
+const suiteRules = new OptionRules<DiscoverySuiteOptions>({ lists: 'string', outages: 'boolean' }, { strict: true })
 
 type Cases = Readonly<Record<string, (trial: DiscoveryTrial) => Promise<void>>>
 

@@ -14,8 +14,8 @@ const limitRules = new OptionRules<ServiceLimits>({
 
 const answerRules = new OptionRules<AnswerHttpOptions>({
   allowOrigin: 'any',
-  hosts: 'object!',
-  onBehalfOf: 'string!',
+  hosts: 'object',
+  onBehalfOf: 'string',
   limits: 'object',
 })
 

@@ -29,12 +29,9 @@ export const jobsPerStep = 250
 export const jobStates: readonly JobState[] = ['waiting', 'running', 'delayed', 'failed']
 const pageRules = new OptionRules<JobPageOptions>(
   { limit: 'any', after: 'string', signal: 'signal', timeoutMs: 'number' },
-  { strict: true, critical: true },
+  { strict: true },
 )
-const allRules = new OptionRules<RequestOptions>(
-  { signal: 'signal', timeoutMs: 'number' },
-  { strict: true, critical: true },
-)
+const allRules = new OptionRules<RequestOptions>({ signal: 'signal', timeoutMs: 'number' }, { strict: true })
 
 export const toStored = (given: string): string => latin1(utf8(given))
 export const fromStored = (stored: string): string => text(fromLatin1(stored))

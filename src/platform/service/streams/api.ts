@@ -113,8 +113,6 @@ export interface ConsumeOptions {
    * Default 10,000.
    */
   readonly ttlMs?: number | undefined
-  /** The same as `ttlMs`. */
-  readonly ttl?: number | undefined
 }
 
 /** A member of a group. */

@@ -1,7 +1,7 @@
 /**
  * Validates the names and options passed to an app's streams and consumers. Every function throws `InvalidArgument`.
  */
-import { NitroError, OptionRules, checkObject, durationOf, timerMsMax } from '../../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, timerMsMax } from '../../../../base/index.ts'
 import { streamLimits } from '../../../../execution/codec.ts'
 import type { NewStreamEvent, StreamSettings } from '../../../api/index.ts'
 import { isDate, newDate } from '../codecs/dates.ts'
@@ -24,9 +24,8 @@ const consumeRules = new OptionRules<ConsumeOptions>(
     backoff: 'any',
     timeoutMs: 'any',
     order: 'any',
-    retainBacklog: 'boolean!',
+    retainBacklog: 'boolean',
     ttlMs: 'any',
-    ttl: 'any',
   },
   {
     strict: true,
@@ -89,7 +88,7 @@ export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
   consumeRules.check(options, 'consume()')
   const { from, timeoutMs, order = 'partition' } = options
   if (order !== 'partition' && order !== 'key') throw wrongOption('order', order, "'partition' or 'key'")
-  const ttlMs = durationOf(options, 'ttl') ?? 10_000
+  const ttlMs = options.ttlMs ?? 10_000
   return {
     from: checkFrom(from),
     retries: readRetryPolicy(options),
