@@ -57,6 +57,7 @@ export class DocRegister extends Handle {
   /** Sets the value. Throws `NotCanonical` for a value that merged state can't hold. */
   set(value: Value): void {
     const { core, place } = this
+    core.copies.refuseLostEdit(value, () => [this.get()])
     const { rewritableFrom } = core
     const seq = rewritableFrom < 0 ? -1 : (place.content as Register).rewritable(core.replica, rewritableFrom)
     if (seq >= 0) core.rewrite(place, seq, () => value)
@@ -78,6 +79,7 @@ export class DocMultiValue extends Handle {
 
   /** Replaces all current values with one. Throws `NotCanonical`. */
   set(value: Value): void {
+    this.core.copies.refuseLostEdit(value, () => this.values())
     this.core.perform(this.place, multiValueOps.set, '', value)
   }
 

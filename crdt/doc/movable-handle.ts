@@ -74,6 +74,7 @@ export class DocMovableList extends Handle {
   set(position: number, given: Value): void {
     const { content, core, place } = this
     content.check(position, 1)
+    core.copies.refuseLostEdit(given, () => [this.get(position)])
     const value = ownElement(core, given)
     const lv = core.startEdit(place, content, 1)
     content.set(position, value, lv)

@@ -101,6 +101,7 @@ export class DocMap extends Handle implements Places {
   /** Sets the value of a key. Throws `NotCanonical` for a value that merged state can't hold. */
   set(key: string, value: Value): void {
     const { core, place } = this
+    core.copies.refuseLostEdit(value, () => [this.get(key)])
     const { rewritableFrom } = core
     const seq = rewritableFrom < 0 ? -1 : this.cell.rewritable(key, core.replica, rewritableFrom)
     if (seq >= 0) core.rewrite(place, seq, () => value)

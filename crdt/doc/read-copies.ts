@@ -2,7 +2,7 @@
  * Hands out the copies that an application reads from a document. Within one change a copy stays the same even if it is
  * edited, so that `cards.get(id).done = true; cards.set(id, cards.get(id))` stores the edit.
  */
-import { replacesEditedCopy, stableCopy, warnOnce } from '../../base/index.ts'
+import { NitroError, replacesEditedCopy, runningProgram, stableCopy } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 
 export class ReadCopies {
@@ -39,13 +39,22 @@ export class ReadCopies {
     return stored.map((one) => this.kept?.get(one as object) ?? this.of(one))
   }
 
-  /** Notes a value that the application writes, and warns if that is probably meant to have an earlier edit. */
+  /** Notes a value that the application writes. */
   write(given: Value): void {
-    if (typeof given !== 'object' || given === null) return
-    if (this.kept !== undefined) (this.written ??= new Set()).add(given)
-    if (replacesEditedCopy(given)) warnOnce('edited copy', () => lostEdit)
+    if (this.kept !== undefined && typeof given === 'object' && given !== null) (this.written ??= new Set()).add(given)
+  }
+
+  /**
+   * Throws `InvalidArgument` if `given` is a second copy of what `read` finds in its place, after the first copy was edited.
+   * Storing it changes nothing, so it was meant to have that edit.
+   */
+  refuseLostEdit(given: Value, read: () => readonly (Value | undefined)[]): void {
+    if (typeof given !== 'object' || given === null || !replacesEditedCopy(given)) return
+    // The methods of programs must replay with the same results.
+    if (runningProgram.method !== undefined || !read().includes(given)) return
+    throw new NitroError(
+      'InvalidArgument',
+      'an object of a document was edited, read again and stored without the edit; keep it in a variable, and store that',
+    )
   }
 }
-
-const lostEdit =
-  'an object of a document was edited, read again and stored without the edit; keep it in a variable, and store that'

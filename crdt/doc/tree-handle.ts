@@ -75,6 +75,7 @@ export class DocTree extends Handle {
   /** Sets the value of a node. Throws `NotFound`, `NotCanonical`. */
   set(node: string, value: Value): void {
     this.mustHave(node)
+    this.core.copies.refuseLostEdit(value, () => [this.get(node)])
     this.core.perform(this.place, treeOps.set, node, value)
   }
 

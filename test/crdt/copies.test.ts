@@ -1,7 +1,7 @@
 /** Nothing that an application gives to a document, or gets from it, shares memory with that document. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { runningProgram } from '../../base/index.ts'
 import { Doc, patchesBetween } from '../../crdt/index.ts'
-import { captureWarnings } from '../support/warnings.ts'
 
 const card = (title = 'a') => ({ title, tags: [{ name: 'x' }], image: Buffer.from([1, 2]), ['__proto__']: { n: 1 } })
 
@@ -183,14 +183,32 @@ test('within a change, a value serves as a template, and a list still finds an e
   })
 })
 
-test('outside a change, storing a second copy without the edit of the first gives a warning', () => {
-  const warnings = captureWarnings()
+test.each([
+  ['map', (doc) => doc.map('map').get('key')],
+  ['register', (doc) => doc.register('register').get()],
+  ['multi', (doc) => doc.multiValue('multi').values()[0]],
+  ['movable', (doc) => doc.movableList('movable').get(0)],
+  ['tree', (doc) => doc.tree('tree').get(firstNode(doc))],
+])('a %s refuses a second copy of its value that lacks the edit of the first', (kind, get) => {
+  const doc = new Doc({ replica: 1 })
+  write(doc, card())
+  stores[kind](doc, get(doc))
+  get(doc).title = 'lost'
+  const { events } = doc
+  expect(() => stores[kind](doc, get(doc))).toThrow('stored without the edit')
+  expect(() => doc.transact(() => stores[kind](doc, get(doc)))).toThrow('stored without the edit')
+  expect(doc.events).toBe(events)
+  stores[kind](doc, Object.assign(get(doc), { title: 'kept' }))
+  expect(get(doc).title).toBe('kept')
+})
+
+test('a value whose copy was edited can still be stored elsewhere, and anywhere by the method of a program', () => {
   const map = new Doc({ replica: 1 }).map('map')
-  map.set('key', { n: 0 })
-  map.set('key', map.get('key'))
-  map.get('key').n = 1
-  map.set('other', Object.assign(map.get('key'), { n: 2 }))
-  expect(warnings()).toEqual([])
-  map.set('key', map.get('key'))
-  expect(warnings()).toEqual([expect.stringContaining('stored without the edit')])
+  map.set('template', { n: 0 })
+  map.set('a', Object.assign(map.get('template'), { n: 1 }))
+  map.set('b', map.get('template'))
+  runningProgram.method = {}
+  onTestFinished(() => void (runningProgram.method = undefined))
+  map.set('template', map.get('template'))
+  expect(map.keys().map((key) => map.get(key).n)).toEqual([1, 0, 0])
 })
