@@ -7,6 +7,7 @@ import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/ind
 import type { Doc, DocOptions } from '../../crdt/index.ts'
 import { Substitutes, ordinaryId } from '../../crdt/internal.ts'
 import type { RebaserOptions } from '../../crdt/internal.ts'
+import { largeDocumentLimits } from '../../execution/format/document-sizes-codec.ts'
 import type { RefusedChange } from '../api/index.ts'
 import type { InitialContent } from './initial-content.ts'
 import type { Journal } from './offline/journal.ts'
@@ -262,15 +263,25 @@ export class CommitPipeline {
   private async sendLong(request: MergeRequest): Promise<void> {
     const sizes = await this.parts.log.limits()
     if (this.endError !== undefined || this.changes.all[0] !== request.changes[0]) return
-    const bytes = request.update.length
-    const limit = sizes.documentBytes
-    // Its first parts would fill the document in vain.
-    if (sizes.hasLargeDocuments && bytes > limit) {
-      const message = `the change has ${bytes} bytes, and a document may have ${limit}; the cluster's setting document-bytes allows more`
-      throw new NitroError('LimitExceeded', message, { details: { name: 'documentBytes', limit }, executed: 'no' })
+    const parts = this.changes.partsFor(request, sizes)
+    if (sizes.hasLargeDocuments) {
+      const bytes = request.update.length
+      checkFits('the change has', bytes, sizes.documentBytes)
+      // The log would refuse only a later part, and keep the earlier ones. It takes deletions even beyond the limit.
+      if (parts > 1 && bytes > largeDocumentLimits.reserveBytes)
+        checkFits('with the change, the document has', this.compactedBytesAfter(request), sizes.documentBytes)
     }
-    if (this.changes.divideFor(request, sizes)) this.sender.skipBatchDelay()
+    if (parts > 1 && this.changes.divideFirst(parts)) this.sender.skipBatchDelay()
     else await this.send(request)
+  }
+
+  /** The size of the document after a request, once the log has dropped all history. */
+  private compactedBytesAfter({ ends }: MergeRequest): number {
+    const version = this.changes.anchoredVersion(this.copy.doc)
+    for (const { writer, upTo } of ends) version.set(writer.replica, upTo)
+    const doc = this.copy.doc.at(version).fork(0)
+    doc.settle(version)
+    return doc.encode().length
   }
 
   private async send(request: MergeRequest): Promise<void> {
@@ -365,4 +376,10 @@ export class CommitPipeline {
     this.writer = writer
     this.paddedUpTo = 0
   }
+}
+
+function checkFits(what: string, bytes: number, limit: number): void {
+  if (bytes <= limit) return
+  const message = `${what} ${bytes} bytes, and a document may have ${limit}; the cluster's setting document-bytes allows more`
+  throw new NitroError('LimitExceeded', message, { details: { name: 'documentBytes', limit }, executed: 'no' })
 }

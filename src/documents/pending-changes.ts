@@ -76,7 +76,7 @@ export interface MergeRequest {
   readonly ends: readonly WriterEnd[]
   readonly update: Uint8Array
   readonly fresh: number
-  /** Whether it is one change that only a cluster with large documents may take; see {@link PendingChanges.divideFor}. */
+  /** Whether it is one change that only a cluster with large documents may take; see {@link PendingChanges.partsFor}. */
   readonly isLong: boolean
 }
 
@@ -160,19 +160,16 @@ export class PendingChanges {
     return { changes, ends, fresh, update, isLong }
   }
 
-  /**
-   * Divides the change of a long request if the log would not take it in one update, and returns whether it did. A change with a value
-   * that is too long stays whole, so that it is refused whole.
-   */
-  divideFor({ changes, update }: MergeRequest, { updateBytes }: DocumentSizes): boolean {
+  /** In how many updates the log takes the change of a long request. One with a value that is too long stays whole, so that it is refused whole. */
+  partsFor({ changes, update }: MergeRequest, { updateBytes }: DocumentSizes): number {
     const [{ from, upTo, whole }] = changes as readonly [PendingChange]
-    if (whole === undefined || whole.valueBytes > updateBytes - updateOverheadBytes) return false
-    if (update.length > updateBytes) return this.divideFirst(Math.ceil(update.length / (0.75 * updateBytes)))
-    return !fitsOneUpdate(update, upTo - from) && this.divideFirst(2)
+    if (whole === undefined || whole.valueBytes > updateBytes - updateOverheadBytes) return 1
+    if (update.length > updateBytes) return Math.ceil(update.length / (0.75 * updateBytes))
+    return fitsOneUpdate(update, upTo - from) ? 1 : 2
   }
 
   /** Replaces the first change with at most so many parts. Returns false if it cannot be divided. */
-  private divideFirst(count: number): boolean {
+  divideFirst(count: number): boolean {
     const [first] = this.changes as [PendingChange]
     if (first.isInitial || first.upTo - first.from < 2) return false
     const parts = partsOf(first, count)
