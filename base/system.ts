@@ -19,7 +19,7 @@ declare const MessageChannel: new () => { readonly port1: TurnPort; readonly por
 declare const console: { warn(...parts: string[]): void }
 declare const process:
   | {
-      getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => AsyncLocalStorage } | undefined
+      getBuiltinModule?(name: 'node:async_hooks'): AsyncHooks | undefined
       getBuiltinModule?(
         name: 'node:fs',
       ): { openSync(path: string): number; closeSync(descriptor: number): void } | undefined
@@ -31,6 +31,15 @@ declare const process:
       readonly nextTick?: (run: () => void) => void
     }
   | undefined
+
+interface AsyncHooks {
+  readonly AsyncLocalStorage: new () => AsyncLocalStorage
+  readonly AsyncResource: new (type: string) => AsyncResource
+}
+
+interface AsyncResource {
+  runInAsyncScope<Given extends unknown[], T>(run: (...given: Given) => T, self?: undefined, ...given: Given): T
+}
 
 interface AsyncLocalStorage {
   run<T>(value: unknown, body: () => T): T
@@ -207,6 +216,10 @@ export const systemRandom: Random = {
   },
 }
 
+const asyncHooks = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:async_hooks')
+/** The storages of {@link newAsyncContext}. */
+const ownStorages: AsyncLocalStorage[] = []
+
 /** The asynchronous context of locks. */
 export const systemAsyncContext: AsyncContext = newAsyncContext()
 
@@ -215,10 +228,24 @@ export const systemAsyncContext: AsyncContext = newAsyncContext()
  * undefined.
  */
 export function newAsyncContext(): AsyncContext {
-  const hooks = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:async_hooks')
-  if (hooks === undefined) return { run: (_value, body) => body(), get: () => undefined }
-  const storage = new hooks.AsyncLocalStorage()
+  if (asyncHooks === undefined) return { run: (_value, body) => body(), get: () => undefined }
+  const storage = new asyncHooks.AsyncLocalStorage()
+  ownStorages.push(storage)
   return { run: (value, body) => storage.run(value, body), get: () => storage.getStore() }
+}
+
+/** Calls a function in an asynchronous context that was captured earlier. */
+export type RunInContext = <Given extends unknown[], T>(run: (...given: Given) => T, ...given: Given) => T
+
+/** Like `AsyncLocalStorage.snapshot`, but without the values of {@link newAsyncContext}. Browsers have no context to capture. */
+export function systemSnapshot(): RunInContext {
+  if (asyncHooks === undefined) return (run, ...given) => run(...given)
+  const own = ownStorages.find((storage) => storage.getStore() !== undefined)
+  if (own !== undefined) return own.run(undefined, systemSnapshot)
+  const capture = (): AsyncResource => new asyncHooks.AsyncResource('NitroStateCallback')
+  const captured = capture()
+  // Each call gets a copy. Before Node 24, the value of an `enterWith` would otherwise stay for the next call.
+  return (run, ...given) => captured.runInAsyncScope(capture).runInAsyncScope(run, undefined, ...given)
 }
 
 /**

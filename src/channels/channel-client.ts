@@ -6,13 +6,12 @@ import {
   NitroError,
   OptionRules,
   asNitroError,
+  bindContext,
   checkTimeout,
   hex,
   isBytes,
   isClosedByOwner,
   latin1,
-  systemAsyncContext,
-  untraced,
   utf8,
 } from '../../base/index.ts'
 import type { BasicLogger, Clock, Random, Scheduler, Timer } from '../../base/index.ts'
@@ -161,7 +160,13 @@ class ChannelClient implements Channels, ChannelListener {
       if (typeof handler !== 'function') throw new NitroError('InvalidArgument', 'subscribe needs a handler')
       const { subscriptions } = this
       const name = nameOf(given)
-      const subscriber: Subscriber = { name, handler, onGap: options.onGap, state: 'opening', onEnd: () => false }
+      const subscriber: Subscriber = {
+        name,
+        handler: bindContext(handler),
+        onGap: options.onGap && bindContext(options.onGap),
+        state: 'opening',
+        onEnd: () => false,
+      }
       this.ask({ type: 'subscribe', name }, options, (error) => {
         if (error !== undefined) {
           subscriptions.end(subscriber)
@@ -265,7 +270,7 @@ class ChannelClient implements Channels, ChannelListener {
 
   frame(bytes: Uint8Array): void {
     this.inbox.push(bytes)
-    if (!this.isReading) void detached(() => this.read())
+    if (!this.isReading) void this.read()
   }
 
   /** Handlers may compute for long, and a member may share their event loop. */
@@ -349,11 +354,6 @@ class ChannelClient implements Channels, ChannelListener {
     this.reset()
     this.close()
   }
-}
-
-/** A handler must inherit neither the trace nor the locks of a publisher in the same process. */
-function detached<T>(run: () => T): T {
-  return untraced(() => (systemAsyncContext.get() === undefined ? run() : systemAsyncContext.run(undefined, run)))
 }
 
 function bytesOf(given: BytesLike, what: string): Uint8Array {

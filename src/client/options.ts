@@ -2,6 +2,7 @@
 import {
   NitroError,
   OptionRules,
+  bindContext,
   capabilities,
   checkList,
   checkObject,
@@ -124,7 +125,10 @@ export interface ConnectOptions<
    * unsent changes. A folder is always persistent.
    */
   readonly onPersistence?: ((isPersistent: boolean) => void) | undefined
-  /** Called when changes of a document are lost, at risk or held up, and no receipt or `refused` event says so. */
+  /**
+   * Called when changes of a document are lost, at risk or held up, and no receipt or `refused` event says so. Default: a
+   * warning through `logger`, or else a process warning.
+   */
   readonly onWarning?: ((warning: DocumentWarning) => void) | undefined
   /**
    * A mesh of `openMesh`. Open documents and their presence are shared with all its members, who may read and change them whatever the
@@ -267,7 +271,7 @@ export function checkOptions(options: AnyConnectOptions, platform: Platform): Cl
     credentials: credentialsOf(options, platform),
     identity: options.identity,
     storage: storageOf(options, platform),
-    onWarning: options.onWarning,
+    onWarning: options.onWarning && bindContext(options.onWarning),
     mesh,
     revocations: options.mesh?.revocations,
     dialName: platform.nameDialer?.(options as ConnectOptions),

@@ -1,5 +1,5 @@
 /** The option `verify` of `connect`, and its validation. The code that verifies is in `verify/`, and is loaded on demand. */
-import { NitroError, OptionRules, fromHex, isBytes } from '../../base/index.ts'
+import { NitroError, OptionRules, bindContext, fromHex, isBytes } from '../../base/index.ts'
 import type { UnsupportedOptions } from '../../base/index.ts'
 import type { Signer } from './login/signer.ts'
 
@@ -91,7 +91,7 @@ export function checkVerify(options: Given): VerifySettings | undefined {
   if (minEpoch !== undefined && !(Number.isSafeInteger(minEpoch) && minEpoch >= 0))
     throw invalid(`verify.minEpoch is ${minEpoch}; it must be a whole number from 0 on`)
   const id = clusterId === undefined ? undefined : fromHex(clusterId.trim().toLowerCase())
-  return { clusterId: id, minEpoch, signer, onReceipt }
+  return { clusterId: id, minEpoch, signer, onReceipt: onReceipt && bindContext(onReceipt) }
 }
 
 function invalid(message: string): NitroError {

@@ -6,7 +6,7 @@ import { hex } from '../../base/index.ts'
 import type { Logger, Random, Value } from '../../base/index.ts'
 import { encodeWithin } from '../../net/gossip/values.ts'
 import type { OpenPresence, PresenceChange } from '../api/index.ts'
-import { Subscribers } from '../waiting/index.ts'
+import { Listeners, Subscribers } from '../waiting/index.ts'
 import { checkFunction } from './checks.ts'
 import { snapshotOf } from './snapshot.ts'
 
@@ -19,7 +19,7 @@ export interface PresenceChannel {
 
 export class DocumentPresence implements OpenPresence {
   readonly id: string
-  readonly listeners = new Set<(change: PresenceChange) => void>()
+  readonly listeners: Listeners<[PresenceChange]> = new Listeners()
   readonly subscribers = new Subscribers()
   readonly logger: Logger | undefined
   value: Uint8Array | undefined
@@ -52,8 +52,7 @@ export class DocumentPresence implements OpenPresence {
 
   watch(listener: (change: PresenceChange) => void): () => void {
     checkFunction(listener, 'a listener')
-    this.listeners.add(listener)
-    return () => void this.listeners.delete(listener)
+    return this.listeners.add(listener)
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 /** Keeps the errors of the callbacks among a node's options away from the member, which would stop or end the process. */
+import { bindContext } from '../../base/index.ts'
 import type { Logger, Metrics } from '../../base/index.ts'
 import type { TextSocket } from '../../net/node.ts'
 import { arePulled } from '../replica/index.ts'
@@ -13,7 +14,7 @@ export function guardedNodeMetrics(metrics: Metrics): Metrics {
 }
 
 export function guardedPrint(print: NodeOptions['print']): NodeOptions['print'] {
-  return print && ((text, program) => catching(() => print(text, program), warnOfFailed('print')))
+  return print && bindContext((text, program) => catching(() => print(text, program), warnOfFailed('print')))
 }
 
 /** A handler that fails loses its connection. */

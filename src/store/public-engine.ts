@@ -1,5 +1,5 @@
 /** The engine that an application gets. The one beneath keeps arguments for retries, and shares events among watches. */
-import { briefCopy, copyData, isBytes } from '../../base/index.ts'
+import { briefCopy, captureContext, copyData, isBytes } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { DecodedRevision } from '../../execution/index.ts'
 import type { Engine, WatchDelivery, WatchListener } from '../api/index.ts'
@@ -22,7 +22,9 @@ export function publicEngine(engine: Engine, logger: Logger | undefined): Engine
 }
 
 function guarded(listener: WatchListener, reporter: Reporter): WatchListener {
-  const call = (callback: () => unknown): void => reporter.call(callback, 'the listener of a watch has failed')
+  const inContext = captureContext()
+  const call = (callback: () => unknown): void =>
+    reporter.call(() => inContext(callback), 'the listener of a watch has failed')
   return {
     opened: (revision) => call(() => listener.opened(revision)),
     delivered: (delivery) => call(() => listener.delivered(copyDelivery(delivery))),

@@ -19,7 +19,7 @@ import { NitroError, durationOf, isNitroError, timerMsMax } from '../../base/ind
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type { Leases, OpenSession, RequestOptions, Session, SessionOptions, SessionState } from '../api/index.ts'
-import { ElapsedTime } from '../waiting/index.ts'
+import { ElapsedTime, boundAbortController } from '../waiting/index.ts'
 import { leaseRules } from './options.ts'
 
 /** The fraction by which a clock may run fast or slow (ρ). */
@@ -103,7 +103,7 @@ class HeldSession implements Session {
   private readonly time: ElapsedTime
   private readonly holderMs: HolderMs
   private readonly gone: () => void
-  private readonly controller = new AbortController()
+  private readonly controller = boundAbortController()
   /** When the newest acknowledged renewal was first sent. */
   private sentMs: number
   /** `time.unexplainedMs` at that moment. */

@@ -5,6 +5,7 @@
 import {
   ByteReader,
   NitroError,
+  bindContext,
   fromLatin1,
   isBytes,
   isClosedByOwner,
@@ -155,12 +156,13 @@ export class EngineUpdates implements UpdateLog {
 
   async follow(take: (updates: StoredUpdates) => unknown, options: RequestOptions = {}): Promise<void> {
     if (typeof take !== 'function') throw new NitroError('InvalidArgument', 'follow takes a function')
+    const bound = bindContext(take)
     let at: Position = { createRevision: 0, revision: 0 }
     const deliver = (next: StoredUpdates): void => {
       const { createRevision, revision } = next
       if (at.createRevision !== 0 && createRevision !== at.createRevision) throw gone()
       at = { createRevision, revision }
-      this.reporter.ifRejected(take(next), 'the callback of follow has failed')
+      this.reporter.ifRejected(bound(next), 'the callback of follow has failed')
     }
     for (;;) {
       await this.readAfter(at.revision, options).then(deliver)

@@ -1,9 +1,9 @@
 /** The adapter for Socket.IO. Its base class has the protocol between the servers, and channels carry the messages. */
-import { NitroError, OptionRules, isClosedByOwner } from '../../base/index.ts'
+import { NitroError, OptionRules, captureContext, isClosedByOwner } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import type { ChannelMessage, Channels, Store } from '../api/index.ts'
 import { timeOf } from '../store/index.ts'
-import { Reporter, pause } from '../waiting/index.ts'
+import { Reporter, guardedLogger, pause } from '../waiting/index.ts'
 import { SocketIoFrames } from './socket-io-frames.ts'
 
 /** Options of {@link socketIoAdapter}. */
@@ -80,11 +80,14 @@ export function socketIoAdapter<Adapter>(
   const { onGap, prefix: given = 'socket.io', heartbeatInterval = 5_000, heartbeatTimeout = 10_000 } = options
   const prefix = given.endsWith('/') ? given : `${given}/`
   const { scheduler } = timeOf(host.store)
+  // Socket.IO makes a dynamic namespace during a request, and any broadcast may restore the subscriptions.
+  const inContext = captureContext()
+  const logger = options.logger && guardedLogger(options.logger)
   const Base = options.base as unknown as new (namespace: unknown, options: object) => ClusterAdapter
 
   class ChannelAdapter extends Base {
     readonly #frames = new SocketIoFrames(this.uid)
-    readonly #reporter = new Reporter(options.logger, { namespace: this.nsp.name })
+    readonly #reporter = new Reporter(logger, { namespace: this.nsp.name })
     /** Aborting it ends the subscriptions. Undefined while there are none. */
     #listening: AbortController | undefined
     #isClosed = false
@@ -105,7 +108,9 @@ export function socketIoAdapter<Adapter>(
         if (message !== undefined) this.onMessage(message, '')
       }
       const listen = async (name: string, onGap: (() => unknown) | undefined): Promise<void> => {
-        const subscription = await channels.subscribe(prefix + name, receive, { onGap, signal: listening.signal })
+        const subscription = await inContext(() =>
+          channels.subscribe(prefix + name, receive, { onGap, signal: listening.signal }),
+        )
         this.#failures.delete(deaf)
         const reason = await subscription.ended
         if (reason !== undefined) throw reason

@@ -7,6 +7,7 @@ import { NitroError, copyData, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { Condition, Hold, HoldState, RequestOptions } from '../api/index.ts'
+import { boundAbortController } from '../waiting/index.ts'
 import type { ElapsedTime } from '../waiting/index.ts'
 import { text } from './names.ts'
 import type { SharedSession } from './shared-session.ts'
@@ -62,7 +63,7 @@ export class Grant implements Hold {
 
   get signal(): AbortSignal {
     if (this.controller === undefined) {
-      this.controller = new AbortController()
+      this.controller = boundAbortController()
       if (this.reason !== undefined) this.controller.abort(this.reason())
     }
     return this.controller.signal

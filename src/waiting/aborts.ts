@@ -2,6 +2,7 @@
  * Functions for waiting on abort signals, including signals that many callers share, such as a service's shutdown
  * signal.
  */
+import { bindContext } from '../../base/index.ts'
 
 /** The callbacks of one signal, and the single listener that is registered on the signal. */
 interface Listeners {
@@ -55,4 +56,11 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
     signal.addEventListener('abort', abort)
     work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
   })
+}
+
+/** For a signal that an application gets. Its listeners run in the async context of this call, whoever aborts it. */
+export function boundAbortController(): AbortController {
+  const controller = new AbortController()
+  controller.abort = bindContext(controller.abort.bind(controller))
+  return controller
 }

@@ -2,7 +2,7 @@
  * Entry point for async primitives: sleeps, timeouts and abort signals. They use an injected scheduler, so they also
  * work under virtual time and in web pages.
  */
-export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
+export { boundAbortController, onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Wakeup } from './wakeup.ts'
 export { atMost, inTime, usableLimit, withinLimits } from './deadlines.ts'
 export { ElapsedTime } from './elapsed-time.ts'
@@ -13,5 +13,5 @@ export { Pacer, type PacerPorts } from './pacer.ts'
 export { nextTurn, pause } from './pause.ts'
 export { Reporter, catching, guardedLogger, guardedMetrics, reasonOf, warnOfFailed } from './reporter.ts'
 export { retry } from './retry.ts'
-export { Subscribers, notifyAll } from './subscribers.ts'
+export { Listeners, Subscribers, notifyAll } from './subscribers.ts'
 export { type NextStep, TaskLoop, type Wait } from './task-loop.ts'

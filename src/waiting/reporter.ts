@@ -1,5 +1,6 @@
 /** Reports the errors that no caller receives, so that none is silent and none ends the process. */
 import {
+  captureContext,
   copyData,
   messageOf,
   silentLogger,
@@ -9,7 +10,7 @@ import {
   warnOnce,
   withChild,
 } from '../../base/index.ts'
-import type { BasicLogger, LogFields, Logger, Metrics } from '../../base/index.ts'
+import type { BasicLogger, LogFields, Logger, Metrics, RunInContext } from '../../base/index.ts'
 
 const fieldLengthMax = 200
 
@@ -66,9 +67,10 @@ export class Reporter {
 
 /**
  * Wraps the logger of an application, so that it can neither fail its caller nor change the data that is logged. A warning or
- * an error that it fails to write becomes a process warning.
+ * an error that it fails to write becomes a process warning. The logger and its children run in the async context of this call,
+ * so that they mark no line with the tenant or the id of an unrelated request.
  */
-export function guardedLogger(given: BasicLogger): Logger {
+export function guardedLogger(given: BasicLogger, inContext: RunInContext = captureContext()): Logger {
   if (given === silentLogger) return silentLogger
   const logger = withChild(given)
   const failed = (error: unknown): void => warnOnce('failed logger', () => `the logger has failed: ${reasonOf(error)}`)
@@ -76,13 +78,16 @@ export function guardedLogger(given: BasicLogger): Logger {
     (level: Exclude<keyof Logger, 'child'>) =>
     (fields: LogFields, message: string): void =>
       catching(
-        () => logger[level](copyData(fields), message),
+        () => inContext(() => logger[level](copyData(fields), message)),
         level === 'warn' || level === 'error' ? () => systemWarn(warningOf(fields, message)) : failed,
       )
   const levels = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
   const child = (fields: LogFields): Logger => {
     try {
-      return guardedLogger(logger.child(copyData(fields)))
+      return guardedLogger(
+        inContext(() => logger.child(copyData(fields))),
+        inContext,
+      )
     } catch (error) {
       failed(error)
       return withChild(levels).child(fields)

@@ -1,8 +1,27 @@
-/** Calls the listeners of an application, and keeps their errors away from the caller. */
-import { NitroError, survivesRejections } from '../../base/index.ts'
+/** Calls the listeners of an application in the async context that added them, and keeps their errors away from the caller. */
+import { NitroError, bindContext, survivesRejections } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { Pacer } from './pacer.ts'
 import { Reporter, catching } from './reporter.ts'
+
+/** The listeners of one event. Adding a listener again has no effect. */
+export class Listeners<Given extends unknown[]> {
+  private readonly bound = new Map<unknown, (...given: Given) => unknown>()
+
+  get size(): number {
+    return this.bound.size
+  }
+
+  /** Returns a function that removes the listener. */
+  add(listener: (...given: Given) => unknown): () => void {
+    if (!this.bound.has(listener)) this.bound.set(listener, bindContext(listener))
+    return () => void this.bound.delete(listener)
+  }
+
+  [Symbol.iterator](): Iterator<(...given: Given) => unknown> {
+    return this.bound.values()
+  }
+}
 
 /** The listeners of a `subscribe` function. */
 export class Subscribers {
@@ -16,8 +35,9 @@ export class Subscribers {
   /** Each call is a subscription of its own, even with the same listener. */
   readonly subscribe = (listener: () => void): (() => void) => {
     if (typeof listener !== 'function') throw new NitroError('InvalidArgument', 'subscribe takes a function')
+    const bound = bindContext(listener)
     // An earlier listener may have ended this subscription.
-    const subscription = (): unknown => (this.subscriptions.has(subscription) ? listener() : undefined)
+    const subscription = (): unknown => (this.subscriptions.has(subscription) ? bound() : undefined)
     this.subscriptions.add(subscription)
     return () => void this.subscriptions.delete(subscription)
   }

@@ -1,5 +1,5 @@
 /** Calls the function that an application has given as `token`. With `agree`, the logins at all members share its calls. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, bindContext } from '../../../base/index.ts'
 import { Reporter, inTime, pause, reasonOf } from '../../waiting/index.ts'
 import type { ClientSettings } from '../options.ts'
 
@@ -14,7 +14,7 @@ export class TokenSource {
   private askedMs = -Infinity
 
   constructor(get: () => string | Promise<string>) {
-    this.get = get
+    this.get = bindContext(get)
   }
 
   /** The token that follows `last`, which the caller got before. Throws `Unavailable` if the function fails, and `Closed`. */

@@ -1,5 +1,5 @@
 /** The option `backup` of `openNode`, and its validation. */
-import { NitroError, OptionRules, checkList, checkObject, loadOnDemand } from '../../../base/index.ts'
+import { NitroError, OptionRules, bindContext, checkList, checkObject, loadOnDemand } from '../../../base/index.ts'
 import type { FoundingArchive, ReplicaPorts } from '../../replica/index.ts'
 import { checkPublicKeys } from '../../storage/index.ts'
 import { cronOf } from '../../sync/cron.ts'
@@ -110,7 +110,16 @@ export async function backupPlanOf(options: BackupOptions, nowMs: number): Promi
     encryptTo = await checkPublicKeys(encryptTo, 'backup.encryptTo (--backup-encrypt-to)')
   }
   const next = scheduleOf(options, nowMs)
-  return { dir, encryptTo, command, ship, keep, timeoutMs, next, continuous: await continuousPlanOf(options) }
+  return {
+    dir,
+    encryptTo,
+    command,
+    ship: ship && bindContext(ship),
+    keep,
+    timeoutMs,
+    next,
+    continuous: await continuousPlanOf(options),
+  }
 }
 
 /** The archive that empty replicas restore, if they do. `mayRestore`: the node has `discover` and `dataDir`. Throws `InvalidArgument`. */

@@ -4,6 +4,7 @@
  */
 import {
   NitroError,
+  bindContext,
   checkObject,
   checkTimeout,
   copyValue,
@@ -22,7 +23,7 @@ import type { Link, Listener } from '../../../net/index.ts'
 import { requestRules } from '../../api/codec.ts'
 import type { Presence, PresenceChange, RequestOptions } from '../../api/index.ts'
 import type { RevocationSink } from '../../client/index.ts'
-import { Subscribers, atMost, pause } from '../../waiting/index.ts'
+import { Listeners, Subscribers, atMost, pause } from '../../waiting/index.ts'
 import { MeshLinks, idBytes } from './links.ts'
 import type { MeshRuntime } from './links.ts'
 import { invalid } from './options.ts'
@@ -99,8 +100,8 @@ class OpenMesh implements Mesh {
   private readonly settings: MeshSettings
   private readonly listener: Listener | undefined
   private readonly gossip: Gossip
-  private readonly watchers = new Set<(member: MeshMember) => void>()
-  private readonly topics = new Map<string, Set<(value: Value, from: string) => void>>()
+  private readonly watchers = new Listeners<[MeshMember]>()
+  private readonly topics = new Map<string, Listeners<[Value, string]>>()
   private closing: Promise<void> | undefined
 
   constructor(runtime: MeshRuntime, settings: MeshSettings, listener: Listener | undefined) {
@@ -113,7 +114,7 @@ class OpenMesh implements Mesh {
     const shown = new Map<string, Value>()
     const others = (): Map<string, Value> =>
       new Map(Array.from(shown, ([member, value]) => [member, stableCopy(value)]))
-    const presenceListeners = new Set<(change: PresenceChange) => void>()
+    const presenceListeners = new Listeners<[PresenceChange]>()
     const subscribers = new Subscribers()
     let snapshot: ReadonlyMap<string, Value> | undefined
     const gossip = new Gossip({
@@ -122,7 +123,7 @@ class OpenMesh implements Mesh {
       address: settings.advertise ?? dialable(this.address),
       dialsJoinOnly: runtime.isRelayClient,
       dial: (address) => void this.links.dial(address),
-      guard: (run) => this.guard(run),
+      guard: bindContext((run) => this.guard(run)),
       noticed: (notice) => runtime.trust?.heard(notice),
       memberChanged: (member) => this.notify(this.watchers, member),
       published: (topic, value, from) => this.notify(this.topics.get(topic) ?? [], value, from),
@@ -206,7 +207,7 @@ class OpenMesh implements Mesh {
 
   subscribe(topic: string, listener: (value: Value, from: string) => void): () => void {
     checkName(topic, 'a topic')
-    const listeners = this.topics.get(topic) ?? new Set()
+    const listeners = this.topics.get(topic) ?? new Listeners()
     const end = listen(listeners, listener)
     this.topics.set(topic, listeners)
     return () => {
@@ -237,10 +238,9 @@ class OpenMesh implements Mesh {
   }
 }
 
-function listen<T>(listeners: Set<T>, listener: T): () => void {
+function listen<Given extends unknown[]>(listeners: Listeners<Given>, listener: (...given: Given) => void): () => void {
   checkHandler(listener, 'a listener')
-  listeners.add(listener)
-  return () => void listeners.delete(listener)
+  return listeners.add(listener)
 }
 
 function dialable(address: string): string {

@@ -10,13 +10,13 @@ import {
   systemClock,
   systemRandom,
   systemScheduler,
-  withChild,
 } from '../../../base/index.ts'
 import type { BasicLogger, Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
 import { checkName, defineGossip, meshLimits } from '../../../net/gossip/index.ts'
 import type { GossipProtocol } from '../../../net/gossip/index.ts'
 import { normalEndpoint, parseAddress } from '../../../net/index.ts'
 import type { Transport } from '../../../net/index.ts'
+import { guardedLogger } from '../../waiting/index.ts'
 
 /** The clock, timers, randomness and network that a mesh uses. */
 export interface MeshPorts {
@@ -127,7 +127,7 @@ export function checkMeshOptions(options: MeshOptions<BasicLogger>): MeshSetting
     allowOrigins: new Set(
       texts(options.allowOrigin, 'allowOrigin', "['https://app.example']").map((one) => readOrigin(one)),
     ),
-    logger: withChild(checkMethods(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error'])),
+    logger: guardedLogger(checkMethods(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error'])),
     metrics: checkMethods(options.metrics ?? silentMetrics, 'metrics', ['add', 'set']),
     clock: ports?.clock ?? systemClock,
     scheduler: ports?.scheduler ?? systemScheduler,

@@ -3,6 +3,7 @@
  * calls at shutdown.
  */
 import { NitroError, hex } from '../../../base/index.ts'
+import type { RunInContext } from '../../../base/index.ts'
 import { socketTransport } from '../../../net/node.ts'
 import type { Listener } from '../../../net/index.ts'
 import type { ChannelSubscription, Engine } from '../../api/index.ts'
@@ -51,6 +52,7 @@ export interface AppServerOptions {
 export interface HandlerRegistration {
   readonly service: Definition | undefined
   readonly handlers: Handlers
+  readonly inContext: RunInContext
 }
 
 /** The placeholder address at which an app without a port calls itself. */
@@ -101,7 +103,8 @@ export class AppServer {
       interceptors,
       engine,
     })
-    for (const { service, handlers } of options.handlers) this.dispatcher.add(service ?? appContext.name, handlers)
+    for (const { service, handlers, inContext } of options.handlers)
+      this.dispatcher.add(service ?? appContext.name, handlers, false, inContext)
     this.subscriptions = new Subscriptions(options.subscriptions, {
       clock,
       scheduler,

@@ -5,6 +5,7 @@
 import {
   NitroError,
   OptionRules,
+  captureContext,
   dateDiffersFromMachine,
   isNitroError,
   systemClock,
@@ -206,10 +207,11 @@ class ServiceApp implements App {
 
   handle<E extends Endpoints>(first: Handlers | Definition<E>, second?: HandlersOf<E>): this {
     this.checkNotStarted('handle')
+    const inContext = captureContext()
     const given: HandlerRegistration =
       second === undefined
-        ? { service: undefined, handlers: first as Handlers }
-        : { service: first as Definition, handlers: second }
+        ? { service: undefined, handlers: first as Handlers, inContext }
+        : { service: first as Definition, handlers: second, inContext }
     this.checked.add(given.service ?? this.ownName ?? 'app', given.handlers)
     this.given.push(given)
     return this

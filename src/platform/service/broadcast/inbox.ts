@@ -3,7 +3,7 @@
  * order.
  */
 import { stackOf } from '../../../../base/index.ts'
-import type { Logger, Metrics } from '../../../../base/index.ts'
+import type { Logger, Metrics, RunInContext } from '../../../../base/index.ts'
 import { Fifo } from '../../../waiting/index.ts'
 import type { Pacer } from '../../../waiting/index.ts'
 import { withParentCall } from '../parent-call.ts'
@@ -20,6 +20,8 @@ export interface Subscription {
   readonly queue: string
   readonly schema: Schema | undefined
   readonly handler: (message: unknown, context: Context) => unknown
+  /** The async context of the call of `subscribe`. */
+  readonly inContext: RunInContext
 }
 
 /** The limits of one inbox. An empty inbox accepts a message of any size. */
@@ -89,7 +91,7 @@ export class Inbox {
       if (next === undefined) break
       this.length--
       this.bytes -= next.bytes
-      await this.handle(next)
+      await this.subscription.inContext(() => this.handle(next))
     }
     this.isWorking = false
     this.ports.idle()

@@ -2,11 +2,11 @@
  * The receiving side of broadcasts. It puts incoming messages into the inboxes of an app's subscriptions, and reports
  * to the sender how many accepted them.
  */
-import { NitroError, checkObject, messageOf } from '../../../../base/index.ts'
+import { NitroError, captureContext, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import { check, invalidInput } from '../../../api/codec.ts'
 import type { Engine } from '../../../api/index.ts'
-import { Pacer } from '../../../waiting/index.ts'
+import { Pacer, boundAbortController } from '../../../waiting/index.ts'
 import type { Around, Context, Delivery, Handler, Handlers } from '../api.ts'
 import { messageBytesOf } from '../serve/context.ts'
 import { lazyTxnFactory } from '../serve/lazy-txn.ts'
@@ -31,7 +31,7 @@ export function subscriptionOf(
     throw new NitroError('InvalidArgument', `the handler of the topic ${name} must be a function`)
   }
   checkObject(options, 'the third argument of subscribe()', "{ queue: 'mailers' }")
-  return { topic: name, queue: queueName(options.queue), schema, handler }
+  return { topic: name, queue: queueName(options.queue), schema, handler, inContext: captureContext() }
 }
 
 export interface SubscriptionsOptions {
@@ -48,7 +48,7 @@ export interface SubscriptionsOptions {
 export class Subscriptions {
   private readonly options: SubscriptionsOptions
   private readonly inboxes: readonly Inbox[]
-  private readonly ending = new AbortController()
+  private readonly ending = boundAbortController()
   private readonly scope: HandlerScope
   private deadlineMs = Infinity
   /** The round-robin counter for queues that have several members in this app. */

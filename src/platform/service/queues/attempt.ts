@@ -15,6 +15,7 @@ import { startConsumerSpan } from '../spans.ts'
 import { pauseAfter } from '../streams/retries.ts'
 import { describeCauses, describeThrown, readable } from '../thrown.ts'
 import { parseTrace } from '../trace-headers.ts'
+import { boundAbortController } from '../../../waiting/index.ts'
 import type { Job } from './api.ts'
 import type { QueuePorts, QueueSpec } from './context.ts'
 import { FinalError } from './final-error.ts'
@@ -29,7 +30,7 @@ export class Attempt {
   readonly job: JobRecord
   readonly context: Context & ParentCall
   readonly work: Work
-  readonly aborter: AbortController = new AbortController()
+  readonly aborter: AbortController = boundAbortController()
   /** By the monotonic clock. */
   deadlineMs: number = Infinity
   /** Set if the handler has failed only because the cluster has no room. The worker then chooses the delay. */

@@ -3,6 +3,7 @@
  * drains them at shutdown.
  */
 import { NitroError, TurnBudget } from '../../../../base/index.ts'
+import type { RunInContext } from '../../../../base/index.ts'
 import { Pacer } from '../../../waiting/index.ts'
 import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
@@ -59,8 +60,8 @@ class CallDispatcher implements Dispatcher, StepContext {
     return this.endpoints.names
   }
 
-  add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void {
-    this.endpoints.add(service, handlers, isQueued)
+  add(service: string | Definition, handlers: Handlers, isQueued?: boolean, inContext?: RunInContext): void {
+    this.endpoints.add(service, handlers, isQueued, inContext)
   }
 
   describe(service: string): Description | undefined {
@@ -106,7 +107,7 @@ class CallDispatcher implements Dispatcher, StepContext {
       return inbound.fail(error as NitroError, noHeaders)
     }
     this.running++
-    admit(this, call)
+    call.route.inContext(admit, this, call)
   }
 
   end(call: HandledCall): void {

@@ -2,7 +2,7 @@
  * The interface of the dispatcher, which passes an app's incoming service calls to their handlers and sends back the
  * results.
  */
-import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics, RunInContext, Scheduler } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
 import type { Around, Handlers, ServiceLimits } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -38,9 +38,10 @@ export interface DispatcherOptions {
 export interface Dispatcher {
   /**
    * Adds all handlers or none. Throws `InvalidArgument` for names that collide, for endpoints without a handler, and for handlers without
-   * an endpoint. `isQueued` says that the handlers only put their inputs into queues.
+   * an endpoint. `isQueued` says that the handlers only put their inputs into queues. Calls run in `inContext`, by default
+   * in the async context of this call.
    */
-  add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void
+  add(service: string | Definition, handlers: Handlers, isQueued?: boolean, inContext?: RunInContext): void
   /** Names of all services that have handlers. */
   readonly services: readonly string[]
   /** Dispatches one call. Never throws. */

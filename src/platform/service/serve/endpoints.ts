@@ -1,5 +1,6 @@
 /** An app's routing table, which maps service and endpoint names to handlers and builds the service descriptions. */
-import { NitroError, nearestName } from '../../../../base/index.ts'
+import { NitroError, captureContext, nearestName } from '../../../../base/index.ts'
+import type { RunInContext } from '../../../../base/index.ts'
 import type { Context, Handler, Handlers } from '../api.ts'
 import { topicsService } from '../broadcast/topic.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
@@ -35,6 +36,8 @@ export interface Route {
   readonly isDescribing: boolean
   /** Whether the handler only enqueues its input. Interceptors then wrap the queue's consumer instead. */
   readonly isQueued: boolean
+  /** The async context in which the handler was registered. All steps of a call run in it. */
+  readonly inContext: RunInContext
 }
 
 export class EndpointTable {
@@ -54,13 +57,13 @@ export class EndpointTable {
   }
 
   /** Adds all handlers or none. Throws `InvalidArgument`. */
-  add(to: string | Definition, handlers: Handlers, isQueued = false): void {
+  add(to: string | Definition, handlers: Handlers, isQueued = false, inContext: RunInContext = captureContext()): void {
     const definition = typeof to === 'string' ? undefined : to
     const service = serviceName(typeof to === 'string' ? to : to.name)
     if (service === topicsService && !isQueued)
       throw refused(`no service can have the name ${topicsService}: it is reserved for broadcasts`)
     const endpoints = definition === undefined ? undefined : contractsOf(service, definition)
-    const routes = new Map(this.services.get(service) ?? [this.describing(service)])
+    const routes = new Map(this.services.get(service) ?? [this.describing(service, inContext)])
     const fresh = new Set<string>()
     for (const [typed, handler] of handlersOf(service, handlers)) {
       const endpoint = endpointName(service, typed)
@@ -68,7 +71,7 @@ export class EndpointTable {
       const contract = endpoints === undefined ? {} : endpoints.get(endpoint)
       if (contract === undefined) throw refused(`the service ${service} defines no endpoint "${typed}"`)
       const rpc = isQueued ? undefined : rpcAt(this.rpcs, service, endpoint)
-      routes.set(endpoint, { ...newRoute(service, endpoint, contract, handler, rpc), isQueued })
+      routes.set(endpoint, { ...newRoute(service, endpoint, contract, handler, rpc), isQueued, inContext })
       fresh.add(endpoint)
     }
     const missing = [...(endpoints?.keys() ?? [])].filter((name) => !fresh.has(name))
@@ -104,13 +107,13 @@ export class EndpointTable {
     return [...byFiles].map(([files, methods]) => ({ files, methods }))
   }
 
-  private describing(service: string): [string, Route] {
+  private describing(service: string, inContext: RunInContext): [string, Route] {
     const endpoint = endpointName(service, describeEndpoint)
     const route = newRoute(service, endpoint, { reads: true }, (input) => {
       const { protos } = Object(input) as { readonly protos?: unknown }
       return protos === true ? { ...this.describe(service), protos: this.protos(service) } : this.describe(service)
     })
-    return [endpoint, { ...route, isDescribing: true }]
+    return [endpoint, { ...route, isDescribing: true, inContext }]
   }
 
   private findTyped(typedService: string, typedEndpoint: string): Route {
@@ -154,7 +157,13 @@ function bound(group: object, name: string, handler: unknown): Handler {
   return handler.bind(group) as Handler
 }
 
-function newRoute(service: string, endpoint: string, contract: Endpoint, handler: Handler, rpc?: Rpc): Route {
+function newRoute(
+  service: string,
+  endpoint: string,
+  contract: Endpoint,
+  handler: Handler,
+  rpc?: Rpc,
+): Omit<Route, 'inContext'> {
   const isGenerator = Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')
   const side = (name: 'input' | 'output'): Side => {
     const given: Schema | Many | undefined = contract[name]

@@ -8,6 +8,7 @@ import type { ParentCall } from '../parent-call.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { InboundCall, Headers } from '../wire/inbound-call.ts'
 import { endCallSpan, startServerSpan } from '../spans.ts'
+import { boundAbortController } from '../../../waiting/index.ts'
 import type { Route } from './endpoints.ts'
 import type { KeyedTxn } from './idempotency.ts'
 
@@ -55,7 +56,7 @@ export class HandledCall implements ParentCall {
 
   get signal(): AbortSignal {
     if (this.controller === undefined) {
-      const controller = new AbortController()
+      const controller = boundAbortController()
       this.controller = controller
       this.whenCancelled((why) => controller.abort(why))
     }
