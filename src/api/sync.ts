@@ -209,8 +209,9 @@ export interface OnceOptions extends Omit<
    * Aborts the signal of a run after this many milliseconds, whereas `timeoutMs` limits only requests to the cluster.
    * Default: no limit.
    *
-   * The run fails with `Timeout` once it has ended, even if it returns normally. Until then it is `running` and keeps
-   * the job's lock: its guard holds, no other run begins, and `stop` waits.
+   * The run fails with `Timeout` once it has ended, even if it returns normally. It has ten seconds for that, in which its
+   * guard holds, no other run begins, and `stop` waits. Then it is abandoned: its guard fails, and later runs, which have
+   * a higher `token`, may overlap it.
    */
   readonly runTimeoutMs?: number | undefined
   /**
@@ -235,8 +236,8 @@ export interface OnceJob extends AsyncDisposable {
   /** Whether this member is the one that runs the job. */
   readonly isRunner: boolean
   /**
-   * Stops participating, without interrupting a run in progress. Resolves when that run has finished and another member
-   * can take over. Resolves immediately if called from within a run.
+   * Stops participating, without interrupting a run in progress. Resolves when that run has finished or was abandoned, and
+   * another member can take over. Resolves immediately if called from within a run.
    */
   stop(): Promise<void>
 }
@@ -436,8 +437,8 @@ export interface Sync {
    * error are stored, for all who may read the job's name. A changed schedule applies once an instance that has it
    * takes over.
    *
-   * A run gives a process warning if it is still going on 10 s after its signal has aborted, or 10 s after the next run
-   * was due. The latter time doubles with each warning, until a run ends before the next is due.
+   * A run is abandoned if it is still going on 10 s after its signal has aborted. It gives a process warning if it is still
+   * going on 10 s after the next run was due. That time doubles with each warning, until a run ends before the next is due.
    *
    * An instance whose clock differs from the cluster's by more than 2 s follows the cluster's, unless that one stands
    * still or is over a minute behind the last run. If the last run is over a minute in the future by both clocks, and

@@ -6,10 +6,13 @@
  * time never runs again, so each run happens at most once. If the instance dies between recording and running, that run
  * is skipped.
  *
+ * After an abandoned run the holder gives the lock back and queues again, so the guard of that run fails, and the next run has a
+ * higher token.
+ *
  * A new runner makes the runs that fell due while it waited. Waiters tell each other since when they are up, so it also
  * makes those that fell due while others waited.
  */
-import { NitroError, equalBytes, isNativePromise, isNitroError, untraced, utf8 } from '../../base/index.ts'
+import { NitroError, bindContext, equalBytes, isNativePromise, isNitroError, untraced, utf8 } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import type { JobRun, OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
 import { Reporter, onAbort, pause, reasonOf } from '../waiting/index.ts'
@@ -17,7 +20,7 @@ import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
-import { JobDeadlines } from './job-deadlines.ts'
+import { JobDeadlines, abandonedError } from './job-deadlines.ts'
 import { JobPlan, presentTime } from './job-plan.ts'
 import { decodeJobRecord, encodeJobRecord } from './job-record.ts'
 import type { JobRecord } from './job-record.ts'
@@ -47,6 +50,8 @@ interface Turn {
   readonly plan: JobPlan
   readonly clock: ClusterClock
   stored: SyncCell | undefined
+  /** Whether a run that has this grant's token may still be going on. */
+  hasAbandoned: boolean
 }
 
 /** The part that one instance takes in a job. */
@@ -58,6 +63,7 @@ export class ScheduledJob implements OnceJob {
   private readonly scope: Scope
   private readonly deadlines: JobDeadlines
   private readonly stopping = new AbortController()
+  private readonly awaited = new AbortController()
   private readonly done: Promise<void>
   private grant: Grant | undefined
   private readonly detach: () => void
@@ -72,23 +78,24 @@ export class ScheduledJob implements OnceJob {
   private unsettled: { readonly run: JobRun; readonly record: JobRecord } | undefined
 
   constructor(acquirer: Acquirer, facts: JobParams) {
-    const { signal, runTimeoutMs } = facts.options
+    const { signal, runTimeoutMs, onError } = facts.options
     if (runTimeoutMs !== Infinity) checkMs(runTimeoutMs, 'runTimeoutMs', 1)
     const name = text(facts.resource.name)
     this.acquirer = acquirer
-    this.reporter = new Reporter(acquirer.ports.logger, { job: name }, facts.options.onError)
+    this.reporter = new Reporter(acquirer.ports.logger, { job: name }, onError && bindContext(onError))
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
     this.scope = new Scope(acquirer.ports.context)
     this.createdMs = acquirer.ports.clock.monotonicMs()
     const { clock, scheduler } = acquirer.ports
-    this.deadlines = new JobDeadlines({ clock, scheduler, name, runTimeoutMs, stopping: this.stopping.signal })
-    this.detach = onAbort(signal, () => void this.stop())
+    const signals = { stopping: this.stopping.signal, awaited: this.awaited.signal }
+    this.deadlines = new JobDeadlines({ clock, scheduler, name, runTimeoutMs, ...signals })
+    this.detach = onAbort(signal, () => this.beginStopping())
     if (signal?.aborted === true) this.stopping.abort(signal.reason)
     // An orderly close stops the job, and waits briefly until it is handed over.
     const leave = acquirer.waiters.add((reason) => {
       if (this.stopping.signal.aborted) return
-      void this.stop()
+      this.beginStopping()
       this.reporter.tellHandler(reason.cause)
     })
     this.done = untraced(() => this.takePart()).finally(() => {
@@ -102,9 +109,14 @@ export class ScheduledJob implements OnceJob {
     return state === 'held' || state === 'uncertain'
   }
 
-  stop(): Promise<void> {
+  private beginStopping(): void {
     this.detach()
     this.stopping.abort()
+  }
+
+  stop(): Promise<void> {
+    this.beginStopping()
+    this.awaited.abort()
     // A run that stops its own job can't wait for its own end.
     return this.scope.isActive ? Promise.resolve() : this.done
   }
@@ -141,7 +153,7 @@ export class ScheduledJob implements OnceJob {
     }
   }
 
-  /** Waits for the lock, and runs the job at its times until the grant is lost or the job is stopped. */
+  /** Waits for the lock, and runs the job at its times until the grant is lost, a run is abandoned or the job is stopped. */
   private async takeTurn(plan: JobPlan): Promise<void> {
     const { resource, options } = this.facts
     const { ttl, label, timeoutMs } = options
@@ -155,12 +167,12 @@ export class ScheduledJob implements OnceJob {
     if (grant === undefined) return
     const stored = await this.cell.read({ timeoutMs, signal })
     const nowMs = await this.learnSince(plan, clock)
-    const turn: Turn = { grant, plan, clock, stored }
+    const turn: Turn = { grant, plan, clock, stored, hasAbandoned: false }
     const found = stored && this.recordIn(stored)
     let record = plan.takenOver(found, this.sinceMs, nowMs)
     await this.write(turn, record, nowMs)
     if (found !== undefined) this.warnOfLosses(plan, found, record, nowMs)
-    for (;;) {
+    while (!turn.hasAbandoned) {
       const due = await this.untilDue(turn, record)
       if (due === undefined || !this.goesOn(grant)) return
       record = await this.runRecorded(turn, record, due.dueMs, due.nowMs)
@@ -272,7 +284,7 @@ export class ScheduledJob implements OnceJob {
       this.reporter.warn('a scheduled job is far behind the clock, and makes one run for all times that are due', times)
     }
     const started = { ...run, startedMs: nowMs() }
-    const error = await this.run(grant, scheduledMs, plan.nextMs(begun, startedMs) - started.startedMs)
+    const error = await this.run(turn, scheduledMs, plan.nextMs(begun, startedMs) - started.startedMs)
     const ended = plan.ended(begun, started, nowMs(), error)
     this.unsettled = { run, record: ended }
     await this.write(turn, ended, nowMs())
@@ -304,7 +316,8 @@ export class ScheduledJob implements OnceJob {
   }
 
   /** Resolves with the beginning of the error's message if the run fails. */
-  private async run(grant: Grant, scheduledMs: number, nextInMs: number): Promise<string | undefined> {
+  private async run(turn: Turn, scheduledMs: number, nextInMs: number): Promise<string | undefined> {
+    const { grant } = turn
     const run: Omit<OnceRun, 'signal'> = {
       scheduledMs,
       token: grant.token,
@@ -312,10 +325,12 @@ export class ScheduledJob implements OnceJob {
       guard: () => grant.guard(),
     }
     try {
-      await this.deadlines.run(grant.signal, nextInMs, (signal) =>
+      const hasEnded = await this.deadlines.run(grant.signal, nextInMs, (signal) =>
         this.scope.run(async () => this.facts.job({ ...run, signal })),
       )
-      return undefined
+      if (hasEnded) return undefined
+      turn.hasAbandoned = true
+      throw abandonedError()
     } catch (error) {
       this.reporter.error(error, 'a scheduled job has failed')
       return reasonOf(error).slice(0, errorLengthMax)

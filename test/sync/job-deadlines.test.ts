@@ -53,7 +53,7 @@ test('a run that computes beyond its limit fails with Timeout, although no timer
   let nowMs = 0
   const { signal } = new AbortController()
   const ports = { clock: { monotonicMs: () => nowMs }, scheduler: world.time }
-  const deadlines = new JobDeadlines({ ...ports, name: 'sums', runTimeoutMs: 20, stopping: signal })
+  const deadlines = new JobDeadlines({ ...ports, name: 'sums', runTimeoutMs: 20, stopping: signal, awaited: signal })
   await expect(deadlines.run(signal, 1000, async () => (nowMs += 21))).rejects.toMatchObject({ code: 'Timeout' })
 })
 
@@ -82,31 +82,52 @@ test('stop returns when the limit has ended the run', async () => {
   expect(run.signal.reason.code).toBe('Timeout')
 })
 
-test('a run that ignores its signal gives a warning, and no other run overlaps it', async () => {
-  let end
-  const { job, runs } = await firstRun({ runTimeoutMs: 500, onError() {} }, () => new Promise((done) => (end = done)))
-  runs.mockImplementation(() => {})
-  node.sync.once(often, runs)
-  const stopped = job.stop()
-  await world.pass(30_000)
-  expect(warnings()).toEqual([expect.stringContaining('after run.signal aborted')])
-  expect(await status()).toMatchObject({ waiting: 1, lastRun: { outcome: 'running' } })
-  expect(runs).toHaveBeenCalledOnce()
-  end()
-  await stopped
+test('a run that ignores its signal is abandoned after ten seconds, and then cannot write past its guard', async () => {
+  const onError = vi.fn()
+  let fail
+  const { runs, run } = await firstRun({ runTimeoutMs: 500, onError }, () => new Promise((_, no) => (fail = no)))
+  runs.mockImplementation(hang)
+  const passes = async (one) => (await node.store.txn().if(one.guard()).commit()).succeeded
+  await world.pass(10_000)
+  expect([runs.mock.calls.length, await passes(run)]).toEqual([1, true])
+
   await world.until(() => runs.mock.calls.length > 1)
+  const [next] = runs.mock.calls[1]
+  expect([await passes(run), await passes(next)]).toEqual([false, true])
+  expect(() => run.throwIfLost()).toThrow(expect.objectContaining({ code: 'NotHeld' }))
+  expect(next.token).toBeGreaterThan(run.token)
+  expect(next.scheduledMs - run.scheduledMs).toBe(11_000)
+  fail(new Error('too late'))
+  expect(await status()).toMatchObject({ failures: 1 })
+  expect(onError.mock.calls).toMatchObject([[{ code: 'Timeout', message: expect.stringContaining('abandoned') }]])
+  expect(warnings()).toEqual([])
 })
 
-test.for([undefined, 60_000])(
-  'with the limit %s, a run that outlasts its lock gives a warning',
-  async (runTimeoutMs) => {
-    const { run } = await firstRun({ runTimeoutMs }, hang)
-    await node.leases.revoke((await status()).runner.lease)
-    await world.pass(20_000)
-    expect(run.signal.reason.code).toBe('LockLost')
-    expect(warnings()).toEqual([expect.stringContaining('after run.signal aborted')])
-  },
-)
+test('stop returns when a run is abandoned, and another instance takes over', async () => {
+  const { job } = await firstRun({ runTimeoutMs: 500, onError() {} }, hang)
+  const other = vi.fn()
+  node.sync.once(often, other)
+  await job.stop()
+  expect(await status()).toMatchObject({ lastRun: { outcome: 'failed', error: expect.stringContaining('abandoned') } })
+  await world.until(() => other.mock.calls.length > 0)
+})
+
+test.for([undefined, 60_000])('with the limit %s, a run that outlasts its lock is abandoned', async (runTimeoutMs) => {
+  const { run, runs } = await firstRun({ runTimeoutMs, onError() {} }, hang)
+  runs.mockImplementation(() => {})
+  await node.leases.revoke((await status()).runner.lease)
+  await world.until(() => runs.mock.calls.length > 1)
+  expect(run.signal.reason.code).toBe('LockLost')
+})
+
+test('stop returns after a close too, although the run hangs', async () => {
+  const client = await world.connect('a')
+  const onError = vi.fn()
+  const { job } = await firstRun({ onError }, hang, client.sync)
+  await client.close()
+  await job.stop()
+  expect(onError).toHaveBeenCalledWith(expect.objectContaining({ code: 'Timeout' }))
+})
 
 test.for([undefined, 500, 60_000])(
   'with the limit %s, a run that hangs leaves no timer after a close',
@@ -135,6 +156,7 @@ test('the deadlines of a monthly job do not overflow a timer', async () => {
     name: 'bills',
     runTimeoutMs: monthMs,
     stopping: signal,
+    awaited: signal,
   })
   await deadlines.run(signal, monthMs, async () => {
     for (const [, fire] of after.mock.calls.slice(0, 2)) fire()
