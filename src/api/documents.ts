@@ -124,7 +124,8 @@ export interface DocumentReading extends DocumentValues, DocumentMoment {}
  *
  * Objects, arrays and bytes that you read are copies, so changing them does not change the document. Within one
  * `change`, you get the same copy, with your edits, until you store it. Elsewhere each `get` compares its copy with the
- * value and replaces an edited one, so read a large value once and not in a loop.
+ * value and replaces an edited one, so read a large value once and not in a loop. A `set` of that replacement in its own
+ * place throws `InvalidArgument`, because it would lose the edit.
  */
 export interface LiveDocument extends DocumentValues, DocumentMoment, Subscribable<ValueMap> {
   /** The number of uncommitted changes, including changes that peers have shared directly. */
@@ -140,8 +141,9 @@ export interface LiveDocument extends DocumentValues, DocumentMoment, Subscribab
    *
    * Changes are batched for 100 ms, unless you await `anchored()`. Up to 64 MiB can be uncommitted. A change is atomic
    * if it fits one update of 10 MiB and about 100,000 operations. A larger one, or one of over 256 KiB that another
-   * device submits, is committed in parts, and the earlier parts stay if one is refused. While the cluster has no room,
-   * changes wait, but one of over 256 KiB is refused.
+   * device submits, is committed in parts, and the earlier parts stay if one is refused. A change that would make the
+   * document too large is refused before its first part. While the cluster has no room, changes wait, but one of over
+   * 256 KiB is refused.
    */
   change(run: (doc: DocumentChanges) => void): Receipt
   /**
@@ -165,8 +167,12 @@ export interface LiveDocument extends DocumentValues, DocumentMoment, Subscribab
    */
   undoStack(stepsMax?: number): DocumentUndo
   /**
-   * Closes the handle, after sending uncommitted changes if possible. With `storage`, unsent changes are kept on the
-   * device. Without it, changes for which the cluster has no room are reported as `refused`, and this throws `NoSpace`.
+   * Closes the handle, after waiting up to the `timeoutMs` of its node or client for uncommitted changes. With `storage`,
+   * unsent changes are kept on the device, and an offline device does not wait.
+   *
+   * If changes are lost, this throws the reason after the handle has closed: `Unavailable`, `NoSpace`, or a refusal that
+   * neither `anchored()` nor a listener for `refused` has received. A copy with unsent changes goes to `onWarning`, or with
+   * `NoSpace` to that listener.
    */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>

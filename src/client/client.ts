@@ -95,7 +95,10 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly token?: string | undefined
   /** The address of the node that the client is connected to; empty while it is disconnected. */
   readonly endpoint: string
-  /** Leaves the queues of locks and elections, rejects pending requests with `Closed`, and ends the session and the connection. */
+  /**
+   * Closes the documents, leaves the queues of locks and elections, rejects pending requests with `Closed`, and ends the session and
+   * the connection. After all that, it throws if the `close` of a document has, because its changes are not saved.
+   */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -487,7 +490,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.renewal?.cancel()
     const following = this.rotation.close()
     this.network.markKnown()
-    await Promise.all([this.sync.withdraw(), this.documents.close(), finishUnsentCalls(this.store)])
+    const saved = this.documents.close()
+    await Promise.all([this.sync.withdraw(), saved.catch(() => undefined), finishUnsentCalls(this.store)])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
     if (this.renewing !== undefined || (following !== undefined && this.connector.current !== undefined))
@@ -503,7 +507,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.channelClients.close()
     this.calls.close()
     await (this.agreement ?? this.verifier)?.close()
-    return this.connector.close()
+    await this.connector.close()
+    await saved
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -3,7 +3,7 @@
  * reads and edits to the pipeline that commits local changes (`commit-pipeline.ts`), the watch for remote changes
  * (`watcher.ts`), local storage and presence.
  */
-import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, asNitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { ValueMap } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
@@ -39,7 +39,7 @@ import { areOtherClusters, clusterOf, mayHaveLost } from './restore-gap.ts'
 import { retryUnlessOver, within } from './retry.ts'
 import { DocumentPresence } from './presence.ts'
 import { CommittedView } from './committed-view.ts'
-import { ChangeReceipt } from './receipt.ts'
+import { ChangeReceipt, wasAwaited } from './receipt.ts'
 import { changeCluster, checkForRestore, readAndRebuild, recover } from './recovery.ts'
 import type { Rooms } from './rooms/rooms.ts'
 import type { ChangeSharing } from './rooms/sharing.ts'
@@ -104,7 +104,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
           isBackground: parts.isBackground,
           revision: () => this.reached,
           recover: (request, error) => recover(this.pipeline, request, error),
-          refused: (refused) => this.events.emit('refused', refused),
+          refused: (refused) => this.events.refused(refused),
           gone: (at) => this.gone(at),
           keep: (copy, loss) => this.keep(copy, loss, false),
           advanced: () => this.persistence?.saveLater(),
@@ -445,24 +445,37 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
   }
 
   private async shutDown(): Promise<void> {
-    const { pipeline } = this
+    const { pipeline, persistence } = this
     const { ports, closed } = this.parts
-    if (pipeline.changes.hasOwn && (ports.network?.isUp() ?? true))
-      await this.inTime(pipeline.drained(), {}).catch(() => undefined)
-    const isUnsaved = pipeline.changes.hasOwn && this.persistence === undefined
-    const { obstacle } = pipeline.sender
+    // Without storage it is worth waiting for a client that may only be moving to another member.
+    const isWorthWaiting = ports.network?.isUp() !== false || (!persistence && ports.network.refusal === undefined)
+    if (pipeline.changes.hasOwn && isWorthWaiting) await this.inTime(pipeline.drained(), {}).catch(() => undefined)
+    const isUnsent = pipeline.changes.hasOwn
+    const cause = pipeline.ended ?? pipeline.sender.obstacle
     this.watcher.close()
     this.stop()
     this.rooms = undefined
     this.ownPresence?.close()
     this.readWakeup.notify()
-    await this.persistence?.close()
+    await persistence?.close()
     closed()
-    if (!isUnsaved) return
-    const error = unsavedError(obstacle ?? new NitroError('Unavailable', 'the cluster has not answered'))
-    if (error.code !== 'NoSpace') return warn(this.parts, 'unsent', error, pipeline.copy.doc)
-    this.reportLost(pipeline.copy.doc, error)
-    throw error
+    if (this.isBackground) return
+    if (isUnsent && this.parts.stored?.journal.isBehind !== false) throw this.reportUnsaved(cause)
+    const refusal = this.events.unheardRefusals.find(
+      (error) => !wasAwaited(error) && !isNitroError(error, 'DocumentGone'),
+    )
+    if (refusal !== undefined) throw unsavedError(this.key, refusal, "handle the event 'refused'")
+  }
+
+  /** Gives the application a copy with the changes that neither the cluster nor the device has, and returns the error. */
+  private reportUnsaved(cause: Error = new NitroError('Unavailable', 'the cluster has not answered')): NitroError {
+    const advice = this.persistence
+      ? "the device's storage has failed too"
+      : 'await anchored() first, or keep such changes with the option storage of connect'
+    const error = unsavedError(this.key, cause, advice)
+    if (error.code === 'NoSpace') this.reportLost(this.pipeline.copy.doc, error)
+    else warn(this.parts, 'unsent', error, this.pipeline.copy.doc)
+    return error
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -471,9 +484,10 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
 }
 
 /** The outcome is unknown, because other clients that have received the changes may still submit them. */
-function unsavedError(cause: NitroError): NitroError {
-  const message = `the document was closed with changes that are not saved: ${cause.message}`
-  return new NitroError(cause.code, message, { details: cause.details, executed: 'maybe', retryable: false, cause })
+function unsavedError(key: string, cause: Error, advice: string): NitroError {
+  const { code, details } = asNitroError(cause)
+  const message = `the document ${key} was closed with changes that are not saved: ${cause.message}; ${advice}`
+  return new NitroError(code, message, { details, executed: 'maybe', retryable: false, cause })
 }
 
 function goneError(): NitroError {

@@ -2,7 +2,7 @@
  * Implements the store's API for collaborative documents (open, list, delete, presence) on any engine, client or
  * embedded node.
  */
-import { NitroError, isNitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
+import { NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import type { RelayConnection } from '../../net/gossip/codec.ts'
 import type {
   BytesLike,
@@ -49,6 +49,7 @@ export class Documents implements DocumentStore {
   private readonly maintenance: DeviceMaintenance | undefined
   private readonly lines: NonNullable<DocumentsParts['lines']>
   private rooms: Rooms | undefined
+  private isClosed = false
 
   constructor({ engine, ports, maintenance, lines = [] }: DocumentsParts) {
     this.lines = lines
@@ -100,7 +101,10 @@ export class Documents implements DocumentStore {
     }
     try {
       const kept = stored && (await this.maintenance?.begin(name, stored, filling, options))
-      handle = new DocumentHandle(parts, kept ?? startStateOf(await log.read(name, 0, options)))
+      const state = kept ?? startStateOf(await log.read(name, 0, options))
+      // Nothing would wait for the changes of a handle that comes so late.
+      if (this.isClosed) throw new NitroError('Closed', 'the node or client was closed')
+      handle = new DocumentHandle(parts, state)
     } catch (error) {
       await stored?.close()
       throw error
@@ -181,15 +185,15 @@ export class Documents implements DocumentStore {
     void this.maintenance?.checkForLosses()
   }
 
-  /** Closes all documents. */
+  /** Closes all documents. If one has changes that are not saved, this throws its error at the end. */
   async close(): Promise<void> {
+    this.isClosed = true
     await this.maintenance?.stop()
-    // A handle has reported its unsaved changes as `refused`, and the rest of the client must still close.
-    const unlessReported = (error: unknown): void => {
-      if (!isNitroError(error, 'NoSpace')) throw error
-    }
-    await Promise.all([...this.handles].map((handle) => handle.close().catch(unlessReported)))
+    const closed = [...this.handles].map((handle) => handle.close())
+    await Promise.allSettled(closed)
     this.rooms?.close()
-    await this.maintenance?.close()
+    // The handles have written all that they had.
+    await this.maintenance?.close().catch(() => undefined)
+    await Promise.all(closed)
   }
 }

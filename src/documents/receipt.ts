@@ -9,6 +9,13 @@ import type { Receipt, ReceiptState, WaitOptions } from '../api/index.ts'
 import { withinLimits } from '../waiting/index.ts'
 import type { Sender } from './sender.ts'
 
+const awaitedErrors = new WeakSet<Error>()
+
+/** Whether the application has got this error from `anchored`. */
+export function wasAwaited(error: Error): boolean {
+  return awaitedErrors.has(error)
+}
+
 export class ChangeReceipt implements Receipt {
   state: ReceiptState = 'local'
   private revision = 0
@@ -72,7 +79,8 @@ export class ChangeReceipt implements Receipt {
         mustWait()
       })
     }
-    if (this.error !== undefined) throw this.error
-    return { revision: this.revision }
+    if (this.error === undefined) return { revision: this.revision }
+    awaitedErrors.add(this.error)
+    throw this.error
   }
 }

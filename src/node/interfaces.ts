@@ -6,11 +6,13 @@ import { LazyDocuments, createInterfaces, holderMs, loadDocuments } from '../sto
 import type { DocumentsPorts, EngineInterfaces, InterfaceParts } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import type { RequestsOptions } from '../wire/index.ts'
+import type { OpenDocuments } from './open-parts.ts'
 
 /** The parts that the owner and all principals of a node share. */
 export interface SharedParts<List extends readonly Program[]> extends Required<
   Pick<InterfaceParts<List>, 'session' | 'programs' | 'syncs'>
 > {
+  readonly openDocuments: OpenDocuments
   readonly timing: RequestsOptions
   readonly logger: Logger | undefined
 }
@@ -19,8 +21,11 @@ export interface SharedParts<List extends readonly Program[]> extends Required<
 export function nodeInterfaces<List extends readonly Program[]>(
   engine: Engine,
   lines: NonNullable<DocumentsPorts['lines']>,
-  { timing, logger, ...shared }: SharedParts<List>,
+  { timing, logger, openDocuments, ...shared }: SharedParts<List>,
 ): EngineInterfaces<List> {
-  const documents = new LazyDocuments(engine, { ...timing, logger, lines }, loadDocuments)
+  const documents: LazyDocuments = new LazyDocuments(engine, { ...timing, logger, lines }, () => {
+    openDocuments.add(documents, engine)
+    return loadDocuments()
+  })
   return createInterfaces({ ...shared, engine, documents, ports: { ...timing, logger, holderMs, cronOf } })
 }

@@ -82,7 +82,7 @@ import {
 } from './node-ports.ts'
 import { createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
-import { OpenSyncs } from './open-syncs.ts'
+import { OpenDocuments, OpenParts } from './open-parts.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeRooms } from './rooms.ts'
@@ -153,6 +153,9 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
    * handover includes the vote, and may take up to seven seconds, or up to 110 if the majority or the key of draws depends on this replica.
    * With a continuous backup, the last replicas or a single node also ship what the archive lacks, and log an error if they cannot.
    * `transfer: false` waits for no other member, and begins no backup. Requests that are still pending fail with `Closed`, so await your writes first.
+   *
+   * Open documents are closed first, which waits up to `timeoutMs` for their changes, also with `transfer: false`. If some are not saved,
+   * this throws as the document's `close` does, after the node has stopped.
    */
   close(options?: { readonly transfer?: boolean }): Promise<void>
 }
@@ -276,7 +279,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   private readonly watches: WatchSession
   private readonly acting = perPrincipal((principal) => this.actingFor(principal))
   private readonly shared: SharedParts<List>
-  private readonly syncs = new OpenSyncs()
+  private readonly syncs = new OpenParts<EngineSync>()
+  private readonly openDocuments = new OpenDocuments()
   private readonly nodeTrust: NodeTrust
   private readonly initialSettings: InitialSettings
   private readonly auditRecorder: AuditRecorder
@@ -326,9 +330,9 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     const channelRelay = (this.channelRelay = new ChannelRelay(replica))
     this.channelClients = new ChannelClients({ ...timing, logger: ports.logger })
     this.channels = this.channelClients.on(channelRelay.localConnection())
-    const { syncs } = this
+    const { syncs, openDocuments } = this
     const session: OpenSession = (options) => this.sessions.open(options)
-    this.shared = { timing, logger: ports.logger, session, programs, syncs }
+    this.shared = { timing, logger: ports.logger, session, programs, syncs, openDocuments }
     const interfaces = nodeInterfaces(engine, [rooms.localConnection(() => 'owner')], this.shared)
     this.engine = interfaces.engine
     this.store = interfaces.store
@@ -558,6 +562,10 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
+    await this.openDocuments.closeBefore(() => this.leave(options))
+  }
+
+  private async leave(options: { readonly transfer?: boolean }): Promise<void> {
     this.clients.sendLeaderHint(true)
     const withdrawals = [...this.syncs].map((sync) => sync.withdraw())
     const { backups } = this

@@ -16,7 +16,7 @@ import type {
   RequestOptions,
 } from '../api/index.ts'
 import type { DocumentStorage, Documents, DocumentsParts, Network } from '../documents/index.ts'
-import { notifyAll } from '../waiting/index.ts'
+import { Reporter, notifyAll } from '../waiting/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { deleteDocRules, docRules, docsRules, keepDocsRules } from './options.ts'
 
@@ -62,9 +62,14 @@ export class LazyDocuments implements DocumentStore {
   private async loaded(): Promise<Documents> {
     const { logger = silentLogger, storage, random = systemRandom, lines = [], onWarning, ...ports } = this.ports
     const warn = (warning: DocumentWarning): void => {
-      logger.warn({ key: warning.key, reason: warning.error.message }, 'changes of a document are at risk')
+      const [fields, message] = [
+        { key: warning.key, reason: warning.error.message },
+        'changes of a document are at risk',
+      ]
+      if (onWarning === undefined) return new Reporter(logger).warn(message, fields)
+      logger.warn(fields, message)
       // Deferred, because the listener may change the document.
-      if (onWarning !== undefined) void Promise.resolve().then(() => notifyAll(logger, [onWarning], warning))
+      void Promise.resolve().then(() => notifyAll(logger, [onWarning], warning))
     }
     const parts = { engine: this.engine, ports: { ...ports, random, warn, logger }, lines }
     if (storage === undefined) return new (await this.loadCode()).Documents(parts)
@@ -139,9 +144,12 @@ export class LazyDocuments implements DocumentStore {
     this.loading?.then((documents) => documents.retryNow()).catch(() => undefined)
   }
 
-  /** Closes all documents, after sending uncommitted changes if possible. */
+  /** Closes all documents, after sending uncommitted changes if possible. Throws at the end if changes are not saved. */
   async close(): Promise<void> {
     this.isClosed = true
-    await this.loading?.then((documents) => documents.close()).catch(() => undefined)
+    await this.loading?.then(
+      (documents) => documents.close(),
+      () => undefined,
+    )
   }
 }

@@ -233,6 +233,6 @@ test('a document without storage that is closed with unsent changes hands them o
   const note = await fixture.open(fixture.process(null).documents)
   fixture.log.network = 'down'
   type(note, 'unsent')
-  await fixture.time.until(note.close())
+  await expect(fixture.time.until(note.close())).rejects.toMatchObject({ code: 'Unavailable' })
   expect(told(fixture.warnings)).toEqual([['n', 'unsent', 'Unavailable', { t: 'unsent' }]])
 })

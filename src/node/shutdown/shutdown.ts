@@ -113,8 +113,8 @@ class Shutdown {
       if (!isNitroError(error, 'Closed')) this.fail(error, 'an error was not caught during the shutdown')
     })
     await this.stopApplication()
-    const failure = 'the node has not closed, so the handover and the last backup may be incomplete'
-    await this.attempt(() => node.close(), this.deadline(closeMsMax, `it took more than ${closeMsMax} ms`), failure)
+    const late = `it took more than ${closeMsMax} ms, so the handover and the last backup may be incomplete`
+    await this.attempt(() => node.close(), this.deadline(closeMsMax, late), 'the node has not closed cleanly')
     host.exit(this.exitCode)
   }
 

@@ -16,6 +16,7 @@ import {
   holderMs,
   tracedEngine,
 } from '../../store/index.ts'
+import type { EngineSync } from '../../sync/index.ts'
 import { guardedLogger } from '../../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { RequestsOptions } from '../../wire/index.ts'
@@ -23,7 +24,7 @@ import type { NodeFor } from '../auth/node-for.ts'
 import { perPrincipal } from '../auth/per-principal.ts'
 import { guardedNodeMetrics } from '../guarded-callbacks.ts'
 import { nodeInterfaces } from '../interfaces.ts'
-import { OpenSyncs } from '../open-syncs.ts'
+import { OpenDocuments, OpenParts } from '../open-parts.ts'
 import { closeRules } from '../node.ts'
 import type { Node } from '../node.ts'
 import type { NodeOptions, ThreadNodeOptions } from '../options.ts'
@@ -55,7 +56,8 @@ class Interfaces {
   private readonly watches: WatchSession
   private readonly engine: Engine
   private readonly sessions: Sessions
-  private readonly syncs = new OpenSyncs()
+  private readonly syncs = new OpenParts<EngineSync>()
+  private readonly openDocuments = new OpenDocuments()
   private readonly stopped: Promise<NitroError | undefined>
 
   constructor(thread: NodeThread, opened: Opened, logger: Logger | undefined) {
@@ -118,11 +120,12 @@ class Interfaces {
   }
 
   private over(engine: Engine, client: MethodClient, principal: Principal | undefined): NodeFor {
-    const { timing, logger, opened, syncs } = this
+    const { timing, logger, opened, syncs, openDocuments } = this
     const shared = {
       timing,
       logger,
       syncs,
+      openDocuments,
       session: this.sessions.open,
       programs: opened.programs as readonly Program[],
     }
@@ -161,6 +164,10 @@ class Interfaces {
   private async close(store: Store, options: Parameters<Node['close']>[0] = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
+    await this.openDocuments.closeBefore(() => this.leave(store, options))
+  }
+
+  private async leave(store: Store, options: Parameters<Node['close']>[0]): Promise<void> {
     await Promise.all([...[...this.syncs].map((sync) => sync.withdraw()), finishUnsentCalls(store)])
     // The requests that were made before this call reach the node first.
     this.thread.channel.flush()

@@ -108,7 +108,7 @@ export class DocumentWriter {
       ?.then((handle) => handle?.close())
       .catch((error: unknown) => {
         // The receipts of the unsaved changes report them.
-        if (!isNitroError(error, 'NoSpace')) throw error
+        if (!isNitroError(error) || error.executed !== 'maybe') throw error
       })
     if (closing === undefined) return
     this.closings.add(closing)
