@@ -105,7 +105,7 @@ test('closing a document or its client reports the edits for which there was no 
     doc.change((draft) => draft.text('body').insert(0, doc.key))
   }
   await expect(docs[0].close()).rejects.toThrow(/not saved: the quota of 1 bytes/)
-  await client.close()
+  await expect(client.close()).rejects.toThrow(/two was closed with changes that are not saved/)
   expect(unsaved).toEqual(['NoSpace one', 'NoSpace two'])
 })
 

@@ -102,6 +102,8 @@ export class ClientProcess<List extends readonly Program[] = readonly []> implem
       name,
       followLeader,
       identity,
+      // Faults put changes at risk all the time, which would otherwise give process warnings.
+      onWarning: () => undefined,
       ...(disk === undefined ? {} : { storage: 'documents' }),
       ...options,
       programs: (options?.programs ?? programs) as List | undefined,
