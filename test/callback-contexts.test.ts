@@ -1,5 +1,6 @@
 /** Every callback runs in the context of `AsyncLocalStorage` in which it was registered, whichever request causes the call. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { setImmediate } from 'node:timers/promises'
 import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat as base } from 'socket.io-adapter'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -199,6 +200,8 @@ async function contextOf(register) {
   let heard
   const context = new Promise((resolve) => (heard = () => resolve(tenant.getStore())))
   const cause = await tenant.run('registered', () => register(heard))
+  // Work that the registration has begun must not be what calls back.
+  for (let turn = 0; turn < 5; turn++) await setImmediate()
   await ofOther(() => cause?.())
   return context
 }

@@ -2,7 +2,7 @@
 import { NitroError, isError, isNitroError } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { AssignOptions, OwnedItem } from '../api/index.ts'
-import { Reporter, boundAbortController, onAbort, pause, whenAborted } from '../waiting/index.ts'
+import { Reporter, onAbort, pause, whenAborted } from '../waiting/index.ts'
 import type { Pacer } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
@@ -107,7 +107,7 @@ export class ItemWorker {
     const { acquirer, options } = this.job
     const causes = [grant.signal, this.stopping.signal]
     if (causes.some(({ aborted }) => aborted)) return
-    const working = boundAbortController()
+    const working = new AbortController()
     const detachers = causes.map((cause) => onAbort(cause, () => working.abort(cause.reason)))
     this.working = working
     this.watchQueue()
