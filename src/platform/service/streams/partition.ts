@@ -10,7 +10,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import type { StreamEvent, StreamMove, StreamPage, StreamPlace } from '../../../api/index.ts'
-import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { atMost, boundAbortController, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import { RoomWait } from '../room.ts'
 import type { PartitionScope } from './attempt.ts'
 import type { PartitionGrant } from './backend.ts'
@@ -45,7 +45,7 @@ export class Partition {
    * Aborts when the running handler is out of time. `owned.signal` aborts earlier, and only prevents new events from
    * starting.
    */
-  private readonly over = new AbortController()
+  private readonly over = boundAbortController()
   /** The sequence of the next event of the stream, as far as is known. */
   private end = 0
   /** The number of attempts started for the current event. */
