@@ -17,6 +17,7 @@ import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import {
   MemoryFiles,
   MemoryKvFactory,
+  isInRelease,
   levelFactory,
   nodeCrypto,
   nodeFiles,
@@ -150,11 +151,18 @@ export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: R
 }
 const proven = new WeakSet<object>()
 
-/**
- * Members that bootstrap a cluster together over TLS must share a secret, or an attacker could pose as one of them.
- * Throws `InvalidArgument`. Does not apply if the data directory already belongs to a member.
- */
+/** Checks a node whose data directory does not belong to a member yet. Throws `InvalidArgument`. */
 export async function checkFounding(
+  options: NodeOptions,
+  encryption: NodeEncryption,
+  files: ReplicaPorts['files'],
+): Promise<void> {
+  await checkSharedSecret(options, encryption, files)
+  await checkOutsideReleases(options, files)
+}
+
+/** Members that bootstrap a cluster together over TLS must share a secret, or an attacker could pose as one of them. */
+async function checkSharedSecret(
   { consensus, peers = {}, foundingSecret, dataDir }: NodeOptions,
   encryption: NodeEncryption,
   files: ReplicaPorts['files'],
@@ -165,6 +173,20 @@ export async function checkFounding(
     'members that found a cluster together over TLS need the same foundingSecret (--founding-secret FILE); or start one ' +
     `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}. ` +
     'A member that has lost its directory is replaced instead, and starts without peers (--peers)'
+  throw new NitroError('InvalidArgument', message)
+}
+
+/**
+ * A runner gives each release a new folder, and deletes the old ones, so a node must not begin to store its data there.
+ * A replica with `discover` may, because its successor gets the data from the cluster.
+ */
+async function checkOutsideReleases({ dataDir, discover }: NodeOptions, files: ReplicaPorts['files']): Promise<void> {
+  if (files !== nodeFiles || dataDir === undefined || discover !== undefined) return
+  if (!(await isInRelease(dataDir)) || (await isFounded(files, dataDir))) return
+  const message =
+    `dataDir "${dataDir}" is in the folder of this release, so the next release would start without its data: ` +
+    "use connect() to keep the data in the runner's cluster, or give dataDir an absolute path outside the release, " +
+    'and deploy with --single and --on for the host that has that path'
   throw new NitroError('InvalidArgument', message)
 }
 

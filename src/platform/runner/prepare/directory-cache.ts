@@ -47,7 +47,7 @@ export function cacheKey(...parts: readonly unknown[]): string {
 }
 
 export class DirectoryCache {
-  private readonly root: string
+  readonly root: string
   private readonly options: DirectoryCacheOptions
   private readonly turns = new KeyedSemaphore(1)
   private readonly settling = new Set<string>()

@@ -101,7 +101,12 @@ class DiskPreparer implements Preparer {
         directory,
         command,
         warning,
-        environment: { PATH: path, ...toolVariables(preparation.release), ...variables },
+        environment: {
+          PATH: path,
+          ...toolVariables(preparation.release),
+          ...variables,
+          NITROSTATE_RELEASES_DIR: this.code.root,
+        },
       }
     } catch (error) {
       if (isError(error) && diskFaults.has((error as NodeJS.ErrnoException).code))
