@@ -95,6 +95,41 @@ test('services lists what is run, with its trouble, and apps that run by themsel
   expect((await cli('services', 'nobody')).code).toBe(3)
 })
 
+/** Deploys a website with this `nitrostate.json`, and returns what is stored. */
+async function runWith(name: string, file: object, ...flags: string[]) {
+  const folder = folderWith({ 'app.js': '', 'nitrostate.json': JSON.stringify(file) })
+  expect(await cli('run', folder, '--name', name, '--no-wait', ...flags)).toMatchObject({ code: 0 })
+  const { release, fromFile: _, ...wanted } = readWanted(await valueAt(wantedKey(placeOf(name))))
+  const { env, installEnv, command, health, liveness } = readRelease(await valueAt(releaseKey(placeOf(name), release)))
+  return { ...wanted, env, installEnv, command, health, liveness }
+}
+
+test.each<[string, object]>([
+  ['routed', { domain: 'shop.example', crossSite: true, sticky: true, health: '/a', liveness: '/b' }],
+  ['placed', { instances: 3, memory: '1G', on: { zone: 'a' }, autoRollback: true }],
+  ['started', { single: true, command: 'node a.js', env: { A: 1 }, installEnv: { B: 2 } }],
+  ['hanging', { kind: 'app', restartHung: true }],
+])('settings that are deleted from nitrostate.json return to their defaults: %s', async (name, file) => {
+  const defaults = await runWith(name, {})
+  expect(await runWith(name, file)).not.toEqual(defaults)
+  await cli('service', 'update', name, '--restart', '--no-wait')
+  expect(await runWith(name, {})).toEqual(defaults)
+})
+
+test('what a flag has set last stays, whether or not nitrostate.json has had it', async () => {
+  await runWith('mixed', { instances: 2, env: { A: 'file', B: 'file', C: 'file' } }, '--env', 'B=flag', '--sticky')
+  await cli('service', 'update', 'mixed', '--instances', '5', '--env', 'D=flag', '--no-wait')
+  const { instances, sticky, env } = await runWith('mixed', { env: { C: 'file' } })
+  expect([instances, sticky, env]).toEqual([5, true, { B: 'flag', C: 'file', D: 'flag' }])
+})
+
+test('a deleted variable that a rollback has brought back goes again with the next run', async () => {
+  await runWith('back', { env: { DEBUG: 1 } })
+  await runWith('back', {})
+  await cli('service', 'update', 'back', '--to', '1', '--no-wait')
+  expect((await runWith('back', {})).env).toEqual({})
+})
+
 test('services says which release runs in place of one that was rolled back', async () => {
   await cli('run', folderWith({ 'app.js': '' }), '--name', 'undone', '--no-wait')
   await cli('service', 'update', 'undone', '--env', 'A=1', '--no-wait')

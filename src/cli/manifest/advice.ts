@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Invitation } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
-import { folderWarnings, lockfileWarnings, workspaceWarnings } from '../../platform/runner/sources/index.ts'
+import { folderWarnings, workspaceWarnings } from '../../platform/runner/sources/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { inviteSecretOf, settingsSecretOf } from './container.ts'
 import type { Deployable } from './container.ts'
@@ -16,17 +16,12 @@ export async function warningsOf(
 ): Promise<readonly string[]> {
   const { image, wanted, listing, manifest, rules } = service
   const warnings = [
-    ...(await folderWarnings({ ...listing, envFiles: [] })),
-    ...lockfileWarnings(listing, rules),
+    ...(await folderWarnings(listing, 'put variables into "env" of nitrostate.json, secret ones as "config:PATH"')),
     ...workspaceWarnings(manifest, rules),
   ]
   if (!hasImage)
     warnings.push(
       `pods will pull docker.io/library/${image}, which is not yours; name your image with --image and --force`,
-    )
-  if (listing.envFiles.includes('.env'))
-    warnings.push(
-      'the image leaves out .env; put its variables into "env" of nitrostate.json, secret ones as "config:PATH"',
     )
   if (wanted.domain !== undefined)
     warnings.push(`the gateway serves websites only from runners; lead ${wanted.domain} to the Service with an Ingress`)

@@ -1,6 +1,6 @@
 /** Implements `nitrostate run`: packs the code and deploys it as a release, once or, with `--watch`, on every save. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
-import { checkServiceId, deploy, readService } from '../../platform/runner/deploy/index.ts'
+import { checkServiceId, deploy, readService, settingNames } from '../../platform/runner/deploy/index.ts'
 import { isFolder, openCode, usesServices } from '../../platform/runner/sources/index.ts'
 import type { Code } from '../../platform/runner/sources/index.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -40,9 +40,12 @@ async function prepareRelease(
 ): Promise<PreparedRelease> {
   const code = await openCode(typed, signal)
   try {
-    const given = settingsOf(flags, await readSettings(code.directory))
+    const file = await readSettings(code.directory)
+    const given = settingsOf(flags, file)
+    const fromFlags = settingNames({ ...settingsOf(flags), command })
+    const fromFile = settingNames(file).filter((one) => !fromFlags.includes(one))
     const name = given.name ?? serviceNameFrom(code.name)
-    const settings = { ...given, name, source: code.source, running: true, command: command ?? given.command }
+    const settings = { ...given, name, source: code.source, running: true, command: command ?? given.command, fromFile }
     const guess = given.kind === undefined ? ((await usesServices(code)) ? 'app' : 'port') : undefined
     return { packed: code.packed, summary: code.summary, warnings: code.warnings, settings, guess }
   } finally {

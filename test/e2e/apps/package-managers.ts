@@ -96,16 +96,14 @@ async function checkWorkspace(report: Report, hosting: Hosting, registry: Regist
 }
 
 /** The runner has one generation of Yarn, and the project a lockfile of the other. */
-async function checkFallback(report: Report, hosting: Hosting, { tool }: Setup): Promise<void> {
-  await report.check('where the right Yarn is missing, npm installs, and run warns of it', async () => {
+async function checkRefusal(report: Report, hosting: Hosting, { tool }: Setup): Promise<void> {
+  await report.check('where the right Yarn is missing, run fails and names it', async () => {
     hosting.project('other', {
       'package.json': { dependencies: { word: '^1.0.0' }, packageManager: tool === 'yarn' ? 'yarn@4.19.0' : undefined },
       'yarn.lock': tool === 'yarn' ? '__metadata:\n  version: 8\n' : '# yarn lockfile v1\n',
       'index.js': serving(`require('word')`),
     })
-    const output = await hosting.deploy('other')
-    expect(/warning: on m1, yarn .* so npm installs/.test(output), output)
-    await expectResponse(`${hosting.address}/other/`, '200 newest')
+    return refused(hosting.fixture, 'run other', /BuildFailed[^]*yarn .* is not on the runner's PATH/)
   })
 }
 
@@ -123,7 +121,7 @@ const partOf = (setup: Setup) =>
       await hosting.start()
       await checkWorkspace(report, hosting, registry, setup)
       registry.token = undefined
-      if (setup.tool !== 'pnpm') await checkFallback(report, hosting, setup)
+      if (setup.tool !== 'pnpm') await checkRefusal(report, hosting, setup)
     } finally {
       registry.close()
     }

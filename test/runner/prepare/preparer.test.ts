@@ -2,13 +2,13 @@
  * How a runner prepares a release, on a real disk with an encrypted node. The cases that need a registry are in
  * `npm run e2e -- run,apps`.
  */
-import { existsSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Client } from '../../../src/client/index.ts'
 import { connect } from '../../../src/client/environment/index.ts'
-import type { Node } from '../../../src/node/index.ts'
+import { openNode, type Node } from '../../../src/node/index.ts'
 import { createPreparer, pieceKey } from '../../../src/platform/runner/index.ts'
 import type { Preparation, Preparer, Release } from '../../../src/platform/runner/index.ts'
 import { commandIn } from '../../../src/platform/runner/prepare/command.ts'
@@ -21,6 +21,11 @@ import { folderWith } from '../folders.ts'
 import type { Files } from '../folders.ts'
 
 const { signal } = new AbortController()
+
+function setVariables(variables: Readonly<Record<string, string>>): void {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
+}
 
 describe('a release', () => {
   const world = new TrustWorld()
@@ -108,6 +113,53 @@ describe('a release', () => {
       })
       expect(log).toContain('got *******')
       expect(JSON.stringify([log, prepared, seenBy(prepared)])).not.toContain('hunter2')
+    })
+  })
+
+  test('founds no node among its files, which the next release replaces, but opens one that is there', async () => {
+    const { directory, environment } = await preparerIn(folderWith()).prepare(await released(1, { 'app.js': '' }))
+    const open = (folder: string) => openNode({ dataDir: join(directory, folder), sizes: { logSegmentBytes: 1 << 20 } })
+    {
+      await using earlier = await open('old')
+      await earlier.store.put('order', 'paid')
+    }
+    symlinkSync(folderWith(), join(directory, 'volume'))
+    setVariables(environment)
+    for (const folder of ['data', '../data']) {
+      await expect(open(folder)).rejects.toThrow(/next release would start without .* absolute path/)
+      expect(existsSync(join(directory, folder))).toBe(false)
+    }
+    await (await open('volume/data')).close()
+    await using reopened = await open('old')
+    expect((await reopened.store.get('order'))?.text()).toBe('paid')
+  }, 60_000)
+
+  describe.each([
+    ['pnpm', 'pnpm-lock.yaml'],
+    ['yarn', 'yarn.lock'],
+  ] as const)('on a host without %s', (packageManager, lockfile) => {
+    const files = { 'app.js': '', [lockfile]: '' }
+    beforeEach(() => {
+      // The runner also looks for tools next to Node.
+      const { execPath } = process
+      onTestFinished(() => void (process.execPath = execPath))
+      process.execPath = join(folderWith(), 'node')
+      setVariables({ PATH: folderWith() })
+    })
+
+    test('is refused', async () => {
+      const preparation = await released(1, files)
+      await expect(preparerIn(folderWith()).prepare(preparation)).rejects.toMatchObject({
+        code: 'BuildFailed',
+        message: expect.stringContaining(`${packageManager} is not on the runner's PATH`),
+      })
+    })
+
+    test('still starts if version 0.5.0 has stored it', async () => {
+      const { release, ...rest } = await released(1, files)
+      const source = { folder: (release.source as { folder: string }).folder, packageManager }
+      const { warning } = await preparerIn(folderWith()).prepare({ ...rest, release: { ...release, source } })
+      expect(warning).toContain('so npm installs')
     })
   })
 

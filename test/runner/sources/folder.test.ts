@@ -86,6 +86,13 @@ describe('a packed folder', () => {
     expect(await filesOf(folder)).toEqual(['environment.js', 'log/a'])
   })
 
+  test('has no files of variables, however they are named, but code with a similar name', async () => {
+    const secret = ['prod.env', 'a/Prod.ENV', '.env-production', '.env_local', '.envrc', '.env/pyvenv.cfg']
+    const code = ['.environment.js', 'app.env.js', 'env', 'next-env.d.ts', 'process.env/index.js']
+    const folder = folderWith(Object.fromEntries([...secret, ...code].map((path) => [path, ''])))
+    expect(await filesOf(folder)).toEqual(code)
+  })
+
   test('leaves out what git leaves out', async () => {
     const rules = [
       '*.log',

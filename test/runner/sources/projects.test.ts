@@ -13,11 +13,14 @@ const naming = (packageManager: string) => ({ 'package.json': JSON.stringify({ p
 test.each<[Files, object]>([
   [{}, {}],
   [{ 'package.json': '{ "scripts": { "build": "tsc" } }' }, { buildGetsEnv: true }],
-  [{ 'pnpm-lock.yaml': '' }, { packageManager: 'pnpm' }],
-  [{ 'pnpm-workspace.yaml': '' }, { packageManager: 'pnpm' }],
-  [{ 'yarn.lock': '' }, { packageManager: 'yarn' }],
+  [{ 'pnpm-lock.yaml': '' }, { packageManager: 'pnpm', requiresPackageManager: true }],
+  [{ 'pnpm-workspace.yaml': '' }, { packageManager: 'pnpm', requiresPackageManager: true }],
+  [{ 'yarn.lock': '' }, { packageManager: 'yarn', requiresPackageManager: true }],
   [{ 'yarn.lock': '', 'package-lock.json': '' }, {}],
-  [{ 'yarn.lock': '', 'package-lock.json': '', ...naming('yarn@4.1.0') }, { packageManager: 'yarn' }],
+  [
+    { 'yarn.lock': '', 'package-lock.json': '', ...naming('yarn@4.1.0') },
+    { packageManager: 'yarn', requiresPackageManager: true },
+  ],
   [{ 'yarn.lock': '', ...naming('npm@11.0.0') }, {}],
   [naming('yarn@1.22.22'), {}],
   [{ 'yarn.lock': '', '.gitignore': 'yarn.lock', 'docs/pnpm-lock.yaml': '' }, {}],
@@ -29,11 +32,16 @@ test('the .env files that stay behind are named, also ignored ones, but not exam
   const files = {
     '.env.production': '',
     'api/.env': '',
+    'prod.env': '',
     '.env.example': '',
+    '.env-sample': '',
+    'example.env': '',
     '.env/pyvenv.cfg': '',
     '.gitignore': '.env*',
   }
-  expect((await open(files)).warnings).toEqual([expect.stringContaining('leaves out .env.production, api/.env; ')])
+  expect((await open(files)).warnings).toEqual([
+    expect.stringContaining('leaves out .env.production, api/.env, prod.env; '),
+  ])
 })
 
 test.each<[string, string | Buffer]>([
@@ -87,8 +95,9 @@ test('submodules and files in Git LFS that are missing are named, in a folder an
   ])
 })
 
-test("Bun's lockfile is warned of unless another one pins the versions", async () => {
-  expect((await open({ 'bun.lock': '' })).warnings).toEqual([expect.stringContaining('ignores bun.lock,')])
-  expect((await open({ 'bun.lockb': '', 'yarn.lock': '' })).warnings).toEqual([])
-  expect((await open({ 'bun.lock': '', 'package-lock.json': '' })).warnings).toEqual([])
+test("Bun's lockfile is refused unless another one pins the versions, or the project asks for npm", async () => {
+  for (const lockfile of ['bun.lock', 'bun.lockb'])
+    await expect(open({ [lockfile]: '' })).rejects.toThrow(/ignore bun\.lock.* --package-lock-only/)
+  for (const other of [{ 'yarn.lock': '' }, { 'package-lock.json': '' }, naming('npm@11.0.0')])
+    expect((await open({ 'bun.lock': '', ...other })).warnings).toEqual([])
 })

@@ -36,6 +36,11 @@ export interface Change {
   readonly liveness?: string | undefined
   /** Merged into the variables of the installation, like `env`. */
   readonly installEnv?: Change['env']
+  /**
+   * The names of the settings that come from `nitrostate.json`, if the change comes with code. Settings that the file
+   * had earlier, and that the change omits, then return to their defaults.
+   */
+  readonly fromFile?: DesiredState['fromFile']
 }
 
 /** A release without its author and time. */
@@ -137,7 +142,8 @@ export function wantedAfter(
   const autoRollback = (change.autoRollback ?? before?.autoRollback) || undefined
   const restartHung = (change.restartHung ?? (kind === 'app' && before?.restartHung)) || undefined
   if (restartHung && kind !== 'app') refuse('--restart-hung is for apps; a program that listens on PORT has --liveness')
-  const settings = { instances, running, single, on, memoryMb, autoRollback, restartHung }
+  const fromFile = change.fromFile?.length === 0 ? undefined : change.fromFile
+  const settings = { instances, running, single, on, memoryMb, autoRollback, restartHung, fromFile }
   const wanted = { ...before, release, ...settings, ...routingAfter(before, change, kind) }
   readWanted(bytesOf(wanted))
   return wanted

@@ -4,6 +4,7 @@
  */
 export { checkServiceId, releaseSpecAfter, wantedAfter } from './change.ts'
 export type { Change, ReleaseSpec } from './change.ts'
+export { settingNames } from './file-settings.ts'
 export {
   drain,
   waitUntilDrained,

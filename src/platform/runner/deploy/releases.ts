@@ -18,6 +18,7 @@ import type { Release, ServiceId, DesiredState } from '../state/model.ts'
 import { bytesOf, readWanted, runLimits } from '../state/values.ts'
 import { checkServiceId, isSameReleaseSpec, releaseSpecAfter, wantedAfter } from './change.ts'
 import type { Change, ReleaseSpec } from './change.ts'
+import { withFileSettings } from './file-settings.ts'
 import type { DeployPorts, UploadPorts } from './ports.ts'
 import { readPrefix, noSuchService, readReleases, readService, valueOf } from './reading.ts'
 import type { ServiceState } from './reading.ts'
@@ -108,7 +109,7 @@ export async function amend(
 async function draftChange(
   { client, clock }: DeployPorts,
   service: ServiceId,
-  change: Change,
+  given: Change,
   by: string,
 ): Promise<Draft> {
   const { store } = client
@@ -120,6 +121,7 @@ async function draftChange(
     store.get(removedKey(service)),
     namespaceHolds(store, namespace),
   ])
+  const change = withFileSettings(given, state.wanted?.fromFile)
   if (state.revision === 0 && change.source === undefined) throw noSuchService(service)
   const basis = change.to ?? state.wanted?.release ?? 0
   const before = releases.get(basis)

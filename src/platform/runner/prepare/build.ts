@@ -45,6 +45,13 @@ export async function build(cache: DirectoryCache, request: BuildRequest): Promi
   const installation = await beginInstallation(request)
   const wanted = release.source.packageManager
   const missing = wanted && (await missingTool(wanted, installation))
+  if (missing !== undefined && release.source.requiresPackageManager === true) {
+    const remedy = 'install it there, or move the project to npm'
+    throw new NitroError(
+      'BuildFailed',
+      `${missing} is not on the runner's PATH, and npm would ignore the lockfile: ${remedy}`,
+    )
+  }
   const warning =
     missing && `${missing} is not on the runner's PATH, so npm installs, and versions can differ from the lockfile`
   const tool = wanted === undefined || missing !== undefined ? 'npm' : wanted

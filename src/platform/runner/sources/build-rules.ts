@@ -1,4 +1,5 @@
 /** Decides from a project's files which package manager installs it, and whether it has a build. */
+import { NitroError } from '../../../../base/index.ts'
 import type { BuildRules } from '../state/model.ts'
 import { scriptOf } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
@@ -10,13 +11,18 @@ const telltaleFiles = [
   ['yarn', ['yarn.lock']],
 ] as const
 
-/** `paths` are the files that hosts get. Rules that have their default are left out. */
+/** `paths` are the files that hosts get. Rules that have their default are left out. Throws `InvalidArgument`. */
 export function buildRulesOf(manifest: JsonObject, paths: readonly string[]): BuildRules {
   const present = telltaleFiles.flatMap(([tool, files]) => (files.some((file) => paths.includes(file)) ? tool : []))
   const [named] = String(manifest['packageManager']).split('@')
+  const bunLockfile = paths.find((path) => /^bun\.lockb?$/.test(path))
+  if (bunLockfile !== undefined && present.length === 0 && named !== 'npm') {
+    const remedy = 'pin the versions with "npm install --package-lock-only"'
+    throw new NitroError('InvalidArgument', `npm would install this project and ignore ${bunLockfile}: ${remedy}`)
+  }
   const tool = named === 'npm' ? named : (present.find((one) => one === named) ?? present[0] ?? 'npm')
   return {
-    ...(tool === 'npm' ? {} : { packageManager: tool }),
+    ...(tool === 'npm' ? {} : { packageManager: tool, requiresPackageManager: true }),
     ...(scriptOf(manifest, 'build') === undefined ? {} : { buildGetsEnv: true }),
   }
 }

@@ -16,7 +16,7 @@ import { fetchGit } from './git.ts'
 import { readObject } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
 import { fetchPackage, packageOf } from './npm.ts'
-import { lockfileWarnings, missingFileWarnings } from './omissions.ts'
+import { missingFileWarnings } from './omissions.ts'
 import type { ToolOptions } from './tools.ts'
 import { folderWarnings, workspaceWarnings } from './warnings.ts'
 
@@ -94,8 +94,10 @@ async function folderCode(directory: string): Promise<Code> {
   return {
     source: { folder: packed.hash, ...rules },
     warnings: [
-      ...(await folderWarnings(listing)),
-      ...lockfileWarnings(listing, rules),
+      ...(await folderWarnings(
+        listing,
+        'set variables with --env NAME=value, and secrets with --env NAME=config:PATH',
+      )),
       ...workspaceWarnings(manifest, rules),
     ],
     packed,
@@ -127,11 +129,7 @@ async function pinCommit(typed: string, into: string, options: ToolOptions): Pro
   const listing = await listFolder(into).catch(() => ({ root: into, entries: [], envFiles: [] }))
   return {
     source: { git, commit, path, ...rules },
-    warnings: [
-      ...(await missingFileWarnings(listing, 'commit')),
-      ...lockfileWarnings(listing, rules),
-      ...workspaceWarnings(manifest, rules),
-    ],
+    warnings: [...(await missingFileWarnings(listing, 'commit')), ...workspaceWarnings(manifest, rules)],
     summary: `commit ${commit.slice(0, 12)}`,
     name: nameIn(manifest, last),
   }

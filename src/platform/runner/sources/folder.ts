@@ -29,9 +29,10 @@ export interface Listing {
   readonly envFiles: readonly string[]
 }
 
-/** Never packed: packages are installed on the host, and `.env` files often hold secrets. */
-const leftOut = /^(?:node_modules|\.git|\.DS_Store)$/
-const envFile = /^\.env(?:\..*)?$/
+/** Never packed: packages are installed on the host, and a folder `.env` has secrets or Python's packages. */
+const leftOut = /^(?:node_modules|\.git|\.DS_Store|\.env(?:\..*)?)$/
+/** Files of variables, which often hold secrets: `.env.local`, `.env-production`, `.envrc`, `prod.env` and the like. */
+const envFile = /^\.env(?:rc$|[._-])|\.env$/i
 
 /** Throws `InvalidArgument` for unreadable files and for links that leave the folder, and `RequestTooLarge`. */
 export async function listFolder(folder: string, limits: Limits = runLimits): Promise<Listing> {
@@ -45,8 +46,9 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
     const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
     const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
     const rules = rulesWithin(above, base, text)
-    for (const one of found) if (envFile.test(one.name) && !one.isDirectory()) envFiles.push(base + one.name)
-    for (const name of names.filter((one) => !leftOut.test(one) && !envFile.test(one))) {
+    const envNames = found.filter((one) => envFile.test(one.name) && !one.isDirectory()).map(({ name }) => name)
+    envFiles.push(...envNames.map((name) => base + name))
+    for (const name of names.filter((one) => !leftOut.test(one) && !envNames.includes(one))) {
       const entry = await entryOf(root, base + name, rules)
       if (entry === undefined) continue
       bytes += entry.bytes

@@ -2,5 +2,4 @@
 export { isFolder, openCode, readFolder, usesServices } from './code.ts'
 export type { Code, Folder } from './code.ts'
 export { listFolder } from './folder.ts'
-export { lockfileWarnings } from './omissions.ts'
 export { folderWarnings, workspaceWarnings } from './warnings.ts'

@@ -1,7 +1,6 @@
-/** Finds the parts of a project that hosts do not get or use: git submodules, files in Git LFS, and Bun's lockfile. */
+/** Finds the parts of a project that hosts do not get: git submodules and files in Git LFS. */
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BuildRules } from '../state/model.ts'
 import type { Listing } from './folder.ts'
 import { textOf } from './manifest.ts'
 
@@ -59,13 +58,4 @@ async function lfsPointers({ root, entries }: Listing): Promise<readonly string[
     if (lfsPointer.test(await readFile(join(root, path), 'latin1'))) found.push(path)
   }
   return found
-}
-
-/** Warns of a project whose only lockfile is Bun's. */
-export function lockfileWarnings({ entries }: Listing, { packageManager }: BuildRules): readonly string[] {
-  const lockfile = entries.find(({ path }) => /^bun\.lockb?$/.test(path))
-  const hasOther = entries.some(({ path }) => /^(?:package-lock|npm-shrinkwrap)\.json$/.test(path))
-  if (lockfile === undefined || hasOther || packageManager !== undefined) return []
-  const remedy = 'pin them with "npm install --package-lock-only"'
-  return [`npm installs this project and ignores ${lockfile.path}, so versions can differ from yours; ${remedy}`]
 }

@@ -7,21 +7,18 @@ import { dependencySections, objectOf, textOf } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
 import { missingFileWarnings, namesOf } from './omissions.ts'
 
-const exampleFile = /\.(?:example|sample|template|dist)$/i
+const exampleFile = /(?:^|[/._-])(?:example|sample|template|dist)(?:\.env)?$/i
 const registrySettings = /(?:^|\/)\.(?:npmrc|yarnrc|yarnrc\.yml)$/
 /** A credential whose value is not a variable, or an address with a password. Comments count, since they are packed too. */
 const credential =
   /\b(?:_authToken|_auth|_password|npmAuthToken|npmAuthIdent)(?:["']?[ \t]*[=:]|["'][ \t])[ \t]*["']?[^\s"'$=:]|:\/\/[^\s/:@]+:[^\s/@$]+@/i
 
-/** The warnings about a folder that is packed. */
-export async function folderWarnings(listing: Listing): Promise<readonly string[]> {
+/** The warnings about a folder that is packed. `envRemedy` says what to use in place of files of variables. */
+export async function folderWarnings(listing: Listing, envRemedy: string): Promise<readonly string[]> {
   const { root, entries, envFiles } = listing
   const warnings = [...(await missingFileWarnings(listing, 'folder'))]
   const leftOut = envFiles.filter((path) => !exampleFile.test(path))
-  if (leftOut.length > 0) {
-    const remedy = 'set variables with --env NAME=value, and secrets with --env NAME=config:PATH'
-    warnings.push(`the release leaves out ${namesOf(leftOut)}; ${remedy}`)
-  }
+  if (leftOut.length > 0) warnings.push(`the release leaves out ${namesOf(leftOut)}; ${envRemedy}`)
   for (const { type, path } of entries) {
     if (type !== 'file' || !registrySettings.test(path)) continue
     if (!credential.test(textOf(await readFile(join(root, path))))) continue

@@ -39,6 +39,8 @@ export interface DesiredState {
   readonly autoRollback?: boolean | undefined
   /** Whether an app that hangs is restarted. */
   readonly restartHung?: boolean | undefined
+  /** The settings that `nitrostate.json` has set, and no flag since, such as `domain` and `env.LEVEL`. */
+  readonly fromFile?: readonly string[] | undefined
 }
 
 /**
@@ -48,6 +50,8 @@ export interface DesiredState {
 export interface BuildRules {
   /** Default: npm. */
   readonly packageManager?: 'pnpm' | 'yarn' | undefined
+  /** Whether a host that lacks the package manager refuses the release. Sources up to version 0.5.0 fall back to npm. */
+  readonly requiresPackageManager?: boolean | undefined
   /** Whether there is a build script that gets the release's variables. */
   readonly buildGetsEnv?: boolean | undefined
 }

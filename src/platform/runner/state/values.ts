@@ -81,10 +81,15 @@ export const readWanted = reader<DesiredState>('what is wanted', {
   crossSite: optional(truth),
   autoRollback: optional(truth),
   restartHung: optional(truth),
+  fromFile: optional(texts),
   instances: either(oneOf('each host'), (value) => count(value) && (value as number) <= runLimits.instancesMax),
 })
 
-const buildRules: Shape = { packageManager: optional(oneOf('pnpm', 'yarn')), buildGetsEnv: optional(truth) }
+const buildRules: Shape = {
+  packageManager: optional(oneOf('pnpm', 'yarn')),
+  requiresPackageManager: optional(truth),
+  buildGetsEnv: optional(truth),
+}
 
 export const readRelease = reader<Release>('the release', {
   kind: oneOf('app', 'port', 'worker'),
