@@ -10,6 +10,7 @@ import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { State } from '../keys/state.ts'
+import type { Streams } from '../streams/streams.ts'
 import { displayName } from './auth.ts'
 import type { Auth } from './auth.ts'
 import { describeKeys } from './describe-keys.ts'
@@ -29,11 +30,13 @@ export type AccessMode = 'read' | 'write'
 /** Checks permissions against the state of one machine. */
 export class Gate {
   readonly auth: Auth
+  readonly streams: Streams
   protected readonly meter: Meter
   protected readonly state: State
   private readonly leases: Leases
 
-  constructor(auth: Auth, state: State, leases: Leases, meter: Meter) {
+  constructor(auth: Auth, state: State, leases: Leases, meter: Meter, streams: Streams) {
+    this.streams = streams
     this.meter = meter
     this.auth = auth
     this.state = state
@@ -73,6 +76,11 @@ export class Gate {
   /** Like {@link range}, for one key. */
   key(caller: NormalizedCaller, mode: AccessMode, key: string): void {
     this.range(caller, mode, key, `${key}\0`)
+  }
+
+  /** Whether the caller may write a key. Throws `UserEmpty`, `AuthOldRevision`, and `PermissionDenied` for an unknown user. */
+  mayWrite(caller: NormalizedCaller, key: string): boolean {
+    return this.allows(caller, 'write', key, `${key}\0`)
   }
 
   /** Throws unless every key of a lease may be read, or written. If the lease does not exist, nothing is refused. */

@@ -60,6 +60,8 @@ const senders: { readonly [Name in Builtin]: Partial<Readonly<Record<keyof Metho
     remove: 'role',
     rewind: 'role',
     retainBacklog: 'role',
+    retryLetter: 'role',
+    discardLetter: 'role',
   },
   draws: { draw: 'role', want: 'member', begin: 'member', speak: 'member', close: 'member', settle: 'member' },
   // The permission to call a program also allows to replace it, and its code would then run for users who sign.

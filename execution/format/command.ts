@@ -114,7 +114,17 @@ export const documentMethods = {
 } as const
 
 /** Methods of the streams program by code. */
-export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5, rewind: 6, retainBacklog: 7 } as const
+export const streamMethods = {
+  append: 1,
+  move: 2,
+  bury: 3,
+  set: 4,
+  remove: 5,
+  rewind: 6,
+  retainBacklog: 7,
+  retryLetter: 8,
+  discardLetter: 9,
+} as const
 
 /** Methods of the draws program by code. `speak` carries a member's message for the current phase of a round. */
 export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, settle: 6 } as const

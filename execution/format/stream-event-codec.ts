@@ -48,6 +48,9 @@ export const streamLimits = {
 /** The stream to which members append audit events. Only root may change it. */
 export const auditStream = 'nitro/audit'
 
+/** The group on a dead-letter stream whose offsets record which letters have been retried or discarded. */
+export const retriedGroup = 'retried'
+
 // 64 MiB and 7 days. Arithmetic here would keep the object in the bundles of web pages.
 /** The default settings of a stream. */
 export const streamDefaults: { readonly partitions: 8; readonly retainBytes: number; readonly retainMs: number } = {

@@ -26,8 +26,9 @@ import { readStreamRecord } from './stream-record-codec.ts'
 import { readStreamSettings, writeStreamSettings } from './stream-set-codec.ts'
 import type { StreamSettings } from './stream-set-codec.ts'
 
-export { partitionOf, waitingIdOf } from './stream-record-codec.ts'
+export { partitionOf, retriedFor, retryIdOf, waitingIdOf } from './stream-record-codec.ts'
 export {
+  backlogBits,
   decodeStreamSettings,
   encodeBuryArgs,
   encodeGroupAt,

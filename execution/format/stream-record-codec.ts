@@ -2,7 +2,7 @@
  * Decodes stream events and computes their partitions. The format and the encoder are in `stream-event-codec.ts`, since
  * writers need no decoder.
  */
-import { NitroError, checksum32, hash128 } from '../../base/index.ts'
+import { NitroError, checksum32, concatBytes, hash128, text, utf8 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { eventBits } from './stream-event-codec.ts'
 import type { StreamRecord } from './stream-event-codec.ts'
@@ -35,6 +35,30 @@ export function waitingIdOf(key: Uint8Array | undefined, sequence: number): numb
   if (key === undefined) return 2 * sequence
   const [low = 0, high = 0] = hash128(key)
   return 2 * ((high >>> 16) * 2 ** 32 + low) + 1
+}
+
+/** No text in UTF-8 has this byte, so no app's id begins with it. */
+const retryMark = 0xff
+
+/**
+ * The id of a dead letter that is appended again, by which all consumers but those of `group` skip it. `streamNext` is the
+ * stream's next sequence when the retry began, and keeps a later retry of that letter from being taken for a duplicate.
+ */
+export function retryIdOf(group: Uint8Array, streamNext: number, letter: number): Uint8Array {
+  return concatBytes([Uint8Array.of(retryMark), group, utf8(`\0${streamNext}.${letter}`)])
+}
+
+/** The only group that an event is for; undefined if it is for all. A retried event that fails again keeps its id. */
+export function retriedFor({
+  id,
+  burial,
+}: {
+  readonly id?: Uint8Array | undefined
+  readonly burial?: unknown
+}): string | undefined {
+  return id?.[0] === retryMark && burial === undefined && id.includes(0)
+    ? text(id.subarray(1, id.indexOf(0)))
+    : undefined
 }
 
 /** The bits of an event that has a delay or a time. */

@@ -1,17 +1,21 @@
 /**
  * Arguments and results of the stream commands that cannot be part of a transaction: set, remove, rewind,
- * retainBacklog and bury (dead-letter).
+ * retainBacklog, bury (dead-letter), retryLetter and discardLetter.
  *
  *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 keeps the old value   -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
  *   rewind   blob stream, blob group, uint next; 0 for the end of the stream                        -> uint next
- *   retainBacklog   blob stream, blob group, uint 1 or 0                                            -> u8 changed
+ *   retainBacklog   blob stream, blob group, uint bits; 2 and 3 need flag 27                        -> u8 changed
+ *   retryLetter, discardLetter   blob stream, blob group, uint sequence among its dead letters      -> u8 settled
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { readGroupArgs, readStreamMove, writeGroupArgs, writeStreamMove } from './stream-codec.ts'
 import type { BuryArgs } from './stream-codec.ts'
 import { writeStreamRecord } from './stream-event-codec.ts'
 import { readStreamRecord } from './stream-record-codec.ts'
+
+/** Which limits spare the backlog of a group: `retainBytes` whoever has set it, and those that nobody has set. */
+export const backlogBits = { retained: 1, protected: 2 } as const
 
 /** What can be set for a stream. */
 export interface StreamSettings {
@@ -91,7 +95,7 @@ export function decodeStreamRemove(reader: ByteReader): { readonly stream: Uint8
   return args
 }
 
-/** A group with one number, as streams.rewind, streams.retainBacklog and the query `waitingKeys` take it. */
+/** A group with one number, as several commands and the query `waitingKeys` take it. */
 export function encodeGroupAt(stream: Uint8Array, group: Uint8Array, at: number): Uint8Array {
   const writer = new ByteWriter(stream.length + group.length + 16)
   writer.blob(stream)

@@ -81,7 +81,7 @@ function sweepAfter(logTime: number): number {
 function streamsDueMs({ leases: { logTime }, state, streams }: MachineParts, wallTime: number): number {
   if (!state.hasJobsFlag()) return Infinity
   return Math.min(
-    sweepAfter(Math.max(logTime, streams.nextExpiry)),
+    sweepAfter(Math.max(logTime, streams.nextExpiry(logTime))),
     logTime + Math.max(0, streams.delayed.nextDueMs - wallTime),
   )
 }

@@ -35,14 +35,17 @@ export class MachineGate extends Gate implements LeaseRights {
     const { auth } = this
     this.newOwner = signer?.name ?? ''
     this.acting = undefined
+    this.streams.user = undefined
     if (!auth.enabled) return
     if (signer !== undefined) {
+      this.streams.user = signer.name
       // A signature proves the user anew, so it does not age as a login does.
       this.acting = { isOwner: false, name: signer.name, authRevision: auth.revision, kind: 'signer' }
       if (header.program === 0 || builtinCommand(header).needsNoKey !== true) this.check(this.acting, entry, header)
       return
     }
     const caller = callerOf(entry, header)
+    this.streams.user = caller.name
     this.acting = auth.unsignedRole === undefined ? caller : unsigned
     if (auth.unsignedRole !== undefined) this.checkUnsigned(caller, entry, header, auth.unsignedRole)
     if (!caller.isOwner) this.check(caller, entry, header)

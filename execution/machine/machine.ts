@@ -205,9 +205,10 @@ export class Machine {
     this.state.boundsUnsigned = () => this.auth.unsignedRole !== undefined && this.state.hasAccessFlag()
     this.state.txnParts = () => this.activation.txnParts
     parts.streams.hasSettingsFlag = () => this.activation.flagOn(flagNumbers.streamSettings)
+    parts.streams.protectsGroups = () => this.activation.flagOn(flagNumbers.safeDefaults)
     this.trust.keepsDevices = this.state.boundsUnsigned
     this.sessions.boundsAnswers = this.state.boundsUnsigned
-    this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
+    this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter, parts.streams)
     const { activation, auth, trust } = this
     const configuration = (): Uint8Array => this.configuration
     this.builtins = new Builtins({ ...parts, activation, auth, trust, configuration }, options.lendsAnswers)

@@ -4,6 +4,7 @@
  */
 import { fromLatin1 } from '../../base/index.ts'
 import { cellName, resourceName, syncKinds } from '../format/sync-key.ts'
+import type { SyncResource } from '../format/sync-key.ts'
 import type { Meter } from '../fuel/meter.ts'
 import { prices } from '../fuel/prices.ts'
 import type { KeyId } from '../keys/key-table.ts'
@@ -36,8 +37,13 @@ export function hasConsumers(sync: Sync, meter: Meter, stream: Stream, group: st
   return false
 }
 
-function resourceOf(kind: number, stream: Stream, group: string, suffix: string): string {
+/** The namespace and name of the assignment that a group's consumers join, or of an item or barrier in it. */
+export function assignmentOf(stream: Stream, group: string, suffix = ''): Pick<SyncResource, 'namespace' | 'name'> {
   const slash = stream.name.indexOf('/')
   const name = `streams/${stream.name.slice(slash + 1)}/${group}/${stream.number}/${suffix}`
-  return resourceName({ kind, namespace: fromLatin1(stream.name.slice(0, slash)), name: fromLatin1(name) })
+  return { namespace: fromLatin1(stream.name.slice(0, slash)), name: fromLatin1(name) }
+}
+
+function resourceOf(kind: number, stream: Stream, group: string, suffix: string): string {
+  return resourceName({ kind, ...assignmentOf(stream, group, suffix) })
 }

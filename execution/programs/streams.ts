@@ -7,9 +7,16 @@ import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import { okResult } from '../format/result.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
-import { auditStream, streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
+import {
+  auditStream,
+  retriedGroup,
+  streamDefaults,
+  streamLimits,
+  writeStreamRecord,
+} from '../format/stream-event-codec.ts'
 import { partitionOf, waitingIdOf } from '../format/stream-record-codec.ts'
 import {
+  backlogBits,
   decodeBuryArgs,
   decodeGroupAt,
   decodeStreamRemove,
@@ -28,6 +35,7 @@ import type { Space } from '../space/space.ts'
 import { checkEvents, checkGroupName, checkStreamName, deadLettersOf, tooMany } from '../streams/checks.ts'
 import type { Group } from '../streams/group.ts'
 import { waitingKeyBytes } from '../streams/groups.ts'
+import { isExplicit } from '../streams/settings.ts'
 import type { Stream } from '../streams/stream.ts'
 import type { EntryTimes, NewEvents, Streams } from '../streams/streams.ts'
 import { firstUnhandled } from '../streams/unhandled.ts'
@@ -87,9 +95,21 @@ export function rewindGroup({ state, streams }: StreamContext, args: ByteReader)
 
 export function retainBacklog({ streams }: StreamContext, args: ByteReader): Uint8Array {
   const { at, ...names } = decodeGroupAt(args)
-  if (at > 1) throw new NitroError('MalformedFrame', `stream: retainBacklog is ${at}`)
+  const isProtecting = streams.protectsGroups()
+  const allBits = backlogBits.retained | (isProtecting ? backlogBits.protected : 0)
+  if (at > allBits) throw new NitroError('MalformedFrame', `stream: retainBacklog is ${at}`)
   const stream = existingStream(streams, names.stream)
-  return okResult(encodeChanged(streams.groups.retainBacklog(stream, existingGroup(stream, names.group), at === 1)))
+  const group = existingGroup(stream, names.group)
+  claim(streams, stream, group)
+  // Protection alone keeps the other setting, unless that may only have stood in for protection before the flag.
+  const isKept = at === backlogBits.protected && (group.isProtected || isExplicit(stream, 'retainBytes'))
+  const isRetained = isKept ? group.retainsBacklog : (at & backlogBits.retained) !== 0
+  return okResult(encodeChanged(streams.groups.retainBacklog(stream, group, isRetained, isProtecting && at !== 0)))
+}
+
+/** A group belongs to the first user who creates, moves or configures it while the flag is on. */
+function claim(streams: Streams, stream: Stream, group: Group): void {
+  if (streams.protectsGroups()) streams.groups.claim(stream, group, streams.user)
 }
 
 /** `number` is that which the stream must have, or 0. Throws `NotFound`. */
@@ -135,7 +155,7 @@ export class StreamCommands {
     if ('begin' in move) throw new NitroError('InvalidArgument', 'a group cannot be created in a transaction')
     const { stream, group } = this.groupOf(move, move.moves, token)
     const behind = move.moves.find((one) => !group.isAdvancedBy(one) || this.repeats(stream, group, one))
-    if (behind === undefined) return () => encodeChanged(this.streams.groups.move(stream, group, move.moves))
+    if (behind === undefined) return () => this.advance(stream, group, move.moves)
     throw new NitroError('NotHeld', 'the group has already reached this offset', {
       details: { partition: behind.partition },
     })
@@ -163,7 +183,7 @@ export class StreamCommands {
     if ('begin' in args) return encodeChanged(this.begin(args))
     const { stream, group } = this.groupOf(args, args.moves)
     this.growth?.check()
-    return encodeChanged(this.streams.groups.move(stream, group, args.moves))
+    return this.advance(stream, group, args.moves)
   }
 
   bury(reader: ByteReader): Uint8Array {
@@ -182,7 +202,7 @@ export class StreamCommands {
     this.checkStreamLimit(dead)
     this.growth?.add(this.streams.storedBytesMax(events)).check()
     this.appendTo(dead, events)
-    return encodeChanged(this.streams.groups.move(stream, group, [move]))
+    return this.advance(stream, group, [move])
   }
 
   set(reader: ByteReader): Uint8Array {
@@ -228,9 +248,15 @@ export class StreamCommands {
     return this.context.activation.flagOn(jobsFlag)
   }
 
-  /** Whether a plain move ends with an event that was handled ahead of a waiting key. */
+  private advance(stream: Stream, group: Group, moves: readonly StreamMove[]): Uint8Array {
+    claim(this.streams, stream, group)
+    return encodeChanged(this.streams.groups.move(stream, group, moves))
+  }
+
+  /** Whether a plain move ends with an event that was handled out of order. */
   private repeats(stream: Stream, group: Group, { partition, next, keepsWaiting }: StreamMove): boolean {
     if (keepsWaiting === true || !group.waiting.has(partition)) return false
+    if (group.isHandledAhead(partition, next - 1)) return true
     this.context.meter.reserve(prices.readRecord + streamLimits.eventBytes)
     return firstUnhandled(this.streams.blocks, stream, group, { partition, from: next - 1, maxBytes: 1 }) >= next
   }
@@ -290,7 +316,10 @@ export class StreamCommands {
     this.growth?.add(0).check()
     // Consumers that own partitions already have the offsets of a removed group. They must rejoin, as after a rewind.
     const isFenced = streams.hasSettingsFlag() && hasConsumers(sync, meter, stream, group)
-    streams.groups.begin(stream, group, args.begin || stream.next, isFenced ? state.revision : 0)
+    const begun = streams.groups.begin(stream, group, args.begin || stream.next, isFenced ? state.revision : 0)
+    const recordsRetries = stream.origin !== undefined && group === retriedGroup
+    streams.groups.retainBacklog(stream, begun, false, streams.protectsGroups() && !recordsRetries)
+    claim(streams, stream, begun)
     return true
   }
 
@@ -338,7 +367,7 @@ function encodeAppendResult(sequences: readonly SequenceRun[]): Uint8Array {
   return writer.view()
 }
 
-function encodeChanged(isChanged: boolean): Uint8Array {
+export function encodeChanged(isChanged: boolean): Uint8Array {
   return Uint8Array.of(isChanged ? 1 : 0)
 }
 

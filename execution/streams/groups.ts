@@ -1,5 +1,6 @@
 /** Creates, moves, rewinds and removes the consumer groups of all streams, and keeps their stored records up to date. */
 import type { StreamMove, StreamPlace, WaitingKey } from '../format/stream-codec.ts'
+import { waitingIdOf } from '../format/stream-record-codec.ts'
 import { Group, isAhead } from './group.ts'
 import type { Heads } from './heads.ts'
 import type { Stream } from './stream.ts'
@@ -19,11 +20,19 @@ export class Groups {
   }
 
   /** Makes a group that begins with this sequence, and that grants with tokens up to `rewoundAt` can't move. */
-  begin(stream: Stream, name: string, next: number, rewoundAt: number): void {
+  begin(stream: Stream, name: string, next: number, rewoundAt: number): Group {
     const places = Array.from({ length: stream.settings.partitions }, () => ({ next, attempts: 0 }))
     const group = new Group(name, places)
     group.rewoundAt = rewoundAt
     stream.groups.set(name, group)
+    this.heads.moved(stream, group)
+    return group
+  }
+
+  /** Gives a group that has no owner to this user, if any. */
+  claim(stream: Stream, group: Group, user: string | undefined): void {
+    if (group.owner !== undefined || user === undefined) return
+    group.owner = user
     this.heads.moved(stream, group)
   }
 
@@ -39,10 +48,29 @@ export class Groups {
       if (move.keepsWaiting === true) continue
       for (const passed of group.waiting.get(partition)?.values() ?? []) {
         if (passed.next < next) this.moveKey(stream, group, partition, { ...untried, id: passed.id, next })
+        else if (passed.next === group.places[partition]?.next) this.removeKey(stream, group, partition, passed.id)
       }
     }
     if (isMoved) this.heads.moved(stream, group)
     return isMoved
+  }
+
+  /** Notes that one event at or after the offset of its partition is handled. */
+  handleAhead(stream: Stream, group: Group, partition: number, sequence: number): void {
+    const key = { ...untried, id: waitingIdOf(undefined, sequence), next: sequence + 1 }
+    this.setKey(group, partition, key)
+    this.heads.putWaiting(stream, group, partition, key)
+  }
+
+  /** Moves all partitions to `from`, and on past the events that were handled ahead. */
+  closeUp(stream: Stream, group: Group, from: number): void {
+    let next = from
+    while (group.places.some((_, partition) => group.isHandledAhead(partition, next))) next++
+    this.move(
+      stream,
+      group,
+      group.places.map((_, partition) => ({ partition, next, attempts: 0 })),
+    )
   }
 
   rewind(stream: Stream, group: Group, next: number, revision: number): void {
@@ -53,8 +81,9 @@ export class Groups {
   }
 
   /** Returns false if the group has this setting already. */
-  retainBacklog(stream: Stream, group: Group, isRetained: boolean): boolean {
-    if (group.retainsBacklog === isRetained) return false
+  retainBacklog(stream: Stream, group: Group, isRetained: boolean, isProtected: boolean): boolean {
+    if (group.retainsBacklog === isRetained && group.isProtected === isProtected) return false
+    group.isProtected = isProtected
     group.retainsBacklog = isRetained
     this.heads.moved(stream, group)
     return true

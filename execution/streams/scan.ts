@@ -2,11 +2,10 @@
  * Executes a read of a stream: scans its blocks and tail from a sequence or time, and copies the events of the
  * requested partitions into the answer.
  */
-import { ByteReader } from '../../base/index.ts'
-import type { ByteWriter } from '../../base/index.ts'
+import { ByteReader, ByteWriter, emptyBytes } from '../../base/index.ts'
 import { streamLimits, eventBits } from '../format/stream-event-codec.ts'
-import { EventOffsets } from '../format/stream-record-codec.ts'
-import type { StreamReadArgs } from '../format/stream-query-codec.ts'
+import { EventOffsets, readStreamRecord } from '../format/stream-record-codec.ts'
+import type { PlacedRecord, StreamReadArgs } from '../format/stream-query-codec.ts'
 import { tracesPartition } from '../format/stream-query-codec.ts'
 import type { StreamBlock, StreamBlocks } from './blocks.ts'
 import { RunCursor } from './runs.ts'
@@ -17,6 +16,24 @@ import type { Stream } from './stream.ts'
 const scannedBytesMax = 2 * streamLimits.readBytes
 
 const event = new EventOffsets()
+
+/** Reads and decodes the events from a sequence on, at least one if there is any. Throws `StateDamaged`. */
+export function readEvents(
+  blocks: StreamBlocks,
+  stream: Stream,
+  from: number,
+  maxBytes: number,
+): { readonly events: readonly PlacedRecord[]; readonly upTo: number } {
+  const writer = new ByteWriter(1024)
+  const read = { stream: emptyBytes, number: 0, byTime: false, from, partitions: emptyBytes, maxBytes, waitMs: 0 }
+  const scan = new StreamScan(stream, read, writer)
+  scan.run(blocks)
+  const reader = new ByteReader(writer.view())
+  const events: PlacedRecord[] = []
+  while (reader.remaining > 0)
+    events.push({ sequence: reader.uint(), atMs: reader.uint(), ...readStreamRecord(reader) })
+  return { events, upTo: scan.upTo }
+}
 
 /** One read. */
 export class StreamScan {

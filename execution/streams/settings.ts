@@ -7,7 +7,7 @@ import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { Stream } from './stream.ts'
 
 const limitBits = { retainBytes: 1, retainMs: 2 } as const
-type Limit = keyof typeof limitBits
+export type Limit = keyof typeof limitBits
 
 /** A setting of 0 in `changes` is left as it is. */
 export function changedSettings(before: StreamSettings, changes: StreamSettings): StreamSettings {
@@ -26,11 +26,12 @@ export function explicitLimits({ explicit, settings }: Stream): number {
   return explicit ?? bitsOf((limit) => settings[limit] !== streamDefaults[limit])
 }
 
+export const isExplicit = (stream: Stream, limit: Limit): boolean => (explicitLimits(stream) & limitBits[limit]) !== 0
+
 /** The changes by which a stream takes over the limits that nobody has set for it; undefined if there are none. */
 export function adoptedLimits(stream: Stream, offered: StreamSettings, mayLower: boolean): StreamSettings | undefined {
-  const explicit = explicitLimits(stream)
   const adopted = (limit: Limit): number =>
-    (explicit & limitBits[limit]) === 0 && (mayLower || offered[limit] > stream.settings[limit]) ? offered[limit] : 0
+    !isExplicit(stream, limit) && (mayLower || offered[limit] > stream.settings[limit]) ? offered[limit] : 0
   const changes = { partitions: 0, retainBytes: adopted('retainBytes'), retainMs: adopted('retainMs') }
   return limitsIn(changes) === 0 ? undefined : changes
 }

@@ -5,7 +5,7 @@
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { SequenceRun } from '../format/stream-codec.ts'
-import { streamDefaults, streamLimits } from '../format/stream-event-codec.ts'
+import { auditStream, streamDefaults, streamLimits } from '../format/stream-event-codec.ts'
 import { EventOffsets, dueBits } from '../format/stream-record-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
@@ -16,7 +16,8 @@ import { Groups, waitingKeyBytes } from './groups.ts'
 import { Heads, recordBytes } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
 import type { StreamsMetadata } from './metadata.ts'
-import { expiredBlocks, expiryOf, isTailOld } from './retention.ts'
+import { expiredBlocks, expiryOf, holderOfExcess, isTailOld } from './retention.ts'
+import type { Holder } from './retention.ts'
 import { adoptedLimits, changedSettings, explicitLimits, limitsIn } from './settings.ts'
 import { Stream } from './stream.ts'
 
@@ -83,6 +84,10 @@ export class Streams {
   changed: ((name: string) => void) | undefined
   /** Whether `streamSettingsFlag` is on. */
   hasSettingsFlag = (): boolean => false
+  /** Whether `protectedGroupsFlag` is on. */
+  protectsGroups = (): boolean => false
+  /** The user who has sent the running command; undefined while authentication is disabled. */
+  user: string | undefined
   private readonly byName = new Map<string, Stream>()
   private readonly byNumber = new Map<number, Stream>()
   private sorted: readonly Stream[] | undefined
@@ -103,13 +108,6 @@ export class Streams {
   /** Roughly what the next seal would write, in bytes. */
   get dirtyBytes(): number {
     return this.dirtyEventBytes + this.heads.dirtyBytes
-  }
-
-  /** The log time after which a stream has events that are too old. */
-  get nextExpiry(): number {
-    let next = Infinity
-    for (const stream of this.byName.values()) next = Math.min(next, expiryOf(stream))
-    return next
   }
 
   get count(): number {
@@ -150,6 +148,27 @@ export class Streams {
     const { count: recordCount, sum: recordSum } = this.heads.current()
     const { nextId: nextBlock, count: blockCount, sum: blockSum } = blocks
     return { made, appends, nextBlock, recordCount, recordSum, blockCount, blockSum }
+  }
+
+  /** The log time after which a stream has events that are too old. */
+  nextExpiry(logTime: number): number {
+    const isProtecting = this.byName.size > 0 && this.protectsGroups()
+    let next = Infinity
+    for (const stream of this.byName.values()) next = Math.min(next, expiryOf(stream, logTime, isProtecting))
+    return next
+  }
+
+  /** By name, the streams that a group keeps beyond `retainBytes`. Dead letters also count for the stream that they come from. */
+  overfull(): ReadonlyMap<string, Holder> {
+    const found = new Map<string, Holder>()
+    const isProtecting = this.protectsGroups()
+    for (const stream of this.byName.values()) {
+      const holder = holderOfExcess(stream, isProtecting)
+      if (holder === undefined) continue
+      const name = holder.holds === 'dead letters' ? stream.origin : stream.name
+      if (name !== undefined && name !== auditStream) found.set(name, holder)
+    }
+    return found
   }
 
   find(name: string): Stream | undefined {
@@ -386,7 +405,7 @@ export class Streams {
   private retain(stream: Stream, logTime: number): void {
     this.inherit(stream)
     if (isTailOld(stream, logTime)) this.close(stream)
-    const count = expiredBlocks(stream, logTime)
+    const count = stream.blocks.length === 0 ? 0 : expiredBlocks(stream, logTime, this.protectsGroups())
     if (count === 0) return
     for (const block of stream.blocks.splice(0, count)) {
       this.blocks.drop(block)

@@ -2,12 +2,11 @@
  * Serves consumers that know only one offset for each partition, such as those of release 0.2.0, where keys wait. Such a
  * consumer starts at the first unhandled event, and its transaction for an event that is already handled is refused.
  */
-import { ByteReader, ByteWriter, emptyBytes } from '../../base/index.ts'
 import type { StreamPlace } from '../format/stream-codec.ts'
-import { partitionOf, readStreamRecord, waitingIdOf } from '../format/stream-record-codec.ts'
+import { partitionOf, waitingIdOf } from '../format/stream-record-codec.ts'
 import type { StreamBlocks } from './blocks.ts'
 import type { Group } from './group.ts'
-import { StreamScan } from './scan.ts'
+import { readEvents } from './scan.ts'
 import type { Stream } from './stream.ts'
 
 export interface UnhandledSearch {
@@ -26,15 +25,10 @@ export function firstUnhandled(
 ): number {
   const { next } = group.places[partition] as StreamPlace
   if (from >= next) return from
-  const writer = new ByteWriter(1024)
-  const read = { stream: emptyBytes, number: 0, byTime: false, from, partitions: emptyBytes, maxBytes, waitMs: 0 }
-  const scan = new StreamScan(stream, read, writer)
-  scan.run(blocks)
-  for (const reader = new ByteReader(writer.view()); reader.remaining > 0;) {
-    const [sequence] = [reader.uint(), reader.uint()]
-    const { key } = readStreamRecord(reader)
+  const { events, upTo } = readEvents(blocks, stream, from, maxBytes)
+  for (const { sequence, key } of events) {
     if (partitionOf(key, sequence, stream.settings.partitions) !== partition) continue
     if (!group.isHandled(partition, waitingIdOf(key, sequence), sequence)) return Math.min(next, sequence)
   }
-  return Math.min(next, scan.upTo)
+  return Math.min(next, upTo)
 }

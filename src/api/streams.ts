@@ -172,7 +172,7 @@ export interface StreamGroupOptions extends RequestOptions {
   readonly number?: number | undefined
 }
 
-/** The settings of a stream. */
+/** The settings of a stream. A limit that nobody has set spares unhandled events and dead letters. */
 export interface StreamSettings {
   /** The number of partitions, 1 to 256. Default 8. Changing it for an existing stream throws `InvalidArgument`. */
   readonly partitions: number
@@ -213,7 +213,8 @@ export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings
 
 /**
  * The streams of a cluster. Appending, setting, rewinding and removing require write permission on the key `\0n` NAMESPACE
- * `/streams/` NAME. Everything else requires read permission on it.
+ * `/streams/` NAME. Everything else requires read permission on it. A user who may only read can change only the groups
+ * that they have created.
  *
  * Every method throws `InvalidArgument` or `KeyTooLarge` for an invalid name, and `UnknownProgram` until all members
  * support streams.
@@ -270,10 +271,23 @@ export interface EventStreams {
    */
   rewind(stream: string, group: string, to: number | 'end', options?: RequestOptions): Promise<number>
   /**
-   * Sets whether `retainBytes` spares the events that a group has not handled. Returns false if nothing changed. Throws
-   * `NotFound`, and `UnknownProgram` until the cluster is upgraded.
+   * Sets whether `retainBytes` spares the events that a group has not handled. With false, no limit spares them. Returns
+   * false if nothing changed. Throws `NotFound`, and `UnknownProgram` until the cluster is upgraded.
    */
   retainBacklog(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean>
+  /**
+   * Makes the limits that nobody has set spare the events that a group has not handled, as they do for a new group. With
+   * `isRetained`, any `retainBytes` spares them. Returns and throws as `retainBacklog`.
+   */
+  protect(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean>
+  /**
+   * Appends one dead letter to its stream again, with an id by which the consumers of other groups skip it. `sequence` is
+   * that in `STREAM.dead.GROUP`. Returns false if no such letter waits. Requires write permission on the stream. Throws
+   * `NotFound`, `LimitExceeded`, and `InvalidArgument` if the dead letters have a group that is named like `group`.
+   */
+  retryLetter(stream: string, group: string, sequence: number, options?: RequestOptions): Promise<boolean>
+  /** Like `retryLetter`, but gives the letter up. */
+  discardLetter(stream: string, group: string, sequence: number, options?: RequestOptions): Promise<boolean>
   /** Returns the keys of a partition that wait for a retry, or undefined until the cluster is upgraded. Throws `NotFound`. */
   waitingKeys(
     stream: string,

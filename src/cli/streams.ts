@@ -1,10 +1,18 @@
 /**
- * Implements the `nitrostate service stream` commands: reading events, listing consumer groups, retrying dead letters
- * and setting retention. Events are read as raw bytes, so even an undecodable event is shown.
+ * Implements the `nitrostate service stream` commands: reading events, listing consumer groups, retrying and discarding
+ * dead letters, and setting retention. Events are read as raw bytes, so even an undecodable event is shown.
  */
 import { NitroError, isNitroError, text } from '../../base/index.ts'
+import { retriedFor } from '../../execution/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
-import { deadLettersName, droppedDeadLetters, pendingDeadLetters, retryDeadLetters } from '../platform/service/codec.ts'
+import {
+  deadLettersName,
+  discardDeadLetters,
+  droppedDeadLetters,
+  originOf,
+  pendingDeadLetters,
+  retryDeadLetters,
+} from '../platform/service/codec.ts'
 import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
 import type { AppScope } from './app.ts'
 import { bytesMember } from './bytes-text.ts'
@@ -15,6 +23,12 @@ export interface ReadFlags {
   readonly from?: 'earliest' | 'latest' | number | Date
   readonly limit?: number
   readonly follow?: true
+}
+
+/** Which dead letters are retried or discarded, and for whom. */
+export interface LetterFlags {
+  readonly letter?: number
+  readonly allGroups?: true
 }
 
 /** In bytes and milliseconds. */
@@ -76,18 +90,22 @@ async function* readEvents(
   }
 }
 
-/** Events as JSON values; with the output `value`, only their values. */
+/** Events as JSON values; with the output `value`, only their values. Without `from`, settled dead letters are left out. */
 export async function* eventsOf(
   scope: AppScope,
   name: string,
-  { from = 'earliest', limit = Infinity, follow }: ReadFlags,
+  { from, limit = Infinity, follow }: ReadFlags,
   signal: AbortSignal,
 ): AsyncIterable<unknown> {
   const status = await statusOf(scope, name).catch((error: unknown) => {
     if (follow === true && isNitroError(error, 'NotFound')) return { name: fullName(scope, name), number: 0, next: 1 }
     throw error
   })
-  const first = from === 'earliest' ? 1 : from === 'latest' ? status.next : from
+  const pending =
+    from === undefined && originOf(name) !== undefined
+      ? await pendingDeadLetters(scope.client.streams, status.name, { timeoutMs: scope.timeoutMs })
+      : undefined
+  const first = from === 'earliest' ? 1 : from === 'latest' ? status.next : (from ?? pending?.first ?? 1)
   let count = 0
   for await (const event of readEvents(scope, status, {
     from: first,
@@ -95,9 +113,12 @@ export async function* eventsOf(
     signal,
   })) {
     const { sequence, atMs, key, burial } = event
+    if (pending?.settled.has(sequence) === true) continue
     const value = valueOf(event)
     const at = new Date(atMs).toISOString()
-    yield scope.output === 'value' ? value : { sequence, at, ...(key && bytesMember('key', key)), ...value, burial }
+    yield scope.output === 'value'
+      ? value
+      : { sequence, at, ...(key && bytesMember('key', key)), ...value, burial, retriedFor: retriedFor(event) }
     if (++count === limit) return
   }
 }
@@ -119,37 +140,31 @@ export async function groupsOf(scope: AppScope, name: string): Promise<readonly 
     const dead = /^[\w-]{1,63}$/.test(group)
       ? await pendingDeadLetters(scope.client.streams, fullName(scope, deadLettersName(name, group)), { timeoutMs })
       : undefined
-    const left = dead && dead.next - dead.first
-    rows.push({ group, position, lag, deadLetters: left })
+    rows.push({ group, position, lag, deadLetters: dead?.count })
   }
   return rows
 }
 
-/** Appends a group's dead letters to the stream again. Counts them, and those that retention has dropped. */
-export async function retry(
+/** Retries or discards dead letters of a group. Counts them, and those that retention has dropped. Throws `NotFound`. */
+export async function settle(
   scope: AppScope,
+  action: 'retry' | 'discard',
   name: string,
   group: string,
-  isForAll: boolean,
-): Promise<{ readonly retried: number; readonly dropped: number }> {
-  const {
-    client: { streams },
-    timeoutMs,
-  } = scope
-  const status = await statusOf(scope, name)
-  const others = status.groups.map((one) => one.name).filter((one) => one !== groupName(group))
-  const deadName = fullName(scope, deadLettersName(name, groupName(group)))
-  const dead = await streams.status(deadName, { timeoutMs })
-  if (dead === undefined) {
-    if (others.length < status.groups.length) return { retried: 0, dropped: 0 }
+  { letter, allGroups }: LetterFlags,
+): Promise<{ readonly count: number; readonly dropped: number }> {
+  const { client, timeoutMs } = scope
+  const stream = fullName(scope, name)
+  const dead = await client.streams.status(deadLettersName(stream, groupName(group)), { timeoutMs })
+  if (dead === undefined && !(await statusOf(scope, name)).groups.some((one) => one.name === group))
     throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
-  }
-  if (others.length > 0 && !isForAll) {
-    const message = `other groups would get the events a second time: ${others.join(', ')}; --all-groups accepts that`
-    throw new NitroError('InvalidArgument', message)
-  }
-  const retried = await retryDeadLetters(scope.client, status.name, group, { timeoutMs })
-  return { retried, dropped: droppedDeadLetters(dead) }
+  if (action === 'retry') await statusOf(scope, name)
+  const how = action === 'retry' ? retryDeadLetters : discardDeadLetters
+  const choice = { stream, group, which: letter ?? 'all', isForAll: allGroups === true } as const
+  const count = dead === undefined ? 0 : await how(client, choice, { timeoutMs })
+  if (count === 0 && letter !== undefined)
+    throw new NitroError('NotFound', `no dead letter ${letter} of the group ${group} waits`)
+  return { count, dropped: dead === undefined ? 0 : droppedDeadLetters(dead) }
 }
 
 /** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */

@@ -13,11 +13,11 @@ export function explainStreamError(error: unknown, stream: string): unknown {
   return message === undefined ? error : new NitroError(code, message, { details, executed })
 }
 
-/** Explains the refusal of a request that needs flag 13. Until then, members can't read it, as older releases can't. */
-export function explainJobsError(error: unknown, what: string): unknown {
+/** Explains the refusal of a request that needs a flag. Until that is on, members can't read it, as older releases can't. */
+export function explainJobsError(error: unknown, what: string, flag = 13): unknown {
   if (!isNitroError(error) || error.executed !== 'no') return error
   if (!['MalformedFrame', 'UnsupportedFormat', 'UnknownProgram'].includes(error.code)) return error
-  const message = `${what} needs flag 13, which is not in force: "nitrostate status" shows which member lacks it`
+  const message = `${what} needs flag ${flag}, which is not in force: "nitrostate status" shows which member lacks it`
   return new NitroError('UnknownProgram', message, { details: { program: 'streams' } })
 }
 
@@ -32,10 +32,19 @@ function messageOf(code: string, details: ErrorDetails, stream: string): string 
   if (code === 'LimitExceeded' && ['streams', 'groups'].includes(shown('name'))) {
     return `there can be at most ${shown('limit')} ${shown('name')}`
   }
+  if (code === 'LimitExceeded' && shown('name') === 'settledAhead') {
+    return 'too many dead letters are settled ahead of older ones: retry or discard the oldest first'
+  }
+  if (code === 'PermissionDenied' && has('group')) {
+    return `the group ${shown('group')} of ${stream} belongs to another user: choose another name, or let ${shown('user')} write the stream`
+  }
   if (code.endsWith('TooLarge') && has('name') && has('bytes')) {
     return `${shown('name')}: ${shown('bytes')} bytes; the limit is ${shown('limit')}`
   }
   if (code !== 'InvalidArgument') return undefined
+  if (has('consumedBy')) {
+    return `the dead letters of ${shown('consumedBy')} have consumers, so they can be retried or discarded only all together`
+  }
   if (has('group')) return 'the name of a group has a zero byte'
   if (has('has')) {
     const wanted = has('partition') ? `so there is no partition ${shown('partition')}` : `not ${shown('partitions')}`

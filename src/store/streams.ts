@@ -14,6 +14,7 @@ import {
 } from '../../base/index.ts'
 import { decodeAppended, decodeStreamChanged, encodeMoveArgs, streamLimits } from '../../execution/codec.ts'
 import {
+  backlogBits,
   decodeStreamFacts,
   decodeStreamReading,
   decodeStreamSettings,
@@ -90,6 +91,19 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       if (method === 'jobList' && isNitroError(error, 'PermissionDenied')) return undefined
       throw error
     })
+  }
+
+  async function settleLetter(
+    method: string,
+    ...[stream, group, sequence, options]: Parameters<EventStreams['retryLetter']>
+  ): Promise<boolean> {
+    requestRules.check(options, method)
+    const args = encodeGroupAt(streamBytes(stream), groupBytes(group), requireNumber(sequence, 'sequence'))
+    try {
+      return decodeStreamChanged(await command(stream, method, args, options))
+    } catch (error) {
+      throw explainJobsError(error, 'settling a single dead letter', 27)
+    }
   }
 
   return {
@@ -194,14 +208,27 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       options?: RequestOptions,
     ): Promise<boolean> {
       requestRules.check(options, 'retainBacklog')
-      if (typeof isRetained !== 'boolean') throw new NitroError('InvalidArgument', 'isRetained must be true or false')
-      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), Number(isRetained))
+      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), Number(checkRetained(isRetained)))
       try {
         return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
       } catch (error) {
         throw explainJobsError(error, 'retaining a backlog')
       }
     },
+
+    async protect(stream: string, group: string, isRetained: boolean, options?: RequestOptions): Promise<boolean> {
+      requestRules.check(options, 'protect')
+      const bits = backlogBits.protected | (checkRetained(isRetained) ? backlogBits.retained : 0)
+      const args = encodeGroupAt(streamBytes(stream), groupBytes(group), bits)
+      try {
+        return decodeStreamChanged(await command(stream, 'retainBacklog', args, options))
+      } catch (error) {
+        throw explainJobsError(error, 'protecting a group', 27)
+      }
+    },
+
+    retryLetter: (...given) => settleLetter('retryLetter', ...given),
+    discardLetter: (...given) => settleLetter('discardLetter', ...given),
 
     async waitingKeys(
       stream: string,
@@ -284,6 +311,11 @@ export function createStreams(engine: Engine, ports: PacerPorts): EventStreams {
       }
     },
   }
+}
+
+function checkRetained(isRetained: unknown): boolean {
+  if (typeof isRetained === 'boolean') return isRetained
+  throw new NitroError('InvalidArgument', 'isRetained must be true or false')
 }
 
 function checkSettings(settings: Partial<StreamSettings>, method: string): StreamSettings {

@@ -115,12 +115,16 @@ describe('the groups of a stream', () => {
       if (text(events[0]!.value as Uint8Array) === 'two') cancel.abort(new Error('cancelled'))
       return streams.appended(stream, events)
     }
-    const cancelled = retryDeadLetters({ store, streams: { ...streams, appended } }, orders, 'billing', {
-      signal: cancel.signal,
-    })
+    const cancelled = retryDeadLetters(
+      { store, streams: { ...streams, appended } },
+      { stream: orders, group: 'billing', which: 'all' },
+      {
+        signal: cancel.signal,
+      },
+    )
     await expect(cancelled).rejects.toThrow(/cancelled|abort/i)
     expect((await readStreams(root, '', firstPage)).rows).toMatchObject([{ deadLetters: 2 }])
-    await Promise.all([1, 2].map(() => retryDeadLetters(node, orders, 'billing', {})))
+    await Promise.all([1, 2].map(() => retryDeadLetters(node, { stream: orders, group: 'billing', which: 'all' }, {})))
     expect((await streams.read(orders, { from: 6 })).events.map(({ value }) => text(value))).toEqual([
       'one',
       'two',

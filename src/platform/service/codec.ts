@@ -17,7 +17,7 @@ export { tablePrefix, tablesPrefix } from './records/engine.ts'
 export { TableInspector } from './records/inspector.ts'
 export type { TableSummary } from './records/inspector.ts'
 export { fullName } from './streams/backend.ts'
-export { droppedDeadLetters, pendingDeadLetters, retryDeadLetters } from './streams/dead-letter-retry.ts'
+export { discardDeadLetters, droppedDeadLetters, pendingDeadLetters, retryDeadLetters } from './streams/dead-letters.ts'
 export {
   assignmentName,
   assignmentsPrefix,

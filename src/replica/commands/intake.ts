@@ -9,6 +9,7 @@ import {
   builtinCommand,
   builtins,
   checkCommand,
+  decodeFrameCommand,
   documentMethods,
   datedOpen,
   featureName,
@@ -26,6 +27,7 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { Interruption } from '../ports/interrupter.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import type { BacklogGuard } from './backlog-guard.ts'
 import { DeferredRequests } from './deferred-requests.ts'
 import { FrameIntake, forEachSigned } from './frame-intake.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
@@ -46,6 +48,7 @@ export interface IntakeOptions {
   readonly ports: ReplicaPorts
   readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
   readonly deployed: DeployedHooks
+  readonly backlogs: Pick<BacklogGuard, 'check'>
   readonly queryInterrupted: (program: string, method: string) => void
   readonly isBft: boolean
   /** Whether the key in a frame has signed it for this cluster. */
@@ -137,6 +140,7 @@ export class Intake {
     forEachSigned(frame, (command) => {
       const header = checkCommand(command)
       if (header.program === 0) this.requireActive(latin1(command, header.nameAt, header.nameEnd))
+      else this.options.backlogs.check(command, header, () => latin1(utf8(decodeFrameCommand(frame).user)))
     })
   }
 
@@ -170,6 +174,7 @@ export class Intake {
       if (header.program === builtins.documents && header.method === documentMethods.foldPart)
         throw new NitroError('InvalidArgument', 'documents are folded by members alone; ask for it with forgetDoc')
       if (isForwarded) return true
+      this.options.backlogs.check(command, header)
       const hooks = this.options.hooks[builtinCommand(header).program]
       return hooks?.takeCommand?.(header.method, command, owner, tag) !== true
     } catch (error) {

@@ -26,6 +26,7 @@ import type { Flusher } from '../data/flusher.ts'
 import { zeroTotals, setGauges, setRoleGauges } from './gauges.ts'
 import type { MemberData } from '../data/member-data.ts'
 import type { GroupOptions } from './group-options.ts'
+import { BacklogGuard } from '../commands/backlog-guard.ts'
 import { Intake } from '../commands/intake.ts'
 import type { PeerChannel } from '../members/links.ts'
 import { EventLoopLag } from '../ports/event-loop-lag.ts'
@@ -255,6 +256,7 @@ export class Group implements MemberStatus {
         },
       },
       deployed: this.parts.modules,
+      backlogs: new BacklogGuard({ clock, machine: () => this.machine, headroom: this.parts.headroom }),
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.refusal,
       isBft: this.ordering.isBft,

@@ -1,6 +1,6 @@
 /**
- * Tells bounded caches how much disk and memory a quorum has left. A member asks its peers only when a cache asks it, so a cluster
- * without such caches sends nothing.
+ * Tells bounded caches how much disk and memory a quorum has left. A member asks its peers only when a cache asks it, or a stream
+ * grows beyond its limit, so other clusters send nothing.
  *
  * Growth goes on while a quorum has room, so the answer leaves out the fullest voters as far as the others are a quorum.
  */
@@ -70,6 +70,13 @@ export class HeadroomSurvey implements MemberPart {
         return owner.isFull === true
       },
     }
+  }
+
+  /** By the peers' last answers, and asks them for new ones. */
+  estimate(machine: Machine): Headrooms {
+    this.ask()
+    const { disk, memory } = this.ofQuorum(machine)
+    return { disk: withoutLack(disk), memory: withoutLack(memory) }
   }
 
   linkChanged(peer: number): void {

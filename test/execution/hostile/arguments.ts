@@ -488,7 +488,9 @@ function streams({ gen, machine, value }) {
           retainMs: gen.number(0, 1_000),
         }),
       remove: () => encodeStreamRemove(stream(), gen.bytes('', 'mail')),
-      retainBacklog: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence() % 3),
+      retainBacklog: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence() % 5),
+      retryLetter: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), gen.number(1, 2, 3)),
+      discardLetter: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), gen.number(1, 2, 3)),
       rewind: () => codec.encodeGroupAt(stream(), gen.bytes('mail'), sequence()),
     },
     queries: {

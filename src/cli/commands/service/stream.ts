@@ -1,5 +1,5 @@
 /**
- * `nitrostate service stream list|read|groups|retry|rewind|set|remove`: inspects and configures the event streams that apps use with
+ * `nitrostate service stream list|read|groups|retry|discard|rewind|set|remove`: inspects and configures the event streams that apps use with
  * `app.stream`, and retries dead letters.
  */
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -14,8 +14,8 @@ import { printList } from '../../listing.ts'
 import { Measure } from '../../measures.ts'
 import { addNamespaceOptions, confirm, yesOption } from '../../namespace.ts'
 import { printDone, printRecord } from '../../output.ts'
-import { eventsOf, groupsOf, otherNamespaces, removeStream, retry, setStream } from '../../streams.ts'
-import type { ReadFlags, Retention } from '../../streams.ts'
+import { eventsOf, groupsOf, otherNamespaces, removeStream, setStream, settle } from '../../streams.ts'
+import type { LetterFlags, ReadFlags, Retention } from '../../streams.ts'
 
 type Start = NonNullable<ReadFlags['from']>
 
@@ -24,7 +24,7 @@ Examples:
   nitrostate service stream read orders --from latest --follow
   nitrostate service stream groups orders                 # how far each group is
   nitrostate service stream read orders.dead.billing      # what billing has given up, and why
-  nitrostate service stream retry orders billing          # append these events again
+  nitrostate service stream retry orders billing          # give these events to billing again
   nitrostate service stream rewind orders billing --to 2026-01-31T12:00Z
   nitrostate service stream set orders --retain-size 1G --retain-time 30d`
 
@@ -36,6 +36,7 @@ export function streamCommand(context: CliContext): Command {
     .addCommand(readCommand(context))
     .addCommand(groupsCommand(context))
     .addCommand(retryCommand(context))
+    .addCommand(discardCommand(context))
     .addCommand(rewindCommand(context))
     .addCommand(setCommand(context))
     .addCommand(removeCommand(context))
@@ -102,17 +103,38 @@ function groupsCommand(context: CliContext): Command {
   )
 }
 
+const letterOption = (): Option =>
+  new Option('--letter <sequence>', 'only the dead letter with this sequence in STREAM.dead.GROUP').argParser(
+    integer(1),
+  )
+
 function retryCommand(context: CliContext): Command {
-  return subcommand('retry', 'changes', 'append the dead letters of a group to the stream again, each once')
+  return subcommand('retry', 'changes', 'give a group its dead letters again, each once')
     .argument('<group>', 'name of the group')
-    .option('--all-groups', 'do it although other groups get the events a second time')
-    .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
+    .addOption(letterOption())
+    .addOption(new Option('--all-groups', 'give the events to the other groups a second time, too').conflicts('letter'))
+    .action(async (name: string, group: string, flags: LetterFlags, command: Command) => {
       await withApp(context, command, async (scope) => {
-        const { retried, dropped } = await retry(scope, name, group, allGroups === true)
+        const { count: retried, dropped } = await settle(scope, 'retry', name, group, flags)
         await printRecord(context, scope.output ?? 'table', { retried }, 'retried')
         if (dropped === 0) return
         const hint = `retention had dropped ${dropped} of the dead letters; see "nitrostate service stream set ${name}.dead.${group}"`
         await context.stderr.write(hintLine(hint, context.invocation))
+      })
+    })
+}
+
+function discardCommand(context: CliContext): Command {
+  return subcommand('discard', 'changes', 'give up the dead letters of a group')
+    .argument('<group>', 'name of the group')
+    .addOption(letterOption())
+    .addOption(yesOption())
+    .action(async (name: string, group: string, flags: LetterFlags, command: Command) => {
+      const what = flags.letter === undefined ? 'all dead letters' : `the dead letter ${flags.letter}`
+      await confirm(context, command, escapeText(`Discard ${what} of the group ${group} of ${name}?`))
+      await withApp(context, command, async (scope) => {
+        const { count: discarded } = await settle(scope, 'discard', name, group, flags)
+        await printRecord(context, scope.output ?? 'table', { discarded }, 'discarded')
       })
     })
 }

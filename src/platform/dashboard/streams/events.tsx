@@ -1,7 +1,8 @@
 /** Lists the events of a stream or the dead letters of a group, next to the selected one. */
-import type { VNode } from 'preact'
-import { useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import type { ComponentChildren, VNode } from 'preact'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'
+import { retriedFor } from '../../../../execution/format/stream-query-codec.ts'
 import type { StreamEvent } from '../../../api/index.ts'
 import { deadLettersName, fullName, pendingDeadLetters } from '../../service/codec.ts'
 import { Age } from '../components/age.tsx'
@@ -20,6 +21,7 @@ import { committed } from '../session/current-user.ts'
 import { useSession } from '../session/session.ts'
 import { decoded, readEventPage } from './event-pages.ts'
 import type { EventPage, EventRow } from './event-pages.ts'
+import { LetterActions } from './letter-actions.tsx'
 import { sequenceOf, streamHref } from './location.ts'
 import type { StreamLocation } from './location.ts'
 
@@ -31,6 +33,11 @@ export function Events({ name }: { readonly name: string }): VNode {
   const stream = fullName(useSession(), dead ? deadLettersName(name, dead) : name)
   const sequence = sequenceOf(at.event)
   const jump = (typed: string): void => go(streamHref({ ...at, to: typed || undefined }), { replace: true })
+  const [settledCount, setSettledCount] = useState(0)
+  const settled = (): void => {
+    setSettledCount(settledCount + 1)
+    go(streamHref({ ...at, event: undefined }))
+  }
   // The links of groups change this part, which may be out of sight below them.
   const part = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
@@ -46,9 +53,23 @@ export function Events({ name }: { readonly name: string }): VNode {
   return (
     <div class={sequence === undefined ? 'browser events' : 'browser events split'} ref={part}>
       <Card title={dead ? `Dead letters of ${nameText(dead)}` : 'Events'} actions={actions}>
-        <EventList stream={stream} at={at} />
+        <EventList key={settledCount} stream={stream} at={at} />
       </Card>
-      {sequence !== undefined && <EventCard key={sequence} stream={stream} sequence={sequence} at={at} />}
+      {sequence !== undefined && (
+        <EventCard key={sequence} stream={stream} sequence={sequence} at={at}>
+          {dead && (
+            <div class="letter-actions">
+              <LetterActions
+                stream={name}
+                group={dead}
+                which={sequence}
+                what={`dead letter ${sequence}`}
+                onDone={settled}
+              />
+            </div>
+          )}
+        </EventCard>
+      )}
     </div>
   )
 }
@@ -84,24 +105,25 @@ function columnsAt(at: StreamLocation): readonly Column<EventRow>[] {
 function EventList({ stream, at }: EventsProps): VNode {
   const { streams } = useSession().client
   const to = sequenceOf(at.to) ?? Infinity
-  const [live] = usePolled<EventPage>(
+  const [live] = usePolled<EventPage & { readonly settled: ReadonlySet<number> | undefined }>(
     async (signal, last) => {
       const options = { ...committed, signal }
       const status = (await streams.status(stream, options)) ?? { name: stream, number: 0, first: 1, next: 1 }
-      const range = at.dead ? { ...status, ...(await pendingDeadLetters(streams, stream, options)) } : status
-      return readEventPage(streams, range, { to, rowsMax: eventsPerPage, signal }, last)
+      const pending = at.dead ? await pendingDeadLetters(streams, stream, options) : undefined
+      const page = await readEventPage(streams, { ...status, ...pending }, { to, rowsMax: eventsPerPage, signal }, last)
+      return { ...page, settled: pending?.settled }
     },
     [streams, stream, to],
   )
   const none = at.dead ? 'No dead letter waits to be retried.' : 'The stream has no events.'
   return (
     <Loaded live={live}>
-      {({ rows, older, first, next }) => (
+      {({ rows, older, first, next, settled }) => (
         <>
           <Table
             label={at.dead ? 'Dead letters' : 'Events'}
             columns={columnsAt(at)}
-            rows={rows}
+            rows={rows.filter(({ sequence }) => settled?.has(sequence) !== true)}
             keyOf={({ sequence }) => sequence}
             empty={first < next ? `The oldest that is left has the sequence ${first}.` : none}
           />
@@ -118,7 +140,12 @@ function EventList({ stream, at }: EventsProps): VNode {
   )
 }
 
-function EventCard({ stream, sequence, at }: EventsProps & { readonly sequence: number }): VNode {
+function EventCard({
+  stream,
+  sequence,
+  at,
+  children,
+}: EventsProps & { readonly sequence: number; readonly children: ComponentChildren }): VNode {
   const { streams } = useSession().client
   const [live] = usePolled<{ readonly event: StreamEvent | undefined }>(
     async (signal, last) => {
@@ -133,6 +160,7 @@ function EventCard({ stream, sequence, at }: EventsProps & { readonly sequence: 
   return (
     <Detail label={label} title={`${label} ${sequence}`} back={streamHref({ ...at, event: undefined })}>
       <Loaded live={live}>{({ event }) => (event ? <EventView event={event} /> : missing)}</Loaded>
+      {children}
     </Detail>
   )
 }
@@ -140,6 +168,7 @@ function EventCard({ stream, sequence, at }: EventsProps & { readonly sequence: 
 function EventView({ event }: { readonly event: StreamEvent }): VNode {
   const { sequence, atMs, partition, key, id, value, burial } = event
   const found = useMemo(() => decoded(value), [value])
+  const retried = retriedFor(event)
   const time = clockText(atMs, 'days')
   const origin = burial
     ? { 'Given up': time, 'Original event': burial.sequence, Attempts: burial.attempts }
@@ -150,7 +179,7 @@ function EventView({ event }: { readonly event: StreamEvent }): VNode {
         of={{
           ...origin,
           Key: key && keyText(latin1(key)),
-          Id: id && keyText(latin1(id)),
+          ...(retried === undefined ? { Id: id && keyText(latin1(id)) } : { 'Retried for': nameText(retried) }),
           Size: bytesText(value.length),
         }}
       />

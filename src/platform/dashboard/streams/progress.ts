@@ -25,7 +25,7 @@ export interface StreamRow {
   readonly status: StreamStatus
   /** That of the slowest group; undefined without groups. */
   readonly lag: number | undefined
-  /** Those not yet retried; undefined if the user may not read those of every group. */
+  /** Those that wait; undefined if the user may not read those of every group. */
   readonly deadLetters: number | undefined
 }
 
@@ -38,8 +38,7 @@ async function countDeadLetters(
   let count = 0
   for (const group of groups) {
     const dead = fullName(viewer, deadLettersName(name, group))
-    const { first, next } = await pendingDeadLetters(viewer.client.streams, dead, { ...committed, signal })
-    count += next - first
+    count += (await pendingDeadLetters(viewer.client.streams, dead, { ...committed, signal })).count
   }
   return count
 }

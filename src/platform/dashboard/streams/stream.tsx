@@ -1,20 +1,17 @@
 /** The page of one stream: its settings, its groups, and its events or the dead letters of a group. */
 import type { VNode } from 'preact'
 import type { StreamStatus } from '../../../api/index.ts'
-import { retryDeadLetters } from '../../service/codec.ts'
-import { Action } from '../components/action.tsx'
-import { bytesText, countText, counted, durationText, listed } from '../components/format.ts'
+import { bytesText, countText, counted, durationText } from '../components/format.ts'
 import { Card, Facts } from '../components/layout.tsx'
-import { Badge, Loaded, Notice } from '../components/notice.tsx'
+import { Badge, Loaded } from '../components/notice.tsx'
 import { Pager } from '../components/pager.tsx'
 import { Table } from '../components/table.tsx'
 import type { Column } from '../components/table.tsx'
 import { nameText } from '../data/keys.ts'
 import { usePolled } from '../data/refresh.ts'
-import { commandIn } from '../services/model.ts'
 import { useSession } from '../session/session.ts'
 import { Events } from './events.tsx'
-import { mayUse } from './listing.ts'
+import { LetterActions } from './letter-actions.tsx'
 import { streamHref } from './location.ts'
 import type { StreamLocation } from './location.ts'
 import { readStream } from './progress.ts'
@@ -89,7 +86,7 @@ function Groups(props: GroupsProps): VNode {
     { title: 'Lag', kind: 'number', cell: ({ position }) => (position ? countText(status.next - position) : '–') },
     { title: 'Oldest unhandled', kind: 'number', cell: oldest },
     { title: 'Dead letters', kind: 'number', cell: deadLetters },
-    { title: 'Actions', kind: 'actions', cell: (group) => <Retry {...props} group={group} /> },
+    { title: 'Actions', kind: 'actions', cell: (group) => <AllLetters {...props} group={group} /> },
   ]
   return (
     <Card title="Groups">
@@ -116,36 +113,18 @@ function Groups(props: GroupsProps): VNode {
   )
 }
 
-const othersNamedMax = 5
-
-function Retry({ name, view: { status }, refresh, group }: GroupsProps & { readonly group: GroupRow }): VNode {
-  const session = useSession()
-  const { deadLetters = 0 } = group
-  const others = status.groups.filter((one) => one.name !== group.name).map((one) => nameText(one.name))
-  const words = ['service', 'stream', 'retry', name, group.name, ...(others.length > 0 ? ['--all-groups'] : [])]
-  const isNamedByApp = [name, group.name].every((one) => /^[a-z\d][\w.-]*$/i.test(one))
+function AllLetters({ name, refresh, group }: GroupsProps & { readonly group: GroupRow }): VNode {
+  const { deadLetters = 0, position } = group
+  if (deadLetters === 0) return <></>
+  const what = counted(deadLetters, 'dead letter')
   return (
-    <Action
-      may={deadLetters > 0 && mayUse(session, 'write', name)}
-      label="Retry"
-      title={`Retry the dead letters of ${nameText(group.name)}?`}
-      confirm={others.length > 0 ? 'Retry for all groups' : 'Retry'}
-      command={isNamedByApp ? commandIn(session.namespace, ...words) : undefined}
-      run={(signal) => retryDeadLetters(session.client, status.name, group.name, { signal })}
+    <LetterActions
+      stream={name}
+      group={group.name}
+      which="all"
+      what={what}
+      isRemoved={position === undefined}
       onDone={refresh}
-    >
-      <p>
-        This appends <strong>{counted(deadLetters, 'event')}</strong> to the stream again, each once. If you cancel
-        midway, the rest remain dead letters.
-      </p>
-      {others.length > 0 && (
-        <Notice tone="warn">
-          {others.length > othersNamedMax
-            ? counted(others.length, 'other group')
-            : `The ${others.length === 1 ? 'group' : 'groups'} ${listed(others)}`}{' '}
-          will get these events a second time.
-        </Notice>
-      )}
-    </Action>
+    />
   )
 }

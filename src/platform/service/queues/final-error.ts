@@ -1,7 +1,7 @@
-/** The error by which a handler ends the attempts at its job. */
+/** The error by which a handler ends the attempts at its job or event. */
 import { shareAcrossCopies } from '../../../../base/index.ts'
 
-/** Throw it from the handler of a queue if no retry can help. The job fails at once, and stays as a failed job. */
+/** Throw it from a handler if no retry can help. A job then fails at once, and an event becomes a dead letter. */
 export class FinalError extends Error {
   static {
     shareAcrossCopies(this, 'FinalError')

@@ -13,13 +13,14 @@ export interface StreamOptions<In = unknown, Out = In> {
    */
   readonly partitions?: number | undefined
   /**
-   * The retention limit in bytes. Default for a new stream: 64 MiB. Dead letters inherit the highest limit that their
-   * stream has had, unless you set their own.
+   * The retention limit in bytes. Default for a new stream: 64 MiB. A limit that you set also drops events that a group
+   * has not handled. Dead letters inherit the highest limit that their stream has had, but only one that you set for them
+   * drops those that wait.
    */
   readonly retainBytes?: number | undefined
   /**
-   * The retention period in milliseconds. Default for a new stream: 7 days. It also drops events that a group has not
-   * handled. Dead letters have their own period, with the same default.
+   * The retention period in milliseconds. Default for a new stream: 7 days. A period that you set also drops events that
+   * a group has not handled. Dead letters have their own period, with the same default.
    */
   readonly retainMs?: number | undefined
 }
@@ -91,9 +92,12 @@ export interface BackoffOptions {
 export interface ConsumeOptions {
   /** Where a new group starts. An existing group continues from its stored offsets. */
   readonly from: From
-  /** How often an event is tried before it becomes a dead letter. Default 5, and no limit with `retryForMs`. */
+  /** How often an event is tried before it becomes a dead letter. Default: no limit but `retryForMs`. */
   readonly attempts?: number | undefined
-  /** How long an event is tried before it becomes a dead letter, in milliseconds from its first failure. */
+  /**
+   * How long an event is tried before it becomes a dead letter, in milliseconds from its first failure. Default: an hour,
+   * and no limit with `attempts`.
+   */
   readonly retryForMs?: number | undefined
   readonly backoff?: BackoffOptions | undefined
   /**
@@ -101,11 +105,15 @@ export interface ConsumeOptions {
    * `context.txn()` commits nothing. Default: none.
    */
   readonly timeoutMs?: number | undefined
-  /** Which later events are held up by one that waits for its next attempt: its partition's (default), or its key's. */
+  /**
+   * Which later events are held up by one that waits for its next attempt: its partition's, or its key's. Default: `key`,
+   * and `partition` in a stream with one partition.
+   */
   readonly order?: 'partition' | 'key' | undefined
   /**
-   * Whether `retainBytes` spares the events that the group has not handled, also while none of its consumers runs. The
-   * group keeps this setting until a consumer gives another. Default: true with `retryForMs` or `order: 'key'`.
+   * Which limits spare the events that the group has not handled, also while none of its consumers runs. By default, those
+   * that nobody has set do. With true, a `retainBytes` that was set does too, and with false none does. Giving `retryForMs`
+   * or `order: 'key'` implies true, which the group keeps until a consumer gives false.
    */
   readonly retainBacklog?: boolean | undefined
   /**
@@ -169,7 +177,8 @@ export interface Stream<In = unknown, Out = In> {
    * awaited.
    *
    * Throws `InvalidArgument` if the schema rejects an event or the stream has a different number of partitions,
-   * `Overloaded` if too many appends are pending, `ValueTooLarge`, `RequestTooLarge`, `Timeout`.
+   * `Overloaded` if too many appends are pending, `NoSpace` if a group keeps the stream beyond `retainBytes` while the
+   * cluster is short of room, `ValueTooLarge`, `RequestTooLarge`, `Timeout`.
    */
   append(event: In | readonly In[], options?: AppendOptions): Promise<{ readonly sequence: number }>
   /**
@@ -192,9 +201,9 @@ export interface Stream<In = unknown, Out = In> {
    * without using up an attempt, once the cluster has room or an hour has passed. The consumer checks for room after
    * pauses that grow from 2 to 30 seconds.
    *
-   * An event that the schema refuses becomes a dead letter at once. So does, after at least three attempts, an event
-   * during which the process keeps crashing, even for another cause. Any user who may read the stream can move the
-   * offsets of all its groups.
+   * An event becomes a dead letter at once if the schema refuses it, or the handler throws `FinalError`. So does, after at
+   * least three attempts, an event during which the process keeps crashing, even for another cause. A user who may read
+   * the stream but not write it can join only the groups that they have created.
    */
   consume(group: string, handler: (event: Event<Out>, context: Context) => unknown, options: ConsumeOptions): Consumer
   /**
@@ -203,5 +212,13 @@ export interface Stream<In = unknown, Out = In> {
    * writes take effect again for the events that it repeats.
    */
   rewind(group: string, to: From, options?: RequestOptions): Promise<{ readonly position: number }>
+  /**
+   * Appends dead letters to the stream again, each once and for this group alone, and returns how many. `which` is a sequence
+   * number in `NAME.dead.GROUP`, or `all`. Throws `NotFound` if there is no such group. Throws `InvalidArgument` on a stream
+   * adapter, and for a single letter if the group consumes its dead letters.
+   */
+  retryDeadLetters(group: string, which: number | 'all', options?: RequestOptions): Promise<number>
+  /** Like `retryDeadLetters`, but gives the letters up. They stay readable until retention drops them. */
+  discardDeadLetters(group: string, which: number | 'all', options?: RequestOptions): Promise<number>
   status(options?: RequestOptions): Promise<StreamSummary>
 }

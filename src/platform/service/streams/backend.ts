@@ -14,7 +14,6 @@ import type {
   StreamEvent,
   StreamMove,
   StreamSettings,
-  StreamStatus,
   StreamWaitingKeys,
 } from '../../../api/index.ts'
 import { retry } from '../../../waiting/index.ts'
@@ -28,12 +27,12 @@ export interface StreamBackend {
 }
 
 /** The requests that need no grant. */
-export interface StreamRequests extends Pick<EventStreams, 'read' | 'begin' | 'rewind' | 'retainBacklog'> {
+export interface StreamRequests extends Pick<
+  EventStreams,
+  'read' | 'status' | 'begin' | 'rewind' | 'retainBacklog' | 'protect'
+> {
   set(...given: Parameters<EventStreams['set']>): Promise<unknown>
-  status(...given: Parameters<EventStreams['status']>): Promise<BackendStatus | undefined>
 }
-
-export type BackendStatus = Omit<StreamStatus, 'retainBytes'>
 
 export interface GroupTerms {
   /** The stream's name without its namespace, and with it. */

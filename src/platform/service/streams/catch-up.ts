@@ -9,6 +9,7 @@ import { RoomWait } from '../room.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { crashed } from './event-runner.ts'
 import type { EventRunner, Failure } from './event-runner.ts'
+import { isFor } from './events.ts'
 import type { Place } from './offsets.ts'
 import { crashesMax, pauseAfter } from './retries.ts'
 import type { WaitingKey, WaitingKeys } from './waiting-keys.ts'
@@ -92,7 +93,9 @@ export class CatchUp {
     this.page = {
       from: Math.max(from, first),
       upTo,
-      events: events.map((event) => ({ id: waitingIdOf(event.key, event.sequence), event })),
+      events: events
+        .filter((event) => isFor(work.group, event))
+        .map((event) => ({ id: waitingIdOf(event.key, event.sequence), event })),
     }
     return this.page
   }

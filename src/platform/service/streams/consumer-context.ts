@@ -12,6 +12,7 @@ import type { StreamSpec } from './reader.ts'
 /** What the partitions of a consumer have in common. */
 export interface ConsumerContext
   extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec, ConsumerSettings, RoomPorts {
+  readonly order: 'partition' | 'key'
   readonly owner: object
   readonly handler: (event: Event<unknown>, context: Context) => unknown
   readonly interceptors: readonly Around[]

@@ -7,6 +7,8 @@
  */
 import { NitroError, isNitroError, messageOf, untraced } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
+import { auditStream, streamDefaults } from '../../../../execution/codec.ts'
+import type { StreamStatus } from '../../../api/index.ts'
 import { Pacer, atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
 import { parentCall } from '../parent-call.ts'
 import type { Consumer, From } from './api.ts'
@@ -18,13 +20,13 @@ import { OffsetCommitter } from './offsets.ts'
 import { firstFrom, waitMs } from './reader.ts'
 import type { StreamSpec } from './reader.ts'
 import { ConsumerRetries, checkPartitions, fullName, isOutage, retryMsAfter, setStream } from './backend.ts'
-import type { BackendStatus, PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
+import type { PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
 
 /** The read-ahead budget in bytes, divided among all partitions of the stream. */
 const aheadBytes = 2 << 20
 const lagEveryMs = 1_000
 const rejoinDelayMs = 100
-/** How often a consumer asks again for `retainBacklog` while its cluster is being upgraded. */
+/** How often a consumer asks again for its group's protection while its cluster is being upgraded. */
 const upgradeCheckMs = 10_000
 
 export interface ConsumerParams
@@ -129,7 +131,7 @@ export class GroupConsumer implements Consumer {
     this.resolveTried()
   }
 
-  private async makeGroup(backend: StreamBackend): Promise<BackendStatus> {
+  private async makeGroup(backend: StreamBackend): Promise<StreamStatus> {
     const { name, group, settings } = this.params
     const { streams } = backend
     const { signal } = this.closing
@@ -143,23 +145,26 @@ export class GroupConsumer implements Consumer {
       }
       checkPartitions(name, settings, status.partitions)
       if (status.groups.length === 0) await this.beginGroup(backend, status)
-      await this.setRetention(streams, stream)
+      await this.setRetention(streams, status)
       return status
     }
   }
 
-  private async setRetention(streams: StreamRequests, stream: string): Promise<void> {
-    const { group, retainBacklog, clock, logger } = this.params
-    if (retainBacklog === undefined) return
-    try {
-      await streams.retainBacklog(stream, group, retainBacklog, { signal: this.closing.signal })
-      this.retentionDueMs = Infinity
-    } catch (error) {
-      if (!isNitroError(error, 'UnknownProgram')) throw error
-      if (retainBacklog && this.retentionDueMs === Infinity)
-        logger.warn({ reason: error.message }, "a group's backlog is not retained until the cluster is upgraded")
-      this.retentionDueMs = clock.monotonicMs() + upgradeCheckMs
+  private async setRetention(streams: StreamRequests, { name, retainBytes }: StreamStatus): Promise<void> {
+    const { group, retainBacklog, settings, clock, logger } = this.params
+    const options = { signal: this.closing.signal }
+    const wasWaiting = this.retentionDueMs !== Infinity
+    if (retainBacklog !== false) {
+      const isProtected = await isSupported(streams.protect(name, group, retainBacklog === true, options))
+      this.retentionDueMs = isProtected ? Infinity : clock.monotonicMs() + upgradeCheckMs
+      if (isProtected) return
     }
+    // Until the cluster can tell the default size limit from one that was set, the consumer does that.
+    const isDefault = settings.retainBytes === undefined && retainBytes === streamDefaults.retainBytes
+    if (retainBacklog === undefined && (!isDefault || name === auditStream)) return
+    const isRetained = retainBacklog ?? true
+    if (!(await isSupported(streams.retainBacklog(name, group, isRetained, options))) && isRetained && !wasWaiting)
+      logger.warn({ reason: 'that needs flag 13' }, "a group's backlog is not retained until the cluster is upgraded")
   }
 
   /** Creates the stream. Without permission to do so, waits for another app to create it. */
@@ -179,7 +184,7 @@ export class GroupConsumer implements Consumer {
     }
   }
 
-  private async beginGroup({ streams }: StreamBackend, { name, number, first }: BackendStatus): Promise<void> {
+  private async beginGroup({ streams }: StreamBackend, { name, number, first }: StreamStatus): Promise<void> {
     const { group, logger } = this.params
     const { signal } = this.closing
     const isNews = number !== this.firstNumber && (this.firstNumber !== 0 || this.params.from === 'latest')
@@ -192,7 +197,7 @@ export class GroupConsumer implements Consumer {
     if (from !== 'earliest' || first === 1) return
     const dropped = first - 1
     const reason = `retention had dropped ${dropped} of them before`
-    const hint = 'raise retainBytes or retainMs, or start the group with retainBacklog before the first append'
+    const hint = 'raise retainBytes or retainMs, or start the group before the first append'
     logger.warn({ dropped, reason, hint }, 'a new group misses the earliest events of its stream')
   }
 
@@ -200,7 +205,7 @@ export class GroupConsumer implements Consumer {
    * Participates in the group until the consumer is closed or must rejoin. Throws `Closed` if the node or client was
    * closed.
    */
-  private async takePart(backend: StreamBackend, { name: stream, number, partitions }: BackendStatus): Promise<void> {
+  private async takePart(backend: StreamBackend, { name: stream, number, partitions }: StreamStatus): Promise<void> {
     const { params, retrier } = this
     const leaving = new AbortController()
     const left = new AbortController()
@@ -214,6 +219,7 @@ export class GroupConsumer implements Consumer {
     const pageBytes = Math.min(256 * 1024, Math.ceil(aheadBytes / partitions))
     const work: ConsumerContext = {
       ...params,
+      order: params.order ?? (partitions === 1 ? 'partition' : 'key'),
       owner: this,
       pacer: new Pacer(params),
       retrier,
@@ -271,14 +277,26 @@ export class GroupConsumer implements Consumer {
         if (partition.token <= rewoundAt) rejoin(new NitroError('NotHeld', 'the group was rewound, or created again'))
       }
     }
+    const protect = async (): Promise<void> => {
+      const status = await streams.status(stream, { group, signal })
+      if (status !== undefined) await this.setRetention(streams, status)
+    }
     const look = async (): Promise<void> => {
       if (this.partitions.size > 0) await ask().catch(() => undefined)
       if (clock.monotonicMs() >= this.retentionDueMs)
-        await this.setRetention(streams, stream).catch((error: unknown) => this.retrier.warn(error))
+        await protect().catch((error: unknown) => this.retrier.warn(error))
       lagged()
       if (!signal.aborted) timer = scheduler.after(lagEveryMs, () => void look())
     }
     timer = scheduler.after(lagEveryMs, () => void look())
     return () => timer.cancel()
   }
+}
+
+/** Whether a request has succeeded, or else needs a flag that is not on. */
+function isSupported(request: Promise<unknown>): Promise<boolean> {
+  return request.then(
+    () => true,
+    (error: unknown) => (isNitroError(error, 'UnknownProgram') ? false : Promise.reject(error)),
+  )
 }

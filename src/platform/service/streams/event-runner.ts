@@ -4,6 +4,7 @@ import type { StreamEvent, StreamMove } from '../../../api/index.ts'
 import { atMost, onAbort } from '../../../waiting/index.ts'
 import { noSpaceIn } from '../no-space.ts'
 import { withParentCall } from '../parent-call.ts'
+import { FinalError } from '../queues/final-error.ts'
 import { interceptHandler } from '../serve/interceptors.ts'
 import { startConsumerSpan } from '../spans.ts'
 import type { Event } from './api.ts'
@@ -15,11 +16,11 @@ import { crashesMax } from './retries.ts'
 import { describeCauses, describeThrown, readable } from '../thrown.ts'
 
 /**
- * Why an event was not handled. No further attempt helps an event that is `unreadable` or has `crashed` too often. One
- * that is `blocked`, by a lack of room or of transactions or by a shutdown, is not to blame and uses up no attempt.
+ * Why an event was not handled. No further attempt helps an event whose failure is `final`, or that has `crashed` too often.
+ * One that is `blocked`, by a lack of room or of transactions or by a shutdown, is not to blame and uses up no attempt.
  */
 export interface Failure {
-  readonly kind: 'failed' | 'blocked' | 'unreadable' | 'crashed'
+  readonly kind: 'failed' | 'blocked' | 'final' | 'crashed'
   readonly reason: string
   readonly noSpace?: NitroError
 }
@@ -118,7 +119,7 @@ export class EventRunner {
     await retrier.run(signal, () => grant.bury(event, why, signal))
     metrics?.add('nitrostate_stream_dead_letters_total')
     const { retryForMs } = retries
-    const hint = 'raise attempts, or replace it with retryForMs, to try events for longer'
+    const hint = 'raise attempts, or leave it out, to try events for longer'
     const limit = attempts >= retries.attempts ? { hint } : { retryForMs }
     const fields = { sequence: event.sequence, attempts, reason, ...(kind === 'failed' && limit) }
     logger.error(fields, `an event has become a dead letter in ${name}.dead.${group}`)
@@ -128,7 +129,7 @@ export class EventRunner {
   reportGap(partition: number, from: number, first: number): void {
     const { logger, metrics } = this.work
     metrics?.add('nitrostate_stream_gaps_total')
-    const hint = 'with the option retainBacklog of consume(), only retainMs drops such events'
+    const hint = 'raise the retainBytes or retainMs that was set for the stream, and do not give retainBacklog: false'
     logger.warn({ partition, from, to: first - 1, hint }, 'retention has dropped events that a group had not read')
   }
 
@@ -202,8 +203,9 @@ export class EventRunner {
   private failed({ sequence }: StreamEvent, attempt: number, error: unknown): Failure {
     const { clock, logger, metrics, retrier } = this.work
     const reason = describeThrown(error)
-    if (error instanceof UnreadableEvent) return { kind: 'unreadable', reason }
-    const noSpace = noSpaceIn(error)
+    if (error instanceof UnreadableEvent) return { kind: 'final', reason }
+    const isFinal = error instanceof FinalError
+    const noSpace = isFinal ? undefined : noSpaceIn(error)
     if (noSpace !== undefined) {
       retrier.warn(noSpace)
       return { kind: 'blocked', reason, noSpace }
@@ -217,6 +219,6 @@ export class EventRunner {
         'the handler of an event failed',
       )
     }
-    return { kind: 'failed', reason }
+    return { kind: isFinal ? 'final' : 'failed', reason }
   }
 }

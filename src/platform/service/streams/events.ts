@@ -5,6 +5,7 @@
  */
 import { NitroError, messageOf, text, utf8 } from '../../../../base/index.ts'
 import { decodeAppended, maxCommandBytes, streamLimits } from '../../../../execution/codec.ts'
+import { retriedFor } from '../../../../execution/format/stream-query-codec.ts'
 import type { Op, StreamEvent, StreamSettings, NewStreamEvent } from '../../../api/index.ts'
 import { appended } from '../../../store/index.ts'
 import { check, invalidInput, isPromise } from '../../../api/codec.ts'
@@ -94,6 +95,11 @@ export function checkValues(schema: Schema, values: readonly unknown[]): Promise
     late.push(promise)
   }
   return late.length === 0 ? undefined : Promise.all(late)
+}
+
+/** False for a dead letter that was retried for another group. */
+export function isFor(group: string, event: StreamEvent): boolean {
+  return (retriedFor(event) ?? group) === group
 }
 
 /** The error for an event that can't be decoded or validated. Retrying does not help. */

@@ -8,8 +8,9 @@ import { isDate, newDate } from '../codecs/dates.ts'
 import type { Schema } from '../definition/contract.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { AppendedOptions, BackoffOptions, ConsumeOptions, From, StreamOptions } from './api.ts'
-import { defaultAttempts } from './retries.ts'
 import type { RetryPolicy } from './retries.ts'
+
+const defaultRetryForMs = 3_600_000
 
 const streamRules = new OptionRules<StreamOptions>(
   { schema: 'any', partitions: 'any', retainBytes: 'any', retainMs: 'any' },
@@ -78,8 +79,9 @@ export interface ConsumerSettings {
   readonly from: From
   readonly retries: RetryPolicy
   readonly handlerTimeoutMs: number | undefined
-  readonly order: 'partition' | 'key'
-  /** Undefined leaves the group as it is. */
+  /** The default depends on the stream's partitions. */
+  readonly order: 'partition' | 'key' | undefined
+  /** If it is undefined, only the limits that nobody has set spare the backlog. */
   readonly retainBacklog: boolean | undefined
   readonly ttlMs: number
 }
@@ -87,8 +89,9 @@ export interface ConsumerSettings {
 export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
   checkObject(options, 'the third argument of consume()', "{ from: 'earliest' }")
   consumeRules.check(options, 'consume()')
-  const { from, timeoutMs, order = 'partition' } = options
-  if (order !== 'partition' && order !== 'key') throw wrongOption('order', order, "'partition' or 'key'")
+  const { from, timeoutMs, order } = options
+  if (order !== undefined && order !== 'partition' && order !== 'key')
+    throw wrongOption('order', order, "'partition' or 'key'")
   const ttlMs = durationOf(options, 'ttl') ?? 10_000
   return {
     from: checkFrom(from),
@@ -107,10 +110,10 @@ export function readRetryPolicy({ attempts, retryForMs, backoff = {} }: Omit<Con
   whole(initialMs, 'backoff.initialMs', 1, timerMsMax)
   const { maxMs = Math.max(30_000, initialMs) } = backoff
   if (!Number.isFinite(factor) || factor < 1) throw wrongOption('backoff.factor', factor, 'a number from 1 on')
-  const usualAttempts = retryForMs === undefined ? defaultAttempts : Infinity
+  const usualMs = attempts === undefined ? defaultRetryForMs : Infinity
   return {
-    attempts: attempts === undefined ? usualAttempts : whole(attempts, 'attempts', 1),
-    retryForMs: retryForMs === undefined ? Infinity : whole(retryForMs, 'retryForMs', 1),
+    attempts: attempts === undefined ? Infinity : whole(attempts, 'attempts', 1),
+    retryForMs: retryForMs === undefined ? usualMs : whole(retryForMs, 'retryForMs', 1),
     initialMs,
     maxMs: whole(maxMs, 'backoff.maxMs', backoff.initialMs ?? 1, timerMsMax),
     factor,

@@ -18,6 +18,7 @@ import { CatchUp, turnMs } from './catch-up.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import { EventRunner, crashed } from './event-runner.ts'
 import type { Failure } from './event-runner.ts'
+import { isFor } from './events.ts'
 import type { Place } from './offsets.ts'
 import { waitMs } from './reader.ts'
 import { crashesMax, pauseAfter } from './retries.ts'
@@ -189,7 +190,7 @@ export class Partition {
   }
 
   private async handleAll(): Promise<void> {
-    const { clock, places } = this.work
+    const { clock, group, places } = this.work
     const { place, keys } = this
     await this.takeOver()
     while (!this.isEnding) {
@@ -198,7 +199,7 @@ export class Partition {
         if (keys.isFull || (keys.byId.size > 0 && clock.monotonicMs() >= this.turnEndsMs)) await this.serveWaiting()
         while (places.isDue) await places.sent()
         if (this.isEnding) return
-        if (keys.holdsBack(event)) this.moveTo(event.sequence + 1)
+        if (!isFor(group, event) || keys.holdsBack(event)) this.moveTo(event.sequence + 1)
         else if (!(await this.settle(event))) return
       }
       if (upTo > place.next) this.moveTo(upTo)
@@ -302,7 +303,7 @@ export class Partition {
       } else {
         failedAtMs ??= clock.monotonicMs()
         const pauseMs = pauseAfter(retries, this.begun, clock.monotonicMs() - failedAtMs)
-        if (failure.kind === 'unreadable' || pauseMs === undefined) return this.bury(event, failure)
+        if (failure.kind === 'final' || pauseMs === undefined) return this.bury(event, failure)
         if (await this.leaveBehind(event, pauseMs)) return true
         await pause(scheduler, pauseMs, this.owned.signal)
       }

@@ -3,13 +3,14 @@
  * each group.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../../api/index.ts'
+import { retriedFor } from '../../../../execution/format/stream-query-codec.ts'
+import type { RequestOptions, StreamPage, StreamPlace, StreamSettings, StreamStatus } from '../../../api/index.ts'
 import { Pacer, onAbort, pause } from '../../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'
 import { checkPartitions, fullName, isOutage } from './backend.ts'
-import type { BackendStatus, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
+import type { StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
 
 /** The long-poll timeout of a read at the end of the stream. */
 export const waitMs = 10_000
@@ -39,7 +40,7 @@ export async function* readEvents(
       for (const event of events) {
         if (pacer.isDue()) await pacer.turn()
         either.signal.throwIfAborted()
-        yield decodeEvent(event, stream.schema)
+        if (retriedFor(event) === undefined) yield decodeEvent(event, stream.schema)
       }
     }
   } catch (error) {
@@ -124,7 +125,7 @@ export async function summaryOf(
 /** Returns the sequence number of the oldest event at or after these offsets, or the stream's `next` if there is none. */
 export async function positionOf(
   streams: StreamRequests,
-  { name, next }: Pick<BackendStatus, 'name' | 'next'>,
+  { name, next }: Pick<StreamStatus, 'name' | 'next'>,
   places: readonly StreamPlace[],
   options: RequestOptions,
 ): Promise<number> {

@@ -2,7 +2,8 @@
 
 /** With fewer crashes, an event may merely have run concurrently with the one that caused them. */
 const crashesMin = 3
-export const defaultAttempts = 5
+/** The limit of crashes where `attempts` is not given. */
+const defaultCrashes = 5
 
 export interface RetryPolicy {
   /** Either may be Infinity. */
@@ -25,5 +26,5 @@ export function pauseAfter(policy: RetryPolicy, failed: number, triedMs: number)
 
 /** After so many attempts that ended with their process, an event becomes a dead letter. */
 export function crashesMax({ attempts }: RetryPolicy): number {
-  return Math.max(crashesMin, attempts === Infinity ? defaultAttempts : attempts)
+  return Math.max(crashesMin, attempts === Infinity ? defaultCrashes : attempts)
 }

@@ -26,6 +26,7 @@ import { Appender } from './appender.ts'
 import { clusterBackend } from './cluster-backend.ts'
 import type { ClusterState } from './cluster-backend.ts'
 import { GroupConsumer } from './consumer.ts'
+import { discardDeadLetters, retryDeadLetters } from './dead-letters.ts'
 import { appendOp, checkValues, encodeEvents } from './events.ts'
 import {
   checkFrom,
@@ -35,6 +36,7 @@ import {
   readConsumeOptions,
   readStreamOptions,
   streamName,
+  whole,
 } from './input.ts'
 import { Isolation } from './isolation.ts'
 import { finalCommitMs } from './partition.ts'
@@ -62,7 +64,7 @@ const appendedRules = new OptionRules<AppendedOptions>(
   { strict: true, unsupported },
 )
 
-const rewindRules = new OptionRules<RequestOptions>({ signal: 'any', timeoutMs: 'any' }, { strict: true })
+const requestRules = new OptionRules<RequestOptions>({ signal: 'any', timeoutMs: 'any' }, { strict: true })
 
 const readEventsRules = new OptionRules<ReadEventsOptions>(
   { from: 'any', follow: 'truthy', signal: 'any' },
@@ -125,6 +127,8 @@ export class Streams {
       read: (given) => this.read(described, given),
       consume: (group, handler, given) => this.consume(described, group, handler, given),
       rewind: (group, to, given = {}) => this.rewind(described, group, to, given),
+      retryDeadLetters: (group, which, given = {}) => this.settle(retryDeadLetters, described, group, which, given),
+      discardDeadLetters: (group, which, given = {}) => this.settle(discardDeadLetters, described, group, which, given),
       status: async (given: RequestOptions = {}) => summaryOf(await this.backend(), described, given),
     }
   }
@@ -271,7 +275,7 @@ export class Streams {
     options: RequestOptions,
   ): Promise<{ readonly position: number }> {
     checkObject(options, 'the third argument of rewind()', '{ timeoutMs: 5000 }')
-    rewindRules.check(options, 'rewind()')
+    requestRules.check(options, 'rewind()')
     groupName(group)
     const from = checkFrom(to, 'the position')
     const backend = await this.backend()
@@ -280,6 +284,29 @@ export class Streams {
     const known = typeof from === 'object' ? await firstFrom(streams, stream, { ...options, from }) : from
     const next = known === 'earliest' ? 1 : known === 'latest' ? 'end' : known
     return { position: await streams.rewind(stream, group, next, options) }
+  }
+
+  private async settle(
+    how: typeof discardDeadLetters,
+    { name }: StreamSpec,
+    group: string,
+    which: number | 'all',
+    options: RequestOptions,
+  ): Promise<number> {
+    checkObject(options, 'the third argument', '{ timeoutMs: 5000 }')
+    requestRules.check(options, `${how === retryDeadLetters ? 'retry' : 'discard'}DeadLetters()`)
+    groupName(group)
+    if (which !== 'all') whole(which, "the dead letter, unless it is 'all',", 1)
+    if (this.options.adapter !== undefined) {
+      const advice = `consume ${name}.dead.${group} with the group ${group} instead`
+      throw new NitroError(
+        'InvalidArgument',
+        `dead letters outside the cluster can't be retried or discarded: ${advice}`,
+      )
+    }
+    return this.inCluster((state, namespace) =>
+      how(state, { stream: fullName({ namespace }, name), group, which }, options),
+    )
   }
 
   private measureLag(): void {

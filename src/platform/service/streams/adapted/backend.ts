@@ -10,24 +10,19 @@ import type {
   StreamPage,
   StreamReadOptions,
   StreamSettings,
+  StreamStatus,
 } from '../../../../api/index.ts'
 import { pause } from '../../../../waiting/index.ts'
 import { adapterError, repeated, repeatedWithin } from '../../adapter-requests.ts'
 import { encodeMsgpack } from '../../codecs/msgpack-encoder.ts'
 import type { StoredStream, StreamAdapter } from '../adapter.ts'
 import { checkPartitions, fullName } from '../backend.ts'
-import type {
-  BackendStatus,
-  GroupTerms,
-  PartitionGrant,
-  StreamBackend,
-  StreamPorts,
-  StreamRequests,
-} from '../backend.ts'
+import type { GroupTerms, PartitionGrant, StreamBackend, StreamPorts, StreamRequests } from '../backend.ts'
 import { deadLettersName, originOf } from '../derived-names.ts'
 import { effective, lowestOf } from './checkpoint.ts'
 import type { Checkpoint } from './checkpoint.ts'
 import { inheritSizeLimit, stopInheriting } from './dead-limits.ts'
+import { isAgeTakenOver, noteSetAge, takeOverDefaultAge } from './default-age.ts'
 import { Delays, delayedName, delayedSettings, givenId } from './delays.ts'
 import { AdapterGrant } from './grant.ts'
 import { newGroup, rewound } from './group-state.ts'
@@ -106,6 +101,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       this.settings.set(name, { ...this.settings.get(name), ...settings })
       if (Object.keys(limits).length === 0) return
       if (originOf(name) !== undefined && limits.retainBytes !== undefined) await stopInheriting(this.adapter, stream)
+      if (limits.retainMs !== undefined) await noteSetAge(this.adapter, stream)
       await this.adapter.retain(stream, limits)
       this.limited.set(name, stream.id)
     })
@@ -125,7 +121,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   status(
     name: string,
     options: RequestOptions & { readonly group?: string | undefined } = {},
-  ): Promise<BackendStatus | undefined> {
+  ): Promise<StreamStatus | undefined> {
     const { group } = options
     return this.request(options, async () => {
       const [stream, delayed] = await Promise.all([
@@ -135,7 +131,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
       if (stream === undefined) return undefined
       const names = group === undefined ? ((await groupNames(this.adapter, stream).load()).value ?? []) : [group]
       const groups = await Promise.all(names.map((one) => this.groupStatus(stream, one, group === undefined)))
-      const { first, next, bytes, partitions, retainMs = Infinity } = stream
+      const { first, next, bytes, partitions, retainBytes, retainMs = Infinity } = stream
       return {
         name,
         number: numberOf(stream),
@@ -143,6 +139,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         next,
         bytes,
         partitions,
+        retainBytes,
         retainMs,
         delayed: delayed?.count ?? 0,
         groups: groups.flat(),
@@ -178,14 +175,11 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
   }
 
   retainBacklog(name: string, group: string, isRetained: boolean, options: RequestOptions = {}): Promise<boolean> {
-    return this.request(options, async () => {
-      const stream = await this.logs.existing(name, undefined)
-      const written = await groupState(this.adapter, stream, group).update((state) => {
-        if (state === undefined) throw noGroup(name, group)
-        return (state.retainsBacklog ?? false) === isRetained ? undefined : { ...state, retainsBacklog: isRetained }
-      })
-      return written !== undefined
-    })
+    return this.setBacklog(name, group, isRetained, isRetained, options)
+  }
+
+  protect(name: string, group: string, isRetained: boolean, options: RequestOptions = {}): Promise<boolean> {
+    return this.setBacklog(name, group, true, isRetained || undefined, options)
   }
 
   join(terms: GroupTerms, own: (grant: PartitionGrant) => Promise<void>): { leave(): Promise<void> } {
@@ -231,6 +225,28 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     }
   }
 
+  /** If `isRetained` is undefined, the group keeps that setting. */
+  private setBacklog(
+    name: string,
+    group: string,
+    isProtected: boolean,
+    isRetained: boolean | undefined,
+    options: RequestOptions,
+  ): Promise<boolean> {
+    return this.request(options, async () => {
+      const stream = await this.logs.existing(name, undefined)
+      if (isProtected) await takeOverDefaultAge(this.adapter, stream)
+      const written = await groupState(this.adapter, stream, group).update((state) => {
+        if (state === undefined) throw noGroup(name, group)
+        const { retainsBacklog: wasRetained = false, isProtected: wasProtected = false } = state
+        const retainsBacklog = isRetained ?? wasRetained
+        const isSame = retainsBacklog === wasRetained && isProtected === wasProtected
+        return isSame ? undefined : { ...state, retainsBacklog, isProtected }
+      })
+      return written !== undefined
+    })
+  }
+
   private grantOf(
     stream: StoredStream,
     group: string,
@@ -247,11 +263,9 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
         const id = `dead/${stream.id}/${claim.state.rewoundAt}/${event.sequence}/${event.atMs}`
         return this.request({ signal }, async () => {
           const current = await this.logs.existing(stream.name, undefined, recentMs)
-          await inheritSizeLimit(
-            this.adapter,
-            await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs),
-            current,
-          )
+          const dead = await this.logs.ensure(deadName, this.settings.get(deadName) ?? {}, recentMs)
+          await inheritSizeLimit(this.adapter, dead, current)
+          await takeOverDefaultAge(this.adapter, dead)
           return this.store(deadName, id, { ...deadLetterOf(current, event, burial), isMoved: true })
         })
       },
@@ -311,8 +325,9 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     const settings = this.settings.get(name) ?? {}
     const stream = await this.logs.ensure(name, settings, 5 * recentMs)
     if (stream.id === this.limited.get(name)) return
+    const limits = (await isAgeTakenOver(this.adapter, stream)) ? { ...stream, retainMs: undefined } : stream
     for (const limit of ['retainBytes', 'retainMs'] as const) {
-      const [has = defaultSettings[limit], wanted = has] = [stream[limit], settings[limit]]
+      const [has = defaultSettings[limit], wanted = has] = [limits[limit], settings[limit]]
       const isAdopted = has === defaultSettings[limit] && (wanted > has || stream.next === 1)
       if (isAdopted && wanted !== has) await this.adapter.retain(stream, { [limit]: wanted })
     }
@@ -352,7 +367,7 @@ export class AdapterBackend implements StreamBackend, StreamRequests {
     })
   }
 
-  private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<BackendStatus['groups']> {
+  private async groupStatus(stream: StoredStream, name: string, isExact: boolean): Promise<StreamStatus['groups']> {
     const { value: state } = await groupState(this.adapter, stream, name).load()
     if (state === undefined) return []
     const checkpoints = isExact

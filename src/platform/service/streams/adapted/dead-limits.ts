@@ -16,6 +16,11 @@ export async function stopInheriting(adapter: StreamAdapter, dead: StoredStream)
   await inheritedValues(adapter, dead).update((values) => (values?.length === 0 ? undefined : []))
 }
 
+export async function hasInheritedSize(adapter: StreamAdapter, dead: StoredStream): Promise<boolean> {
+  const { value: values = [String(defaultSettings.retainBytes)] } = await inheritedValues(adapter, dead).load()
+  return values.includes(String(dead.retainBytes))
+}
+
 export async function inheritSizeLimit(
   adapter: StreamAdapter,
   dead: StoredStream,

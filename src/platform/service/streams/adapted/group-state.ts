@@ -23,6 +23,8 @@ export interface GroupState {
   readonly rewoundAt: number
   /** Whether `retainBytes` spares every event that the group has not handled. */
   readonly retainsBacklog?: boolean
+  /** Whether the limits that nobody has set spare those events. */
+  readonly isProtected?: boolean
   readonly members: readonly Membership[]
   /** For each partition, the id of its owner, or an empty text. */
   readonly owners: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Applies `retainBytes` to one stream of an adapter. A broker knows nothing of our groups, so its own limit would drop
- * events that wait for a retry, or that have fallen due together. Every app that appends or consumes does this now and
+ * Applies `retainBytes` and the default `retainMs` to one stream of an adapter. A broker knows nothing of our groups, so its
+ * own limits would drop events that they have not handled. Every app that appends or consumes does this now and
  * then. They need no election, because dropping the same events twice is harmless.
  */
 import { messageOf, untraced } from '../../../../../base/index.ts'
@@ -9,11 +9,12 @@ import type { StoredStream } from '../adapter.ts'
 import type { StreamPorts } from '../backend.ts'
 import { originOf } from '../derived-names.ts'
 import { lowestOf } from './checkpoint.ts'
-import { inheritSizeLimit } from './dead-limits.ts'
+import { hasInheritedSize, inheritSizeLimit } from './dead-limits.ts'
+import { isAgeTakenOver } from './default-age.ts'
 import { delayedName } from './delays.ts'
 import { endOfExcess } from './excess.ts'
 import { groupNames, groupState, loadCheckpoints } from './group-values.ts'
-import { numberOf } from './logs.ts'
+import { defaultSettings, numberOf } from './logs.ts'
 import type { Logs } from './logs.ts'
 import { measured, retainedFrom, segmentShare } from './segments.ts'
 import type { Sizes } from './segments.ts'
@@ -96,6 +97,7 @@ export class Retention {
       sizes = measured(sizes, stream)
       if (stream.first < from) break
     } while (isLarge(stream) && stream.first < end)
+    await this.applyDefaultAge(stream)
     // This comes last, because a broker that is full refuses it.
     if (sizes.next !== stored?.next || sizes.first !== stored.first) await shared.save(sizes, version)
   }
@@ -105,26 +107,54 @@ export class Retention {
     const bySegments = retainedFrom(sizes, stream.retainBytes)
     // A burst between two passes is one segment, which only its events can divide.
     const mustRead = bySegments <= stream.first && isLarge(stream)
-    const { from, group } = await this.neededFrom(stream, mustRead ? stream.next : bySegments)
+    const { from, group } = await this.neededFrom(stream, mustRead ? stream.next : bySegments, 'retainBytes')
     if (from <= stream.first && group !== undefined) {
-      this.warnIfLarge(`the group ${group} has not handled its oldest jobs: let it catch up, or remove it`)
+      this.warnIfLarge(`the group ${group} has not handled its oldest events: let it catch up, or remove it`)
     }
     return mustRead && from > stream.first ? Math.min(from, await endOfExcess(this.ports.logs.adapter, stream)) : from
   }
 
-  /** Lowers `from` to the oldest event that a group needs: for a retry, or as its backlog if that is retained. */
-  private async neededFrom(stream: StoredStream, from: number): Promise<{ from: number; group?: string }> {
+  private async applyDefaultAge(stream: StoredStream): Promise<void> {
+    const { clock, logs } = this.ports
+    if (stream.count === 0 || !(await isAgeTakenOver(logs.adapter, stream))) return
+    const { signal } = new AbortController()
+    const sinceMs = clock.wallMs() - defaultSettings.retainMs
+    const { events } = await logs.readOne(stream, stream.first, undefined, signal)
+    if ((events[0]?.atMs ?? Infinity) >= sinceMs) return
+    const { from } = await this.neededFrom(stream, stream.next, 'retainMs')
+    if (from > stream.first)
+      await logs.adapter.trim(stream, Math.min(from, await logs.firstAt(stream, sinceMs, signal)))
+  }
+
+  /** Lowers `from` to the oldest event that a limit spares for a group, by the rules of `execution/streams/retention.ts`. */
+  private async neededFrom(
+    stream: StoredStream,
+    from: number,
+    limit: 'retainBytes' | 'retainMs',
+  ): Promise<{ from: number; group?: string }> {
     let needed: { from: number; group?: string } = { from }
     if (from <= stream.first) return needed
     const { logs } = this.ports
-    const hasDelays = (await logs.describe(delayedName(this.name))) !== undefined
-    for (const group of (await groupNames(logs.adapter, stream).load()).value ?? []) {
+    const isSize = limit === 'retainBytes'
+    const failed = originOf(this.name)?.group
+    const isDefault =
+      !isSize ||
+      (failed === undefined
+        ? stream.retainBytes === defaultSettings.retainBytes
+        : await hasInheritedSize(logs.adapter, stream))
+    const hasDelays = isSize && (await logs.describe(delayedName(this.name))) !== undefined
+    const groups = (await groupNames(logs.adapter, stream).load()).value ?? []
+    for (const group of new Set(failed === undefined ? groups : [failed, ...groups])) {
       const { value: state } = await groupState(logs.adapter, stream, group).load()
+      // Dead letters wait until a group with the name of the failed one has consumed them.
+      const isAwaited = isDefault && group === failed
+      if (state === undefined && isAwaited) return { from: stream.first, group }
       if (state === undefined) continue
-      const isRetained = hasDelays || state.retainsBacklog === true
+      const isRetained = hasDelays || (isSize && state.retainsBacklog === true)
+      if (!isAwaited && !isRetained && !(isDefault && state.isProtected === true)) continue
       for (const checkpoint of await loadCheckpoints(logs.adapter, stream, group, state)) {
         const { next } = lowestOf(checkpoint)
-        if ((isRetained || checkpoint.keys.length > 0) && next < needed.from) needed = { from: next, group }
+        if (next < needed.from) needed = { from: next, group }
       }
     }
     return needed
