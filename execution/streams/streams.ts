@@ -37,6 +37,8 @@ export interface StreamSizes {
   readonly delayedEvents: number
   /** How much one entry releases of the events that are due, as the quota counts them. */
   readonly releasedBytes: number
+  /** The size limit of a new stream for which nobody sets one, under `protectedGroupsFlag`. */
+  readonly retainBytes: number
 }
 
 const defaultSizes: StreamSizes = {
@@ -49,6 +51,7 @@ const defaultSizes: StreamSizes = {
   waitingKeys: streamLimits.waitingKeys,
   delayedEvents: streamLimits.delayedEvents,
   releasedBytes: 256 * 1024,
+  retainBytes: streamDefaults.retainBytes,
 }
 
 /**
@@ -183,6 +186,10 @@ export class Streams {
   /** Makes a stream with these changes to the default settings. */
   make(name: string, changes: StreamSettings | undefined): Stream {
     const stream = new Stream(++this.made, name, streamDefaults)
+    if (this.protectsGroups()) {
+      stream.explicit = 0
+      stream.settings = { ...streamDefaults, retainBytes: this.sizes.retainBytes }
+    }
     if (changes !== undefined) this.change(stream, changes, limitsIn(changes))
     this.inherit(stream)
     this.byName.set(name, stream)

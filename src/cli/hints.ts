@@ -200,6 +200,7 @@ export const listCommands: Readonly<Record<string, string>> = {
   'service queue': 'service queue list',
   'service stream': 'service stream list',
   'service stream retry': 'service stream groups STREAM',
+  'service stream discard': 'service stream groups STREAM',
   'service stream rewind': 'service stream groups STREAM',
   'trust revoke': 'trust invites',
 }

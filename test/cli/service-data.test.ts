@@ -198,15 +198,19 @@ describe('service stream', () => {
     expect(await json('stream groups orders')).toMatchObject([{ lag: 3, deadLetters: 0 }])
   })
 
-  test('gives other groups nothing twice unless it is told to', async () => {
-    await app.stream('shared').append(1)
-    await bury('shared', 'billing', 1)
+  test('retries and discards single letters for their group, and lists those that still wait', async () => {
+    await app.stream('shared').append([1, 2, 3, 4])
+    await bury('shared', 'billing', 4)
     await bury('shared', 'mail', 0)
-    expect(await run('stream retry shared billing')).toMatchObject({
-      code: 2,
-      err: expect.stringContaining('time: mail;'),
-    })
-    expect(await json('stream retry shared billing --all-groups')).toEqual({ retried: 1 })
+    expect(await json('stream retry shared billing --letter 2')).toEqual({ retried: 1 })
+    expect((await run('stream retry shared billing --letter 2')).code).toBe(3)
+    expect(await json('stream discard shared billing --letter 4 --yes')).toEqual({ discarded: 1 })
+    expect(await json('stream read shared.dead.billing')).toMatchObject([{ value: 1 }, { value: 3 }])
+    expect(await json('stream retry shared billing --all-groups')).toEqual({ retried: 2 })
+    const appended = await json('stream read shared --from 5')
+    expect(appended.map(({ retriedFor }) => retriedFor)).toEqual(['billing', undefined, undefined])
+    await bury('shared', 'audit', 2)
+    expect(await json('stream discard shared audit --yes')).toEqual({ discarded: 2 })
     expect((await run('stream retry shared nobody')).code).toBe(3)
   })
 })

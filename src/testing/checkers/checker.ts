@@ -93,6 +93,7 @@ export const properties = [
   'no event is lost',
   'events are appended once',
   'effects of events are there once',
+  'dead letters are retried once, for their group',
   'places never go back',
   'delayed events come when due',
   'notices come at most once',

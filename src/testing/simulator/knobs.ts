@@ -392,6 +392,7 @@ function pickStreams(
       ids: random.pick([3, 10_000]),
       waitingKeys: random.pick([2, 1_000]),
       releasedBytes: random.pick([300, 256 << 10]),
+      retainBytes: random.pick([200, 64 << 20]),
     },
   }
 }

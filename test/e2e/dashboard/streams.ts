@@ -34,18 +34,22 @@ export async function streams(report: Report, fixture: Fixture): Promise<void> {
   })
 
   await report.check(
-    'a retry warns of other groups, and delivers each dead letter once after a double click',
+    'a single dead letter is discarded, and a retry delivers each other one once after a double click',
     async () => {
+      const letter = tab.page.getByRole('region', { name: 'Dead letter', exact: true })
+      await button(letter, 'Discard').click()
+      await button(tab.page.getByRole('dialog'), 'Discard').click()
+      await tab.shows('29 dead letters')
       const handled = new Set<number>()
       app
         .stream<{ order: number }>('orders')
         .consume('billing', ({ value }) => handled.add(value.order), { from: 'earliest' })
       const dialog = await fillIn(tab, 'Retry')
-      await tab.shows('mail will get these events a second time')
+      await tab.shows('to this group again, and to no other')
       await audit('retry')
-      await button(dialog, 'Retry for all groups').dblclick()
-      await tab.shows(/Events\s+60[^]*billing\s+1\s+0\s+–\s+0[^]*No dead letter waits/)
-      expect(handled.size === 30, `${handled.size} were handled`)
+      await button(dialog, 'Retry').dblclick()
+      await tab.shows(/Events\s+59[^]*billing\s+1\s+0\s+–\s+0[^]*No dead letter waits/)
+      expect(handled.size === 29, `${handled.size} were handled`)
     },
   )
   if (fixture.isShort) return

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError, below } from '../../../base/index.ts'
 import { upTo } from '../../../src/platform/service/conformance/messaging-trial.ts'
+import { FinalError } from '../../../src/platform/service/index.ts'
 import { pause } from '../../../src/waiting/index.ts'
 import { earliest, setUp } from './apps.ts'
 
@@ -169,4 +170,41 @@ describe('delayed events that fall due together and exceed retainBytes', () => {
     await until(() => late.length === 200)
     expect(late.toSorted((a, b) => a - b)).toEqual(upTo(200))
   })
+})
+
+test('the default age spares a backlog and dead letters, and drops what is handled', async () => {
+  const { start, broker, time, until, read } = setUp()
+  const monthMs = 30 * 86_400_000
+  const before = start()
+  const failing = before.orders.consume('billing', () => Promise.reject(new FinalError('no')), earliest)
+  await time.until(before.orders.append(1))
+  await until(() => broker.logs.get('default/orders.dead.billing')?.events.length === 1)
+  await time.until(failing.close().then(() => before.orders.append(2)))
+  await time.until(before.app.close())
+  await time.pass(monthMs)
+  const { app, orders } = start()
+  await time.until(orders.append(3))
+  await time.pass(1_000)
+  const handled: number[] = []
+  orders.consume('billing', ({ value }) => handled.push(value), earliest)
+  await until(() => handled.length === 2 && broker.logs.get('default/orders').events.length === 1)
+  const dead = app.stream<number>('orders.dead.billing')
+  dead.consume('alerts', () => {}, earliest)
+  await time.pass(30_000)
+  expect(await read(dead)).toHaveLength(1)
+  dead.consume('billing', () => {}, earliest)
+  await until(() => broker.logs.get('default/orders.dead.billing').events.length === 0)
+})
+
+test('the default size limit spares a backlog, and a period of seven days that was set stays with the broker', async () => {
+  const { start, broker, time } = setUp()
+  const retainMs = 7 * 86_400_000
+  const stream = start().app.stream('orders', { retainMs })
+  const consumer = stream.consume('billing', () => {}, earliest)
+  await time.until(consumer.ready().then(() => consumer.close()))
+  const value = new Uint8Array(100_000 - 10)
+  for (const _ of upTo(800)) await time.until(stream.append(value))
+  await time.pass(1_000)
+  const { events, settings } = broker.logs.get('default/orders')
+  expect([events.length, settings.retainMs]).toEqual([800, retainMs])
 })

@@ -13,13 +13,13 @@ describe.each(['partition', 'key'] as const)('in the order of the %s', (order) =
     const times: number[] = []
     const backoff = { initialMs: 1_000, factor: 3, maxMs: 4_000 }
     jobs.consume('g', () => (times.push(fixture.nowMs), fail()), { from: 1, order, backoff, retryForMs: 18_000 })
-    jobs.consume('h', fail, { from: 1, order })
+    jobs.consume('h', fail, { from: 1, order, attempts: 5 })
     await fixture.answer(jobs.append('x'))
     await fixture.world.run(25_000)
     expect(times.map((ms) => Math.round((ms - times[0]) / 1_000))).toEqual([0, 1, 4, 8, 12, 16, 18])
     expect(await dead()).toMatchObject([{ burial: { attempts: 7 } }])
     expect(lines.filter(({ attempts }) => attempts > 0)).toMatchObject([
-      { attempts: 5, hint: expect.stringContaining('retryForMs') },
+      { attempts: 5, hint: expect.stringContaining('attempts') },
       { retryForMs: 18_000 },
     ])
   })

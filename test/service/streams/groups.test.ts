@@ -63,7 +63,7 @@ test('an event whose handler throws is tried again ever later, then buried, and 
     tries.push(fixture.nowMs)
     throw new Error('no such customer')
   }
-  stream.consume('g', handle, earliest)
+  stream.consume('g', handle, { ...earliest, attempts: 5 })
   await fixture.until(() => seen.length === 2)
   const pauses = tries.slice(1).map((ms, at) => Math.round((ms - (tries[at] as number)) / 100))
   expect(pauses).toEqual([1, 2, 4, 8])

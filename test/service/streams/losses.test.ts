@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { compileFunction } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
+import { FinalError } from '../../../src/platform/service/index.ts'
 import { Section } from '../../e2e/day/manual.ts'
 import { earliest, setUp } from '../brokers/apps.ts'
 import { StreamFixture, upTo } from './fixture.ts'
@@ -122,7 +123,8 @@ describe.each([
     const { start, answer, pass, settings } = await begin()
     const { app } = await start()
     const stream = app.stream('s', { partitions: 1, ...generous })
-    const week = { retainMs: 7 * 86_400_000 }
+    // On an adapter, the apps apply the default period.
+    const week = { retainMs: begin === inCluster ? 7 * 86_400_000 : Infinity }
     const own = { retainBytes: 64 << 20, retainMs: 9 * 86_400_000 }
     await answer(app.stream('s.dead.h', own).append(0))
     for (const group of 'gh') stream.consume(group, fail, { ...earliest, attempts: 1 })
@@ -166,8 +168,7 @@ describe.each([
     const Transfer = z.object({ amount: z.int() })
     const transfers = app.stream('transfers', { schema: Transfer, partitions: 1 })
     const [booked, audited] = [[], []]
-    let attempts = 0
-    const book = (event) => (++attempts <= 6 ? fail() : booked.push(event))
+    const book = (event) => (event.burial ? booked.push(event) : Promise.reject(new FinalError('not now')))
     const root = fileURLToPath(new URL('../../..', import.meta.url))
     const { text } = new Section(root, 'docs/coding/streams.md#Consuming dead letters').program('consume')
     compileFunction(text, ['app', 'transfers', 'Transfer', 'book'])(app, transfers, Transfer, book)

@@ -125,6 +125,27 @@ export const streams: readonly Mutant[] = [
     breaks: ['effects of events are there once'],
   },
   {
+    name: 'drops-a-backlog-by-default',
+    why: 'the default size limit drops events that a group has not handled',
+    climate: 'streams',
+    patches: [{ file: 'execution/streams/retention.ts', find: '(isDefault && group.isProtected) ||', replace: '' }],
+    breaks: ['no event is lost'],
+  },
+  {
+    name: 'drops-dead-letters-by-default',
+    why: 'the default size limit drops dead letters that nobody has retried',
+    climate: 'streams',
+    patches: [{ file: 'execution/streams/retention.ts', find: 'settledBefore(stream) < next', replace: 'false' }],
+    breaks: ['no event is lost'],
+  },
+  {
+    name: 'retries-for-all-groups',
+    why: 'a consumer handles the dead letter that was retried for another group',
+    climate: 'streams',
+    patches: [{ file: 'src/platform/service/streams/partition.ts', find: '!isFor(group, event) || ', replace: '' }],
+    breaks: ['dead letters are retried once, for their group'],
+  },
+  {
     name: 'notice-goes-on-after-maybe',
     why: 'a broadcast that may have reached one member of a queue is sent to the next one',
     climate: 'streams',

@@ -188,7 +188,8 @@ export interface Stream<In = unknown, Out = In> {
   appended(event: In, options?: AppendedOptions): Op<{ readonly sequence: number }>
   /**
    * Yields events in sequence order. Throws `InvalidArgument`, with `details.sequence`, at an event that the schema
-   * rejects, and `NotFound` if the stream is removed during the iteration.
+   * rejects, and `NotFound` if the stream is removed during the iteration. Throws `Compacted` if retention has dropped the
+   * next event, unless the reader begins at the earliest. Leaves out dead letters that were retried for a group.
    */
   read(options: ReadEventsOptions): AsyncIterable<Event<Out>>
   /**

@@ -79,6 +79,7 @@ async function* pages(
     const options = { from: at, number, maxBytes: pageBytes, waitMs: follow ? waitMs : 0, signal }
     const page = await ask((streams, stream) => streams.read(stream, options))
     checkPartitions(name, settings, page.partitions)
+    if (page.hasGap && typeof at === 'number' && at > 1) throw dropped(name, at, page.first)
     number = page.number
     // Keep querying by time until an event at or after that time exists.
     if (typeof at === 'number') at = Math.max(at, page.upTo)
@@ -87,6 +88,11 @@ async function* pages(
     yield { events: page.upTo <= end ? page.events : page.events.filter(({ sequence }) => sequence < end) }
     if (number === 0 && !follow) return
   }
+}
+
+function dropped(name: string, from: number, first: number): NitroError {
+  const message = `retention has dropped the events ${from} to ${first - 1} of ${name}: read from 'earliest' to go on without them, or consume with a group, for which they are kept`
+  return new NitroError('Compacted', message, { details: { first } })
 }
 
 /** Returns the sequence number of the first event at or after `from`, or of the next new event if there is none. */

@@ -30,9 +30,9 @@ export class AppendedOnce implements Checker, StreamListener {
   }
 
   appended(stream: LoggedStream, event: LoggedEvent, idsKnown: number): void {
-    const { label, sequence, id, buried } = event
-    // A dead letter is a copy.
-    if (buried !== 0) return
+    const { label, sequence, id, buried, retriedFor } = event
+    // A dead letter is a copy, and so is its retry.
+    if (buried !== 0 || retriedFor !== undefined) return
     const place = `event ${sequence} of ${stream.name}`
     const before = this.places.get(label)
     if (before !== undefined) this.report(`#${label} is ${before}, and ${place}`)

@@ -37,14 +37,15 @@ export class HandledEvents implements Picture {
   }
 
   /**
-   * Whether a group may move past an event: it is handled, dead-lettered, dropped by retention, or older than the
-   * group's start. Only the first `reports` reports of handlers count.
+   * Whether a group may move past an event: it is handled, dead-lettered, dropped by retention, older than the
+   * group's start, or a retry for another group. Only the first `reports` reports of handlers count.
    */
   isDone(event: EventDelivery, reports: number = this.reports): boolean {
     const { stream, group, sequence } = event
     if ((this.reported.get(effectKey(event)) ?? Infinity) <= reports) return true
     const logged = this.log.streams.get(stream)
     if (sequence < (logged?.groups.get(group)?.from ?? 0)) return true
+    if ((logged?.events.get(sequence)?.retriedFor ?? group) !== group) return true
     if (this.effects(event) > 0 || this.log.deadLetters(stream, group, sequence).length > 0) return true
     return sequence < (logged?.first ?? 0) && this.exempt('no event is lost: retention has overtaken a group')
   }

@@ -36,7 +36,7 @@ export class KeysKeepOrder implements Checker, StreamListener {
 
   appended({ name }: LoggedStream, event: LoggedEvent): void {
     const source = this.sources.get(event.label)
-    if (source === undefined || event.buried !== 0) return
+    if (source === undefined || event.buried !== 0 || event.retriedFor !== undefined) return
     const line = `${source} ${name} ${event.key}`
     const before = this.last.get(line)
     this.last.set(line, event)

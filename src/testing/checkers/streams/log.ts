@@ -5,13 +5,14 @@
  * Events are read right after their entry, while they are in memory. So the read does not consume a disk fault that was
  * meant for the node.
  */
-import { emptyBytes, latin1, utf8 } from '../../../../base/index.ts'
+import { emptyBytes, flagNumbers, latin1, utf8 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
 import {
   decodeResult,
   decodeStreamReading,
   encodeStreamRead,
   partitionOf,
+  retriedFor,
   waitingIdOf,
 } from '../../../../execution/index.ts'
 import type { Machine, PlacedRecord, StreamPlace } from '../../../../execution/index.ts'
@@ -31,10 +32,12 @@ export interface LoggedEvent {
   readonly id: string | undefined
   readonly partition: number
   readonly waitingId: number
-  /** The sequence of the event before it with the same key; 0 if there is none. */
+  /** The sequence of the event before it with the same key, other than a retry; 0 if there is none. */
   readonly previous: number
   /** For a dead letter, its sequence in the stream that it came from; otherwise 0. */
   readonly buried: number
+  /** For a dead letter that was appended again, the group that it is for. */
+  readonly retriedFor: string | undefined
   /** The log time of its entry, and the revision after it. */
   readonly logTime: number
   readonly revision: number
@@ -66,6 +69,8 @@ export interface Retention {
   readonly bytes: number
   readonly retainBytes: number
   readonly retainMs: number
+  /** Whether nobody has set a limit, so that groups are protected. */
+  readonly isDefault: boolean
   readonly logTime: number
 }
 
@@ -92,6 +97,8 @@ export class StreamLog implements Picture {
   readonly streams: Map<string, LoggedStream> = new Map()
   /** How long after the last entry the next delayed event is due. */
   nextDueInMs = Infinity
+  /** Whether the flag is on that protects groups, and lets single dead letters be retried. */
+  protectsGroups = false
   private readonly listeners: StreamListener[] = []
   private index = 0
 
@@ -114,6 +121,7 @@ export class StreamLog implements Picture {
   applied(_node: string, entry: Entry, machine: Machine): void {
     if (!this.whole || machine.appliedIndex <= this.index || machine.damage !== undefined) return
     this.index = machine.appliedIndex
+    this.protectsGroups = (machine as Partial<Machine>).activation?.flagOn(flagNumbers.safeDefaults) === true
     const changes: Change[] = []
     for (const stream of streamsOf(machine)) {
       const logged = this.streamOf(stream.name.slice(namespace.length))
@@ -146,14 +154,19 @@ export class StreamLog implements Picture {
     for (const record of next < stream.next ? read(machine, stream, next) : []) {
       const event = eventOf(record, logged, stream.settings.partitions, machine)
       logged.events.set(event.sequence, event)
-      if (event.key !== undefined) logged.lastOfKey.set(event.key, event.sequence)
+      if (event.key !== undefined && event.retriedFor === undefined) logged.lastOfKey.set(event.key, event.sequence)
       changes.push((each) => each.appended?.(logged, event, machine.streams.sizes.ids))
     }
     logged.first = stream.first
     logged.next = stream.next
     if (stream.next < next) changes.push((each) => each.shrunk?.(logged, next))
     if (stream.first <= first) return
-    const retention = { ...stream.settings, bytes: stream.bytes, logTime }
+    const retention = {
+      ...stream.settings,
+      bytes: stream.bytes,
+      logTime,
+      isDefault: this.protectsGroups && stream.explicit === 0,
+    }
     changes.push((each) => each.dropped?.(logged, first, retention))
   }
 }
@@ -214,6 +227,7 @@ function eventOf(
     waitingId: waitingIdOf(record.key, sequence),
     previous: key === undefined ? 0 : (stream.lastOfKey.get(key) ?? 0),
     buried: record.burial?.sequence ?? 0,
+    retriedFor: retriedFor(record),
   }
 }
 

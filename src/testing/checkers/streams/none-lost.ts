@@ -3,6 +3,7 @@
  * retention requires. Readers receive every retained event, and no consumer group moves past an event that it has not
  * finished.
  */
+import { retriedGroup } from '../../../../execution/index.ts'
 import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, FinishedRun, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
@@ -37,7 +38,12 @@ export class NoneLost implements Checker, StreamListener {
   private readonly readers = new Map<number, Reader>()
   /** Checked at the end, because a node may respond from an entry that it never finishes applying. */
   private readonly claims: Claim[] = []
-  private readonly skipped: { readonly stream: string; readonly last: number; readonly what: string }[] = []
+  private readonly skipped: {
+    readonly stream: string
+    readonly next: number
+    readonly end: number
+    readonly what: string
+  }[] = []
   private readonly log: StreamLog
   private readonly handled: HandledEvents
   private readonly report: Report
@@ -92,17 +98,21 @@ export class NoneLost implements Checker, StreamListener {
     reader.next = sequence + 1
   }
 
-  /** Records that a reader has skipped to `end`. That is correct only for events that retention has dropped. */
+  /** Records that a reader has skipped to `end`. That is correct only for retries, and events that retention has dropped. */
   private passes(number: number, end: number): void {
     const reader = this.readers.get(number)
     if (reader === undefined || end <= reader.next) return
     const { stream, next } = reader
-    this.skipped.push({ stream, last: end - 1, what: `reader ${number} of ${stream} missed ${next} to ${end - 1}` })
+    this.skipped.push({ stream, next, end, what: `reader ${number} of ${stream} missed ${next} to ${end - 1}` })
   }
 
   settled(): void {
-    for (const { stream, last, what } of this.skipped.splice(0)) {
-      if (last >= (this.log.streams.get(stream)?.first ?? 1)) this.report(what)
+    for (const { stream, next, end, what } of this.skipped.splice(0)) {
+      const { first = 1, events } = this.log.streams.get(stream) ?? {}
+      let last = end - 1
+      while (events?.get(last)?.retriedFor !== undefined) last--
+      if (last < next) continue
+      if (last >= first) this.report(what)
       else this.exempt('no event is lost: a reader has skipped what retention had dropped')
     }
   }
@@ -111,15 +121,32 @@ export class NoneLost implements Checker, StreamListener {
     this.report(`${name} had ${before - 1} events, and has ${next - 1}`)
   }
 
-  dropped({ name, first, events }: LoggedStream, before: number, retention: Retention): void {
-    const { bytes, retainBytes, retainMs, logTime } = retention
+  dropped(stream: LoggedStream, before: number, retention: Retention): void {
+    const { name, first, events } = stream
+    const { bytes, retainBytes, retainMs, logTime, isDefault } = retention
+    if (isDefault) for (let sequence = before; sequence < first; sequence++) this.checkUnneeded(stream, sequence)
     const ageMs = logTime - (events.get(first - 1)?.logTime ?? logTime)
     if (bytes >= retainBytes || ageMs > retainMs) return
     const kept = `it keeps ${retainBytes} bytes for ${retainMs} ms`
     this.report(`${name} dropped ${before} to ${first - 1} after ${ageMs} ms, and has ${bytes} bytes left; ${kept}`)
   }
 
+  /** The workload settles dead letters only by retrying them, so each that is dropped must have its copy. */
+  private checkUnneeded({ name, events, groups }: LoggedStream, sequence: number): void {
+    const event = events.get(sequence)
+    if (event === undefined) return
+    const [origin = '', failed] = name.split('.dead.')
+    const copies = [...(this.log.streams.get(origin)?.events.values() ?? [])]
+    if (failed === undefined) {
+      for (const [group, { isPast }] of groups)
+        if (!isPast(event))
+          this.report(`a default limit dropped event ${sequence} of ${name} before ${group} had handled it`)
+    } else if (!copies.some(({ label, retriedFor }) => label === event.label && retriedFor === failed))
+      this.report(`a default limit dropped the dead letter ${sequence} of ${name}, which nobody has retried`)
+  }
+
   moved({ name, events }: LoggedStream, group: string, partition: number, from: StreamPlace, to: StreamPlace): void {
+    if (group === retriedGroup) return
     for (let sequence = from.next; sequence < to.next; sequence++) {
       if (events.get(sequence)?.partition !== partition) continue
       if (this.handled.isDone({ stream: name, group, sequence })) continue

@@ -11,6 +11,7 @@ import type { StreamListener } from './log.ts'
 import { NoneLost } from './none-lost.ts'
 import { BroadcastsOnce } from './broadcasts-once.ts'
 import { PlacesRise } from './places-rise.ts'
+import { RetriedOnce } from './retried-once.ts'
 import { SettingsEndEqual } from './settings-equal.ts'
 import type { Exempt } from '../../coverage-table/exemptions.ts'
 
@@ -30,6 +31,7 @@ export function addStreamCheckers(checkers: Checkers, history: OneHistory, exemp
   add(new NoneLost(log, handled, report('no event is lost'), exempt))
   add(new AppendedOnce(report('events are appended once')))
   add(new EffectsOnce(log, handled, report('effects of events are there once')))
+  add(new RetriedOnce(log, report('dead letters are retried once, for their group')))
   add(new PlacesRise(report('places never go back')))
   add(new DelaysKept(log, report('delayed events come when due'), exempt))
   checkers.add(new BroadcastsOnce(report('notices come at most once')))

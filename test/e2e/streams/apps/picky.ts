@@ -13,6 +13,6 @@ app.stream<string>('meals').consume(
     if (value === 'bitter') throw new Error('this is bitter')
     if (value === 'poison') process.kill(process.pid, 'SIGKILL')
   },
-  { from: 'earliest', ttlMs: 1_500 },
+  { from: 'earliest', attempts: 5, ttlMs: 1_500 },
 )
 await app.run()

@@ -1,5 +1,6 @@
 /**
- * The operations of the simulator's stream workload: appending in various ways, and reading without a consumer group.
+ * The operations of the simulator's stream workload: appending in various ways, reading without a consumer group, and
+ * retrying dead letters.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
 import type { AppendedOptions } from '../../../../platform/service/index.ts'
@@ -138,9 +139,29 @@ const reading: StreamOperation = {
   },
 }
 
+/** Retries all dead letters of a group, or a recent one. A single one would switch a flag on that is off. */
+const retrying: StreamOperation = {
+  weight: 1,
+  async run({ app, world, streams }) {
+    const group = world.random.pick(['billing', 'mailing'])
+    const { last } = await app.stream(`orders.dead.${group}`).status(pickTimeout(world))
+    const isSingle = world.protectsGroups && world.random.chance(0.6)
+    const which = isSingle ? Math.max(1, last - world.random.pick([0, 1])) : 'all'
+    await streams.orders.retryDeadLetters(group, which, pickTimeout(world))
+  },
+}
+
 /** Errors of the product are expected under faults; all others are bugs. */
 export function expected(error: unknown): void {
   if (!isNitroError(error)) throw error
 }
 
-export const streamOperations: readonly StreamOperation[] = [awaited, unawaited, withId, inTransaction, job, reading]
+export const streamOperations: readonly StreamOperation[] = [
+  awaited,
+  unawaited,
+  withId,
+  inTransaction,
+  job,
+  reading,
+  retrying,
+]

@@ -6,7 +6,7 @@ import type { Life } from '../../../runtime/process.ts'
 import type { SeededRandom } from '../../../runtime/random.ts'
 import type { CoverageRow } from '../../../coverage-table/rows.ts'
 
-/** `orders` keeps all its events; `ticks` keeps few, so that retention overtakes its readers. `jobs` has delays. */
+/** `orders` keeps what its groups need; `ticks` keeps few, so that retention overtakes its readers. `jobs` has delays. */
 export const streamNames = ['orders', 'ticks', 'jobs'] as const
 
 export type StreamName = (typeof streamNames)[number]
@@ -17,6 +17,8 @@ export interface StreamWorld {
   readonly knobs: Knobs
   /** Whether the faults have ended. Requests then get no short timeouts. */
   readonly isCalm: boolean
+  /** Whether the flag is on that single dead letters need. */
+  readonly protectsGroups: boolean
   /** The last appends with ids, which any app may make again. */
   readonly recentAppends: AppendRequest[]
   tell(fact: StreamFact): void

@@ -51,6 +51,9 @@ export class StreamWorkload {
       get isCalm() {
         return isCalm()
       },
+      get protectsGroups() {
+        return cluster.watched.streams.log.protectsGroups
+      },
       tell(fact) {
         const { checkers, trace, time } = cluster
         trace.add(time.nowMs, 'streams', fact.kind, undefined, JSON.stringify(fact))
