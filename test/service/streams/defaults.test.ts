@@ -61,7 +61,6 @@ describe.each([
     await fixture.until(() => billed.includes(4) && mailed.includes(4))
     expect({ billed, mailed }).toEqual({ billed: [3, 2, 4], mailed: [1, 2, 3, 4] })
     expect(await fixture.values(stream)).toEqual([1, 2, 3, 4])
-    // @ts-expect-error A missing sequence must not stand for all letters.
     await expect(stream.discardDeadLetters('billing', undefined)).rejects.toMatchObject({ code: 'InvalidArgument' })
   })
 
