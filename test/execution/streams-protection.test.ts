@@ -63,11 +63,11 @@ describe('retention', () => {
     const { box, pass, fill, moveTo } = await scene()
     await fill()
     pass(monthMs)
-    expect(await box.values(name)).toEqual([...'abcd'])
+    expect(await box.values(name)).toEqual('abcd'.split(''))
     expect(box.machine.streams.nextExpiry(box.logTime)).toBe(Infinity)
     await moveTo(3)
     pass(1_000)
-    expect(await box.values(name)).toEqual([...'cd'])
+    expect(await box.values(name)).toEqual('cd'.split(''))
   })
 
   test.each([
@@ -130,7 +130,7 @@ describe('dead letters', () => {
     await bury()
     await streams.begin(dead, 'alerts', 'end')
     pass(monthMs)
-    expect(await box.values(dead)).toEqual([...'abcd'])
+    expect(await box.values(dead)).toEqual('abcd'.split(''))
     expect(box.machine.streams.overfull().get(name)).toEqual({ group: 'g', holds: 'dead letters' })
     expect(await retryAll()).toBe(4)
     pass(monthMs)
@@ -147,7 +147,7 @@ describe('dead letters', () => {
     for (const sequence of [0, 2, 4, 6]) expect(await streams.retryLetter(name, 'g', sequence)).toBe(false)
     await streams.discardLetter(name, 'g', 1)
     pass(1_000)
-    expect(await box.values(dead)).toEqual([...'cde'])
+    expect(await box.values(dead)).toEqual('cde'.split(''))
     expect(await retryAll()).toBe(2)
     expect(await waiting()).toBe('')
     expect((await box.all(name)).map((event) => `${text(event.value)} ${retriedFor(event)}`)).toEqual([

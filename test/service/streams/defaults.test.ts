@@ -30,7 +30,7 @@ test.each([
     value === 'open' && fixture.nowMs < backMs ? Promise.reject(new Error('away')) : handled.push(value)
   app.stream<string>('s').consume('g', handle, earliest)
   await fixture.until(() => handled.length === 3, 200_000)
-  expect(`${handled}`).toBe(expected)
+  expect(handled.join()).toBe(expected)
 })
 
 describe.each([
