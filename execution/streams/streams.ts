@@ -5,7 +5,7 @@
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { SequenceRun } from '../format/stream-codec.ts'
-import { streamDefaults, streamLimits } from '../format/stream-event-codec.ts'
+import { auditStream, streamDefaults, streamLimits } from '../format/stream-event-codec.ts'
 import { EventOffsets, dueBits } from '../format/stream-record-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
@@ -16,7 +16,8 @@ import { Groups, waitingKeyBytes } from './groups.ts'
 import { Heads, recordBytes } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
 import type { StreamsMetadata } from './metadata.ts'
-import { expiredBlocks, expiryOf, isTailOld } from './retention.ts'
+import { expiredBlocks, expiryOf, holderOfExcess, isTailOld } from './retention.ts'
+import type { Holder } from './retention.ts'
 import { adoptedLimits, changedSettings, explicitLimits, limitsIn } from './settings.ts'
 import { Stream } from './stream.ts'
 
@@ -36,6 +37,8 @@ export interface StreamSizes {
   readonly delayedEvents: number
   /** How much one entry releases of the events that are due, as the quota counts them. */
   readonly releasedBytes: number
+  /** The size limit of a new stream for which nobody sets one, under `protectedGroupsFlag`. */
+  readonly retainBytes: number
 }
 
 const defaultSizes: StreamSizes = {
@@ -48,6 +51,7 @@ const defaultSizes: StreamSizes = {
   waitingKeys: streamLimits.waitingKeys,
   delayedEvents: streamLimits.delayedEvents,
   releasedBytes: 256 * 1024,
+  retainBytes: streamDefaults.retainBytes,
 }
 
 /**
@@ -83,6 +87,10 @@ export class Streams {
   changed: ((name: string) => void) | undefined
   /** Whether `streamSettingsFlag` is on. */
   hasSettingsFlag = (): boolean => false
+  /** Whether `protectedGroupsFlag` is on. */
+  protectsGroups = (): boolean => false
+  /** The user who has sent the running command; undefined while authentication is disabled. */
+  user: string | undefined
   private readonly byName = new Map<string, Stream>()
   private readonly byNumber = new Map<number, Stream>()
   private sorted: readonly Stream[] | undefined
@@ -103,13 +111,6 @@ export class Streams {
   /** Roughly what the next seal would write, in bytes. */
   get dirtyBytes(): number {
     return this.dirtyEventBytes + this.heads.dirtyBytes
-  }
-
-  /** The log time after which a stream has events that are too old. */
-  get nextExpiry(): number {
-    let next = Infinity
-    for (const stream of this.byName.values()) next = Math.min(next, expiryOf(stream))
-    return next
   }
 
   get count(): number {
@@ -152,6 +153,27 @@ export class Streams {
     return { made, appends, nextBlock, recordCount, recordSum, blockCount, blockSum }
   }
 
+  /** The log time after which a stream has events that are too old. */
+  nextExpiry(logTime: number): number {
+    const isProtecting = this.byName.size > 0 && this.protectsGroups()
+    let next = Infinity
+    for (const stream of this.byName.values()) next = Math.min(next, expiryOf(stream, logTime, isProtecting))
+    return next
+  }
+
+  /** By name, the streams that a group keeps beyond `retainBytes`. Dead letters also count for the stream that they come from. */
+  overfull(): ReadonlyMap<string, Holder> {
+    const found = new Map<string, Holder>()
+    const isProtecting = this.protectsGroups()
+    for (const stream of this.byName.values()) {
+      const holder = holderOfExcess(stream, isProtecting)
+      if (holder === undefined) continue
+      const name = holder.holds === 'dead letters' ? stream.origin : stream.name
+      if (name !== undefined && name !== auditStream) found.set(name, holder)
+    }
+    return found
+  }
+
   find(name: string): Stream | undefined {
     return this.byName.get(name)
   }
@@ -164,6 +186,10 @@ export class Streams {
   /** Makes a stream with these changes to the default settings. */
   make(name: string, changes: StreamSettings | undefined): Stream {
     const stream = new Stream(++this.made, name, streamDefaults)
+    if (this.protectsGroups()) {
+      stream.explicit = 0
+      stream.settings = { ...streamDefaults, retainBytes: this.sizes.retainBytes }
+    }
     if (changes !== undefined) this.change(stream, changes, limitsIn(changes))
     this.inherit(stream)
     this.byName.set(name, stream)
@@ -386,7 +412,7 @@ export class Streams {
   private retain(stream: Stream, logTime: number): void {
     this.inherit(stream)
     if (isTailOld(stream, logTime)) this.close(stream)
-    const count = expiredBlocks(stream, logTime)
+    const count = stream.blocks.length === 0 ? 0 : expiredBlocks(stream, logTime, this.protectsGroups())
     if (count === 0) return
     for (const block of stream.blocks.splice(0, count)) {
       this.blocks.drop(block)

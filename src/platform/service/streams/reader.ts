@@ -3,13 +3,14 @@
  * each group.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../../api/index.ts'
+import { retriedFor } from '../../../../execution/format/stream-query-codec.ts'
+import type { RequestOptions, StreamPage, StreamPlace, StreamSettings, StreamStatus } from '../../../api/index.ts'
 import { Pacer, onAbort, pause } from '../../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'
 import { checkPartitions, fullName, isOutage } from './backend.ts'
-import type { BackendStatus, StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
+import type { StreamBackend, StreamPorts, StreamRequests } from './backend.ts'
 
 /** The long-poll timeout of a read at the end of the stream. */
 export const waitMs = 10_000
@@ -39,7 +40,7 @@ export async function* readEvents(
       for (const event of events) {
         if (pacer.isDue()) await pacer.turn()
         either.signal.throwIfAborted()
-        yield decodeEvent(event, stream.schema)
+        if (retriedFor(event) === undefined) yield decodeEvent(event, stream.schema)
       }
     }
   } catch (error) {
@@ -78,6 +79,7 @@ async function* pages(
     const options = { from: at, number, maxBytes: pageBytes, waitMs: follow ? waitMs : 0, signal }
     const page = await ask((streams, stream) => streams.read(stream, options))
     checkPartitions(name, settings, page.partitions)
+    if (page.hasGap && typeof at === 'number' && at > 1) throw dropped(name, at, page.first)
     number = page.number
     // Keep querying by time until an event at or after that time exists.
     if (typeof at === 'number') at = Math.max(at, page.upTo)
@@ -86,6 +88,11 @@ async function* pages(
     yield { events: page.upTo <= end ? page.events : page.events.filter(({ sequence }) => sequence < end) }
     if (number === 0 && !follow) return
   }
+}
+
+function dropped(name: string, from: number, first: number): NitroError {
+  const message = `retention has dropped the events ${from} to ${first - 1} of ${name}: read from 'earliest' to go on without them, or consume with a group, for which they are kept`
+  return new NitroError('Compacted', message, { details: { first } })
 }
 
 /** Returns the sequence number of the first event at or after `from`, or of the next new event if there is none. */
@@ -124,7 +131,7 @@ export async function summaryOf(
 /** Returns the sequence number of the oldest event at or after these offsets, or the stream's `next` if there is none. */
 export async function positionOf(
   streams: StreamRequests,
-  { name, next }: Pick<BackendStatus, 'name' | 'next'>,
+  { name, next }: Pick<StreamStatus, 'name' | 'next'>,
   places: readonly StreamPlace[],
   options: RequestOptions,
 ): Promise<number> {
