@@ -6,6 +6,7 @@ releases=(
   0.2.0:839f934b7cf0671e812422af5c80bae9721c793f
   0.3.0:2621196698e8f9da93d18233ec020aa4ac484367
   0.4.0:b1f9269f22a684ff28e473af60f3574ae21664f5
+  0.5.0:0ffb0f63d7e17761b8a9c27ee62a9f5808a7e3f9
 )
 newest_release=${releases[${#releases[@]} - 1]}
 

@@ -1,2 +1,2 @@
 /** The version this code was published as; a test keeps it equal to package.json. */
-export const version = '0.5.0'
+export const version = '0.6.0-dev'
