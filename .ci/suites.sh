@@ -20,7 +20,7 @@ liars        5  services on BFT with a member that lies
 receipts     4  clients that trust no member against a real one that lies, several operators, the ledger
 programs     6  mistakes in methods, and endless calls, on real servers
 wasm         3  the suite of WebAssembly, random modules, other hosts, deployed programs
-releases    15  programs and data of the packed releases, a rolling upgrade, mixed simulations
+releases    15  data of all releases; programs, a rolling upgrade and mixed simulations of the newest
 package      9  installing the package, a day with its manual, the files for deployment
 toolchains   8  package managers, frameworks, bundlers, Jest, Bun and Deno
 apps         6  projects of real frameworks and package managers, under a runner and behind the gateway
@@ -126,7 +126,6 @@ search_liars() {
 needs_receipts() { echo chromium; }
 suite_receipts() {
   beside "forgeries, operators, keys, and receipts offline" "on_node 24 $e2e receipts forgery operators keys offline"
-  beside "clients of release 0.2.0" "with_release 0.2.0 on_node 24 $e2e receipts releases"
   beside "simulations of clients that verify" "on_node 24 $sim --receipts --from 0 --runs 8"
   beside "the example ledger" "on_node 24 $e2e ledger"
 }
@@ -149,24 +148,24 @@ suite_wasm() {
 }
 
 # These steps run alone. Beside other scenarios, a restart can outlast the deadline of etcdctl, and release 0.2.0 can miss its deadline for the key of draws.
+# Of the releases before the newest, only the stored data is checked.
 needs_releases() { echo etcd-client chromium clang lld git postgresql procps util-linux; }
 tools_releases() { has_releases "${NITROSTATE_RELEASES:-}" "${releases[@]}" || build_releases "${releases[@]}"; }
 suite_releases() {
   local version
   for version in $(older_versions); do
-    alone "types and data of $version" "with_release $version $run compat -- --short --release $version"
+    alone "keys and backups of $version" "with_release $version $run compat -- --short --release $version"
   done
   alone "programs and data of the newest release" "with_release newest $run compat -- --release newest"
-  alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short --release newest"
-  alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --release newest --from 0 --runs 20 --jobs 2"
+  alone "a rolling upgrade from the newest release" "with_release newest $e2e upgrade --short"
+  alone "simulations with members of the newest release" "with_release newest on_node 24 $sim --older --from 0 --runs 20 --jobs 2"
 }
 search_releases() {
   local version
   for version in $(older_versions); do
-    repeat 8 "programs and data of $version" "with_release $version $run compat -- --release $version"
-    repeat 3 "a rolling upgrade from $version" "with_release $version $e2e upgrade --short --release $version"
+    repeat 5 "all data of $version" "with_release $version $run compat -- --release $version"
   done
-  repeat 8 "fresh seeds with members of each release" "with_release newest on_node 24 $sim --older --runs 30 --jobs 2"
+  repeat 8 "fresh seeds with members of the newest release" "with_release newest on_node 24 $sim --older --runs 30 --jobs 2"
 }
 
 needs_package() { echo chromium etcd-client curl openssl git systemd strace python3 clang lld; }

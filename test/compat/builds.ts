@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { compareVersions, findReleases } from '../../bench/budgets/release.ts'
 import type { Release } from '../../bench/budgets/release.ts'
 import { expect, root } from '../e2e/harness/index.ts'
+import { previousRelease } from './flags.ts'
 
 /** A package that is installed. */
 export interface Build {
@@ -17,6 +18,8 @@ export interface Build {
   readonly path: string
   /** Its executable. */
   readonly main: string
+  /** The version of a release; undefined for this build. */
+  readonly version?: string
 }
 
 /** A release and this build. The two projects belong to this pair alone. */
@@ -41,18 +44,22 @@ const hungMs = 600_000
 
 /** All packed releases, oldest first, or only the one of this version, which may be `newest`. Fails if there is none. */
 export function packedReleases(version?: string): Release[] {
-  const all = findReleases(root)
-  const only = version === 'newest' ? all.at(-1)?.version : version
-  const releases = all.filter((release) => only === undefined || release.version === only)
+  const only = version === 'newest' ? previousRelease : version
+  const releases = findReleases(root).filter((release) => only === undefined || release.version === only)
   const wanted = only === undefined ? 'release' : `release ${only}`
   expect(releases.length > 0, `there is no packed ${wanted}; name the folder of releases in NITROSTATE_RELEASES`)
   return releases
 }
 
-/** The archive of one release. Fails if it is missing. */
-export function packedRelease(version: string): string {
-  const [{ archive }] = packedReleases(version) as [Release]
-  return archive
+/** The previous release. Fails if its package is missing. */
+export function packedPrevious(): Release {
+  const [release] = packedReleases(previousRelease) as [Release]
+  return release
+}
+
+/** Whether this is the previous release, which can run beside this build, and take its place again. */
+export function isPrevious({ version }: { readonly version: string }): boolean {
+  return version === previousRelease
 }
 
 /** Whether a release is version `since` or later. */
@@ -70,7 +77,8 @@ export async function install(directory: string, releases: readonly Release[]): 
         installed(join(directory, version, 'released'), archive, [...compiler, ...peersOf(manifest)]),
         current,
       ])
-      return { version, released, current: await copyFor(manifest, original, join(directory, version, 'current')) }
+      const copy = await copyFor(manifest, original, join(directory, version, 'current'))
+      return { version, released: { ...released, version }, current: copy }
     }),
   )
 }

@@ -1,13 +1,15 @@
 /**
- * Compatibility check of the CLI: compares commands, flags and allowed flag values in the help of a release and of this
- * build.
+ * Compatibility check of the CLI: compares commands, flags and allowed flag values in the help of the previous release and of this
+ * build. A long flag counts only if the user docs of the release show it.
  */
 import { join } from 'node:path'
 import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { isSince, run } from './builds.ts'
+import { run } from './builds.ts'
 import type { Builds } from './builds.ts'
+import { expectIntended } from './differences.ts'
 import { moduleWith } from './internals.ts'
+import { shownNames } from './user-docs.ts'
 
 /** The help of one command. */
 interface Help {
@@ -24,52 +26,51 @@ export async function commands(report: Report, builds: Builds): Promise<void> {
     main,
     moduleWith(path, 'src/cli/system-context.js', 'runInProcess'),
   ])
-  // Since 0.2.0, the first page of the help is a summary.
-  const isSummary = isSince('0.2.0', builds)
-  const [commandsMin, flagsMin] = isSummary ? [110, 900] : [30, 150]
+  const shown = shownNames(builds.released.path)
   report.section('commands and flags')
   await report.check('every one of the release is there', async () => {
+    const differences: string[] = []
     let [seen, flags] = [0, 0]
     for (let paths = ['']; paths.length > 0;) {
-      const [before, after] = await Promise.all([helps(released, paths, isSummary), helps(current, paths, true)])
+      const [before, after] = await Promise.all([helps(released, paths), helps(current, paths)])
       const below = new Set<string>()
       for (const [at, path] of paths.entries()) {
         const [was, is] = [before[at], after[at]]
         expect(was !== undefined, `the release has no help for "${path}"`)
-        expect(is !== undefined, `the command "${path}" is gone`)
-        compare(path, was, is)
+        differences.push(...compare(was, is, shown).map((what) => `nitrostate ${path}: ${what}`))
         for (const name of was.commands) below.add(`${path} ${name}`.trim())
         seen++
         flags += was.flags.size
       }
       paths = [...below]
     }
-    expect(seen > commandsMin && flags > flagsMin, `only ${seen} commands and ${flags} flags were found`)
+    expectIntended('the command line', differences)
+    expect(seen > 110 && flags > 900, `only ${seen} commands and ${flags} flags were found`)
     return `${seen} commands, ${flags} flags`
   })
 }
 
-function compare(path: string, was: Help, is: Help): void {
+function compare(was: Help, is: Help | undefined, shown: ReadonlySet<string>): string[] {
+  if (is === undefined) return ['is gone']
+  const differences: string[] = []
   for (const [flag, { takesValue, choices }] of was.flags) {
+    if (flag.startsWith('--') && !shown.has(flag)) continue
     const same = is.flags.get(flag)
-    expect(same !== undefined, `"${path}" has no ${flag}`)
-    expect(same.takesValue === takesValue, `"${path}" ${flag} ${takesValue ? 'takes no value' : 'wants a value'}`)
-    const gone = same.choices.length === 0 ? [] : choices.filter((choice) => !same.choices.includes(choice))
-    expect(gone.length === 0, `"${path}" ${flag} refuses ${gone.join(', ')}`)
+    if (same === undefined) differences.push(`has no ${flag}`)
+    else if (same.takesValue !== takesValue)
+      differences.push(`${flag} ${takesValue ? 'takes no value' : 'wants a value'}`)
+    else if (same.choices.length > 0)
+      differences.push(...choices.filter((one) => !same.choices.includes(one)).map((one) => `${flag} refuses ${one}`))
   }
   const needed = (args: readonly string[]): number => args.filter((arg) => arg.startsWith('<')).length
-  expect(needed(is.args) <= needed(was.args), `"${path}" wants ${is.args.join(' ')} instead of ${was.args.join(' ')}`)
-  expect(is.args.length >= was.args.length, `"${path}" takes ${is.args.join(' ')} instead of ${was.args.join(' ')}`)
+  if (needed(is.args) > needed(was.args) || is.args.length < was.args.length)
+    differences.push(`takes ${is.args.join(' ')} instead of ${was.args.join(' ')}`)
+  return differences
 }
 
 /** The help of each of these commands. The empty path stands for the program itself. */
-async function helps(
-  nodeArgs: readonly string[],
-  paths: readonly string[],
-  isSummary: boolean,
-): Promise<(Help | undefined)[]> {
-  const first = isSummary ? '--help --all' : '--help'
-  const lines = paths.map((path) => (path === '' ? first : `${path} --help`))
+async function helps(nodeArgs: readonly string[], paths: readonly string[]): Promise<(Help | undefined)[]> {
+  const lines = paths.map((path) => (path === '' ? '--help --all' : `${path} --help`))
   const texts = (await run(process.execPath, [...nodeArgs, ...lines], root)).split('\0')
   return paths.map((path, at) => parse(path, texts[at] ?? ''))
 }

@@ -1,4 +1,4 @@
-/** Checks the additions of 0.3.0 that store nothing, with a frozen program that must print the same with both builds. */
+/** Checks features that store nothing, with a frozen program that must print the same with both builds. */
 import type { Report } from '../e2e/harness/index.ts'
 import type { Builds } from './builds.ts'
 import { compareOutputs, prepare, start } from './frozen.ts'

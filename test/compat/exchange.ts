@@ -7,7 +7,7 @@ import { Cluster, expect } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { compile, start } from './programs.ts'
+import { compile, expectSameLines, linesOf, scriptOf } from './frozen.ts'
 
 export async function exchange(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('clients and servers of two releases')
@@ -21,7 +21,7 @@ export async function exchange(report: Report, builds: Builds, directory: string
   ] as const) {
     await report.check(name, async () => {
       const seen = await visit(client, server, join(directory, name.replaceAll(' ', '-')))
-      expect(seen === usual, `the client prints\n${seen}\ninstead of\n${usual}`)
+      expectSameLines('the client', linesOf(seen), linesOf(usual))
       return `${usual.split('\n').length} lines are the same`
     })
   }
@@ -40,7 +40,9 @@ export async function exchange(report: Report, builds: Builds, directory: string
 }
 
 const visit = (client: Build, server: Build, directory: string): Promise<string> =>
-  at(server, directory, (address) => start(client, 'everything.ts', address))
+  at(server, directory, (address) =>
+    run(process.execPath, [scriptOf(client, '0.1.0/everything'), address], client.project),
+  )
 
 /** Starts a new server, calls `run` with its address, and stops the server. */
 async function at<T>({ main }: Build, directory: string, run: (address: string) => Promise<T>): Promise<T> {

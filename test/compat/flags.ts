@@ -12,6 +12,9 @@ const lastFlags: Readonly<Record<string, number>> = {
   '0.5.0': flagNumbers.jobOptions,
 }
 
+/** The only release that programs, clients and members of this build have to work with. Of older ones, only the data counts. */
+export const previousRelease = Object.keys(lastFlags).at(-1) ?? ''
+
 /** The value of `--flags-up-to` with which this build can still be replaced by the release. */
 export function lastFlagOf({ version }: { readonly version: string }): number {
   const flag = lastFlags[version]

@@ -1,14 +1,15 @@
 /**
  * Compiles the frozen user programs in `programs/VERSION`, runs them with a release and with this build, and compares
- * their output.
+ * their output. This build gets them after the upgrade steps of the intended breaks.
  */
 import { cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, freePorts, root } from '../e2e/harness/index.ts'
+import { freePorts, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { isSince, linkPackages, run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { options } from './programs.ts'
+import { expectIntended, lineDifferences } from './differences.ts'
+import { copyUpgraded, stepsUpTo } from './upgrade-steps.ts'
 
 /** A frozen program that takes a mode, a directory and addresses. */
 export interface Program {
@@ -17,15 +18,37 @@ export interface Program {
   readonly name: string
   /** Members keep their addresses, so every run on the same data gets the same ones. */
   readonly addresses: readonly string[]
+  /** For a program that takes it after the addresses: the highest flag with which it writes. */
+  readonly lastFlag?: number
 }
 
-const folder = join(root, 'test/compat/programs')
+const folder = join(root, 'test/compat')
+/** The packages that the programs import, besides ours and its peers. */
+const imported = [
+  'zod',
+  'keyv',
+  'fastify',
+  '@fastify/rate-limit',
+  'rate-limiter-flexible',
+  '@opentelemetry/sdk-trace-node',
+]
+const compilerOptions = {
+  strict: true,
+  target: 'ES2022',
+  lib: ['ES2023', 'ESNext.Disposable'],
+  module: 'NodeNext',
+  types: ['node'],
+  skipLibCheck: true,
+  rewriteRelativeImportExtensions: true,
+  outDir: 'out',
+  rootDir: '.',
+}
 const startsWithVersion = /^\d+\.\d+\.\d+/
 const compilations = new Map<Builds, Promise<unknown>>()
 
 /** Type-checks and compiles the programs of a release and of earlier ones against both packages, once for each release. */
 export function compile(builds: Builds): Promise<unknown> {
-  const versions = readdirSync(folder).filter((name) => startsWithVersion.test(name) && isSince(name, builds))
+  const versions = readdirSync(join(folder, 'programs')).filter((name) => isSince(name, builds))
   const compilation =
     compilations.get(builds) ??
     Promise.all([builds.released, builds.current].map((build) => compileIn(build, versions)))
@@ -33,12 +56,18 @@ export function compile(builds: Builds): Promise<unknown> {
   return compilation
 }
 
-async function compileIn({ project }: Build, versions: readonly string[]): Promise<void> {
-  const copy = join(project, 'frozen')
-  for (const version of versions) cpSync(join(folder, version), join(copy, version), { recursive: true })
-  linkPackages(copy, ['zod', 'keyv', 'fastify', '@fastify/cookie', '@fastify/session', '@opentelemetry/sdk-trace-node'])
-  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify({ ...options, include: ['**/*.ts'] }))
-  await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
+function compileIn(build: Build, versions: readonly string[]): Promise<void> {
+  const copy = join(build.project, 'frozen')
+  for (const version of versions)
+    copyUpgraded(folder, `programs/${version}`, join(copy, version), stepsUpTo(build.version))
+  return compileFolder(build, copy, ['**/*.ts'])
+}
+
+/** Type-checks the files of a folder in the project of a build, and compiles them into its subfolder `out`. */
+export async function compileFolder({ project }: Build, path: string, include: readonly string[]): Promise<void> {
+  linkPackages(path, imported)
+  writeFileSync(join(path, 'tsconfig.json'), JSON.stringify({ compilerOptions, include }))
+  await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', path], path)
 }
 
 /** The path of a compiled program. */
@@ -53,8 +82,15 @@ export async function prepare(builds: Builds, name: string, members: number): Pr
 }
 
 /** Runs a program with one build and resolves with what it printed. In the mode `kill` it must end by SIGKILL. */
-export function start({ name, addresses }: Program, build: Build, mode: string, directory: string): Promise<string> {
-  const args = [scriptOf(build, name), mode, directory, ...addresses]
+export function start(program: Program, build: Build, mode: string, directory: string): Promise<string> {
+  const { name, addresses, lastFlag } = program
+  const args = [
+    scriptOf(build, name),
+    mode,
+    directory,
+    ...addresses,
+    ...(lastFlag === undefined ? [] : [String(lastFlag)]),
+  ]
   return run(process.execPath, args, build.project, mode === 'kill' ? 'SIGKILL' : 0)
 }
 
@@ -93,6 +129,16 @@ export async function checkStoredForms(report: Report, program: Program, directo
   )
 }
 
+/** Checks that the previous release reads what this build writes in `mode`, in which the program must hold the new flags back. */
+export async function checkWayBack(report: Report, program: Program, mode: string, directory: string): Promise<void> {
+  const held = join(directory, 'held')
+  await report.check('the release reads what this build writes while new flags are held back', async () => {
+    await start(program, program.builds.current, mode, held)
+    return readWithBoth(program, 'read', held)
+  })
+  await report.check('the release restores a backup of that', () => readWithBoth(program, 'restore', held))
+}
+
 /** Gives each build a copy of `directory` to read, and compares what they print. */
 export function compareReadings(
   builds: Builds,
@@ -121,19 +167,16 @@ export async function compareOutputs(
 
 /** Compares with `expected/NAME.txt`, which leaves out the lines that begin with `~`, since they differ between runs. */
 export function expectKnownLines(reader: string, printed: string, name: string): void {
-  const expected = linesOf(readFileSync(join(root, 'test/compat/expected', `${name}.txt`), 'utf8'))
+  const expected = linesOf(readFileSync(join(folder, 'expected', `${name}.txt`), 'utf8'))
   const steady = linesOf(printed).filter((line) => !line.startsWith('~'))
   expectSameLines(reader, steady, expected)
 }
 
-function linesOf(text: string): string[] {
+export function linesOf(text: string): string[] {
   return text.trimEnd().split('\n')
 }
 
-/** Fails with the first line that differs. */
+/** Fails with the lines that differ, unless intended breaks cover them. */
 export function expectSameLines(reader: string, found: readonly string[], expected: readonly string[]): void {
-  for (let at = 0; at < Math.max(found.length, expected.length); at++) {
-    const [is = 'nothing more', was = 'nothing more'] = [found[at], expected[at]]
-    expect(is === was, `${reader} reads\n${is}\ninstead of\n${was}`)
-  }
+  expectIntended(`what ${reader} reads`, lineDifferences(expected, found))
 }

@@ -5,14 +5,8 @@
  * command line. A zero byte follows each help.
  */
 const [main, url, ...lines] = process.argv.slice(2)
-const { runInProcess, systemContext } = await import(url)
+const { runInProcess } = await import(url)
 for (const line of lines) {
-  await (runInProcess ?? runOlder)(line.split(' '), main)
+  await runInProcess(line.split(' '), main)
   process.stdout.write('\0')
-}
-
-/** The releases up to 0.3.0 have no `runInProcess`. */
-async function runOlder(args) {
-  const { runCli } = await import(new URL('program.js', url).href)
-  await runCli(args, systemContext(main))
 }

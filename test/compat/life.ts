@@ -1,30 +1,27 @@
 /**
- * Takes the shop of a release through its life with real processes, from one process to three replicas that come back from their
+ * Takes the shop of the previous release through its life with real processes, from one process to three replicas that come back from their
  * archive. Customers buy at every stage and during every stop, and all orders that the shop has confirmed must be there at the end.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
-import type { Order, Product } from '../../examples/shop/stock.ts'
-import { connect, ownerOf } from '../../src/index.ts'
 import { expect, freePorts, sleep, until } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { Balancer } from '../e2e/shop/balancer.ts'
 import { Customer } from '../e2e/shop/customer.ts'
 import type { Build, Builds } from './builds.ts'
-import { ReleasedShop, teaInStock } from './life/released-shop.ts'
+import { ReleasedShop, oneTea } from './life/released-shop.ts'
 
 const places = [0, 1, 2]
-const lines = [{ product: 'tea', quantity: 1 }]
 /** Flags that are not deferred come on well within this time. */
 const updatedMs = 5_000
 /** A request that reaches the last replica after the others have stopped gets no answer, and the shop and Express log that. */
 const withoutMajority = /^NitroError: no (?:answer|quorum)|"code":"Timeout"/
 
-export async function life(report: Report, { released, current }: Builds, directory: string): Promise<void> {
+export async function life(report: Report, builds: Builds, directory: string): Promise<void> {
+  const { released, current } = builds
   report.section('the life of the shop')
-  await using shop = await ReleasedShop.install(directory, released)
+  await using shop = await ReleasedShop.install(directory, builds)
   const balancer = new Balancer(shop)
   const customers: Customer[] = []
   const peers = (await freePorts(places.length)).map((port) => `127.0.0.1:${port}`)
@@ -51,7 +48,7 @@ export async function life(report: Report, { released, current }: Builds, direct
     let isOver = false
     const buying = buyers.map(async (buyer) => {
       try {
-        for (; !isOver; await sleep(100)) await buyer.buy(lines)
+        for (; !isOver; await sleep(100)) await buyer.buy(oneTea)
       } catch (error) {
         if (shop.serving.length > 0) throw error
       }
@@ -92,20 +89,8 @@ export async function life(report: Report, { released, current }: Builds, direct
       await Promise.all(places.map((at) => shop.start(at, archived)))
       return whileBuying(() => Promise.resolve())
     },
-    'every confirmed order is there': () => checkOrders(shop.dataDir, peers, customers),
+    'every confirmed order is there': () => shop.checkOrders(peers, customers),
     'no process has logged another error': () => Promise.resolve(shop.expectNoErrors(withoutMajority)),
   }
   for (const [name, step] of Object.entries(steps)) if (!(await report.check(name, step))) return
-}
-
-async function checkOrders(dataDir: string, endpoints: string[], customers: readonly Customer[]): Promise<string> {
-  await using client = await connect({ endpoints, owner: await ownerOf(join(dataDir, endpoints[0].split(':')[1])) })
-  const stored = new Map<string, Order>()
-  for await (const { id, value } of client.store.collection<Order>('orders/').list())
-    stored.set(id.split('/')[1], value)
-  const confirmed = customers.flatMap(({ orders }) => [...orders.keys()])
-  for (const id of confirmed) expect(isDeepStrictEqual(stored.get(id)?.lines, lines), `the order ${id} is lost`)
-  const left = (await client.store.collection<Product>('products/').get('tea'))?.value.stock
-  expect(left === teaInStock - stored.size, `${left} are left after ${stored.size} orders`)
-  return `${confirmed.length} orders`
 }

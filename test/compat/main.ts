@@ -1,13 +1,13 @@
 /**
- * Checks backward compatibility: programs written against a release work on this build, and all data that the release
- * stored can be read.
+ * Checks that this build reads the data of every release, and that the programs, clients and members of the previous release work with it,
+ * apart from the intended breaks in `breaks.ts`.
  *
  *   npm run compat -- [PART...] [--release VERSION] [--short] [--jobs N]
  *
- * Every part runs once for each packed release in the folder NITROSTATE_RELEASES. Name parts to run only those; an
- * unknown name prints the known ones. The packages are installed with npm, as a user would install them.
+ * The packed releases are in the folder NITROSTATE_RELEASES. Name parts to run only those; an unknown name prints the known ones.
+ * The packages are installed with npm, as a user would install them.
  *
- *   --release VERSION  check against this release alone; `newest` is the one with the highest version
+ *   --release VERSION  check against this release alone; `newest` is the previous release
  *   --short            run only the parts that are checked for every change, and those that are named
  *   --jobs N           how many parts run at the same time (default 3)
  */
@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { expect, main } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { install, isSince, packedReleases } from './builds.ts'
+import { install, isPrevious, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
 import { embedding } from './embedding.ts'
@@ -30,16 +30,16 @@ import { editors } from './engine/editors.ts'
 import { expiry } from './engine/expiry.ts'
 import { logins } from './engine/logins.ts'
 import { queuesAndStores } from './engine/queues-and-stores.ts'
+import { prioritiesAndErasure } from './engine/priorities-and-erasure.ts'
 import { raft } from './engine/raft.ts'
 import { clones } from './engine/clones.ts'
 import { replicas } from './engine/replicas.ts'
 import { signed } from './engine/signed.ts'
 import { state } from './engine/state.ts'
 import { exchange } from './exchange.ts'
-import { habits } from './habits.ts'
+import { previousRelease } from './flags.ts'
 import { brokenLibrary, library } from './library.ts'
 import { life } from './life.ts'
-import { mistakes } from './mistakes.ts'
 import { appState, postgresRecords } from './platform/app-state.ts'
 import { calls } from './platform/calls.ts'
 import { runner } from './platform/runner.ts'
@@ -48,12 +48,13 @@ import { programs } from './programs.ts'
 import { rollback } from './rollback.ts'
 import { routes } from './routes.ts'
 import { servers } from './servers.ts'
+import { shop } from './shop.ts'
 import { stored } from './stored.ts'
 
 interface Part {
   /** `directory` is empty and belongs to this run alone. Other parts use the same `builds` at the same time. */
   readonly run: (report: Report, builds: Builds, directory: string) => Promise<void>
-  /** The first release that the part applies to. Default: all of them. */
+  /** For a check of stored data, the first release that has such data. Any other part runs against the previous release alone. */
   readonly since?: string
   /** Whether `--short` runs it. */
   readonly isShort?: boolean
@@ -62,29 +63,30 @@ interface Part {
 /** Parts start in this order, so the longest comes first. */
 const parts: Readonly<Record<string, Part>> = {
   servers: { run: servers },
-  'rollback-large': { run: (...args) => rollback(...args, 100_000), since: '0.4.0' },
-  rollback: { run: rollback, since: '0.4.0', isShort: true },
-  life: { run: life, since: '0.4.0' },
+  'rollback-large': { run: (...args) => rollback(...args, 100_000) },
+  rollback: { run: rollback, isShort: true },
+  shop: { run: shop },
+  life: { run: life },
   library: { run: library, isShort: true },
   'broken-library': { run: brokenLibrary },
   commands: { run: commands },
-  routes: { run: routes, since: '0.2.0' },
+  routes: { run: routes },
   programs: { run: programs },
-  stored: { run: stored, isShort: true },
+  stored: { run: stored, since: '0.1.0', isShort: true },
   exchange: { run: exchange },
   logins: { run: logins },
+  'priorities-and-erasure': { run: prioritiesAndErasure, since: '0.5.0' },
   'queues-and-stores': { run: queuesAndStores, since: '0.4.0' },
-  habits: { run: habits, since: '0.4.0' },
   archives: { run: archives, since: '0.4.0' },
-  expiry: { run: expiry, since: '0.3.0' },
+  expiry: { run: expiry },
   state: { run: state, since: '0.3.0' },
   signed: { run: signed, since: '0.3.0' },
-  clones: { run: clones, since: '0.3.0' },
-  replicas: { run: replicas, since: '0.3.0' },
-  embedding: { run: embedding, since: '0.3.0' },
+  clones: { run: clones },
+  replicas: { run: replicas },
+  embedding: { run: embedding },
   raft: { run: raft, since: '0.2.0' },
   bft: { run: bft, since: '0.2.0' },
-  'bft-servers': { run: bftServers, since: '0.2.0' },
+  'bft-servers': { run: bftServers },
   devices: { run: devices, since: '0.2.0' },
   browser: { run: browser, since: '0.2.0' },
   'document-values': { run: documentValues, since: '0.2.0' },
@@ -92,9 +94,12 @@ const parts: Readonly<Record<string, Part>> = {
   trust: { run: trust, since: '0.2.0' },
   runner: { run: runner, since: '0.2.0' },
   'app-state': { run: appState, since: '0.2.0' },
-  calls: { run: calls, since: '0.2.0' },
-  mistakes: { run: mistakes, since: '0.2.0' },
+  calls: { run: calls },
   postgres: { run: postgresRecords, since: '0.2.0' },
+}
+
+function appliesTo({ since }: Part, release: { readonly version: string }): boolean {
+  return since === undefined ? isPrevious(release) : isSince(since, release)
 }
 
 const { values, positionals } = scriptArgs('test/compat/main.ts', {
@@ -118,15 +123,16 @@ const chosen = Object.entries(parts).filter(([name, { isShort = false }]) => {
 await main('compat', async ({ report, directory }) => {
   const jobs = Number(values.jobs)
   expect(Number.isInteger(jobs) && jobs > 0, `--jobs takes a positive whole number, not ${values.jobs}`)
-  const releases = packedReleases(values.release)
+  const releases = packedReleases(values.release).filter((release) =>
+    chosen.some(([, part]) => appliesTo(part, release)),
+  )
   for (const name of positionals) {
-    const since = parts[name]?.since ?? '0.0.0'
-    const applies = releases.some((release) => isSince(since, release))
-    expect(applies, `the part ${name} needs the release ${since} or a later one`)
+    const applies = releases.some((release) => appliesTo(parts[name], release))
+    expect(applies, `the part ${name} needs the release ${parts[name].since ?? previousRelease} or a later one`)
   }
   const pairs = await install(directory, releases)
-  const waiting = chosen.flatMap(([name, { run, since = '0.0.0' }]) =>
-    pairs.filter((builds) => isSince(since, builds)).map((builds) => ({ name, run, builds })),
+  const waiting = chosen.flatMap(([name, part]) =>
+    pairs.filter((builds) => appliesTo(part, builds)).map((builds) => ({ name, run: part.run, builds })),
   )
   const work = async (): Promise<void> => {
     for (let job = waiting.shift(); job !== undefined; job = waiting.shift()) {

@@ -1,12 +1,14 @@
-/** Checks that three replicas of a release can be updated to this build and rolled back under load, without an option or a failed request. */
+/** Checks that three replicas of the previous release can be updated to this build and rolled back under load, without an option or a failed request. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { build } from 'esbuild'
+import { transform } from 'esbuild'
 import { flagsUpTo } from '../../execution/index.ts'
 import { TestProcess, expect, freePorts, root, sleep } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import type { Build, Builds } from './builds.ts'
 import { lastFlagOf } from './flags.ts'
 import type { LifeReport } from './rollback/replica.ts'
+import { readUpgraded, stepsUpTo } from './upgrade-steps.ts'
 
 const places = [0, 1, 2]
 /** Flags that are not deferred come on well within this time. */
@@ -17,12 +19,14 @@ const threeDaysMs = 3 * 86_400_000
 
 /** `users` are logged in on the release, and keep visiting. */
 export async function rollback(report: Report, builds: Builds, directory: string, users = 30): Promise<void> {
-  report.section(`three replicas with ${users} logins, sessions, caches, expiring keys, queues and locks`)
+  report.section(`three replicas with ${users} logins, sessions, caches, expiring keys, queues, streams and locks`)
   const { released, current } = builds
   // Parts that run at the same time share the projects.
   const programOf = ({ project }: Build): string => join(project, `rollback-replica-${users}.mjs`)
-  const entryPoints = [join(root, 'test/compat/rollback/replica.ts')]
-  for (const outfile of [released, current].map(programOf)) await build({ entryPoints, outfile, format: 'esm' })
+  for (const build of [released, current]) {
+    const source = readUpgraded(join(root, 'test/compat'), 'rollback/replica.ts', stepsUpTo(build.version))
+    writeFileSync(programOf(build), (await transform(source, { loader: 'ts' })).code)
+  }
   const addresses = (await freePorts(places.length)).map((port) => `127.0.0.1:${port}`)
   const running: TestProcess[] = []
   const reports: LifeReport[] = []

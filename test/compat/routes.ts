@@ -1,5 +1,5 @@
 /**
- * Compatibility check of the HTTP routes that exist since 0.2.0: logins at a node, calls at an app and at the gateway,
+ * Compatibility check of the HTTP routes: logins at a node, calls at an app and at the gateway,
  * and the dashboard's port.
  */
 import { writeFileSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, freePorts, until } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import type { Build, Builds } from './builds.ts'
+import { expectIntended } from './differences.ts'
 
 type Listener = 'node' | 'app' | 'gateway' | 'dashboard' | 'metrics'
 
@@ -65,7 +66,10 @@ export async function routes(report: Report, { released, current }: Builds, dire
       expect(was?.status === status, `the release itself answers ${was?.status}`)
       expect(is?.status === status, `it answers ${is?.status}`)
       const gone = was.facts.filter((fact) => !is.facts.includes(fact))
-      expect(gone.length === 0, `the answer lacks ${gone.join(', ')}`)
+      expectIntended(
+        'the answer',
+        gone.map((fact) => `${listener} ${path}: lacks ${fact}`),
+      )
     })
   }
 }

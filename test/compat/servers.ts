@@ -6,10 +6,11 @@ import { connect as http2 } from 'node:http2'
 import { join } from 'node:path'
 import { Cluster, expect, nitrostate } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { isSince } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { laterSessions, sessions } from './command-lines.ts'
+import { sessions } from './command-lines.ts'
+import { expectIntended } from './differences.ts'
 import { loadInternal } from './internals.ts'
+import { shownNames } from './user-docs.ts'
 
 interface Method {
   readonly path: string
@@ -18,25 +19,23 @@ interface Method {
 
 export async function servers(report: Report, builds: Builds, directory: string): Promise<void> {
   const { released, current } = builds
-  const later = Object.entries(laterSessions).filter(([since]) => isSince(since, builds))
-  const allSessions = [sessions, ...later.map(([, added]) => added)].flatMap((some) => Object.entries(some))
   report.section('servers and what is typed at them')
   const was = await start(released, join(directory, 'was'))
   const is = await start(current, join(directory, 'is'))
   const [before = '', after = ''] = [was, is].map((cluster) => `http://${cluster.at('n1').address}`)
   try {
     await report.check('commands end with the same exit codes and print the same data', async () => {
-      let typed = 0
-      for (const [name, lines] of allSessions) {
-        for (const [line, input = ''] of lines) {
-          const [old, now] = await Promise.all(
-            [was, is].map((cluster) => type(cluster, line, input, cluster === was ? released.main : current.main)),
-          )
-          expect(old === now, `${name}: "nitrostate ${line}" gives\n${now}\ninstead of\n${old}`)
-          typed++
-        }
+      const lines = Object.values(sessions).flat()
+      const differences: string[] = []
+      for (const [line, input = ''] of lines) {
+        const [old, now] = await Promise.all([
+          type(was, line, input, released.main),
+          type(is, line, input, current.main),
+        ])
+        if (old !== now) differences.push(`nitrostate ${line}: ${old} => ${now}`.replaceAll('\n', ' '))
       }
-      return `${typed} lines`
+      expectIntended('the output of commands', differences)
+      return `${lines.length} lines`
     })
     await report.check('every path of HTTP answers', async () => {
       const paths = (await methodsOf(builds)).flatMap(({ http }) => http)
@@ -58,12 +57,20 @@ export async function servers(report: Report, builds: Builds, directory: string)
       for (const { path } of methods) expect((await grpcStatus(after, path)) !== '12', `there is no ${path}`)
       return `${methods.length} methods`
     })
-    await report.check('every metric is there, of the same kind and with the same labels', async () => {
-      const [old, now] = [await metrics(before), await metrics(after)]
-      expect(old.size > 25, `only ${old.size} metrics were found in the release`)
-      for (const [name, kind] of old) expect(now.get(name) === kind, `${name} is ${now.get(name)} instead of ${kind}`)
-      return `${old.size} metrics`
-    })
+    await report.check(
+      'every metric that the user docs show is there, of the same kind and with the same labels',
+      async () => {
+        const [old, now] = [await metrics(before), await metrics(after)]
+        expect(old.size > 25, `only ${old.size} metrics were found in the release`)
+        const shown = shownNames(released.path)
+        const changed = [...old].filter(([name, kind]) => shown.has(name) && now.get(name) !== kind)
+        expectIntended(
+          'a metric',
+          changed.map(([name, kind]) => `${name}: ${kind} => ${now.get(name)}`),
+        )
+        return `${old.size} metrics`
+      },
+    )
   } finally {
     await Promise.all([was.close(), is.close()])
   }
@@ -93,12 +100,14 @@ async function type(cluster: Cluster, line: string, input: string, main: string)
 
 /** Loads the release's table of etcd methods. No node is needed, since no handler is called. */
 async function methodsOf(builds: Builds): Promise<readonly Method[]> {
-  const gateway = isSince('0.3.0', builds) ? 'src/platform/gateway' : 'src/gateway'
-  const folder = join(gateway, 'etcd', isSince('0.2.0', builds) ? 'services' : '')
   const anything: unknown = new Proxy(() => {}, { get: () => anything, apply: () => anything })
   const names = ['kv', 'auth', 'cluster', 'election', 'health', 'lease', 'lock', 'maintenance', 'watch']
   const tables = names.map(async (name) => {
-    const service = await loadInternal(builds.released.path, join(folder, `${name}.js`), `${name}Service`)
+    const service = await loadInternal(
+      builds.released.path,
+      `src/platform/gateway/etcd/services/${name}.js`,
+      `${name}Service`,
+    )
     return service(anything, 0) as readonly Method[]
   })
   return (await Promise.all(tables)).flat()

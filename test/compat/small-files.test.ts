@@ -1,7 +1,7 @@
 /**
  * Checks that this build reads the small files of a member as a release wrote them, and writes the same bytes, so that the
  * release can take over again. `stored/small-files.json` has the files that the code of the packed release 0.3.0 wrote for
- * each sample, in hexadecimal. Those from `origin` on were written by 0.4.0.
+ * each sample, in hexadecimal. Those from `origin` on were written by 0.4.0, and `upgrade` by 0.5.0.
  */
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -8,7 +8,7 @@ import { Cluster, Load, ExpectedState, expect, nitrostate, writeCounterProgram }
 import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { compile } from './programs.ts'
+import { compile, expectSameLines, linesOf, scriptOf } from './frozen.ts'
 
 export async function stored(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('what the release stored')
@@ -25,22 +25,15 @@ export async function stored(report: Report, builds: Builds, directory: string):
       for (const copy of [was, is]) cpSync(kept, copy, { recursive: true })
       const [before, after] = await Promise.all([keep(released, 'read', was), keep(current, 'read', is)])
       expect(before.length > 5000, `the release itself reads only ${before}`)
-      expect(before === after, () => difference(before, after))
-      return `${before.split('\n').length} lines are the same`
+      expectSameLines('this build', linesOf(after), linesOf(before))
+      return `${linesOf(before).length} lines are the same`
     })
   }
   await cluster(report, builds, join(directory, 'cluster'))
 }
 
-const keep = ({ project }: Build, mode: string, kept: string): Promise<string> =>
-  run(process.execPath, [join(project, 'programs/out/keep.js'), mode, kept], project, mode === 'die' ? 'SIGKILL' : 0)
-
-/** The first line that differs. */
-function difference(before: string, after: string): string {
-  const [was, is] = [before.split('\n'), after.split('\n')]
-  const at = was.findIndex((line, i) => line !== is[i])
-  return `it reads\n${is[at]}\ninstead of\n${was[at]}`
-}
+const keep = (build: Build, mode: string, kept: string): Promise<string> =>
+  run(process.execPath, [scriptOf(build, '0.1.0/keep'), mode, kept], build.project, mode === 'die' ? 'SIGKILL' : 0)
 
 /** Kills three servers of the release at once under load, and restarts them with this build. */
 async function cluster(report: Report, { released, current }: Builds, directory: string): Promise<void> {
@@ -62,6 +55,7 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     load.start()
     await load.progress(500)
     await runCommand(released.main, ['snapshot', 'save', backup, ...endpoints])
+    const exported = await runCommand(released.main, ['export', ...endpoints])
 
     await report.check('directories of three servers that were killed under load', async () => {
       await load.progress(500)
@@ -96,12 +90,10 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     })
     await report.check('an export is imported', async () => {
       const at = ['--endpoints', fresh.at('n1').address]
-      const exported = await runCommand(released.main, ['export', ...at])
       await runCommand(current.main, ['del', '--all', ...at])
       await runCommand(current.main, ['import', ...at], exported)
-      const again = await runCommand(released.main, ['export', ...at])
-      expect(again === exported, () => difference(exported, again))
-      return `${exported.split('\n').length - 1} keys`
+      expectSameLines('this build', linesOf(await runCommand(current.main, ['export', ...at])), linesOf(exported))
+      return `${linesOf(exported).length} keys`
     })
   } finally {
     await Promise.all([servers.close(), fresh.close()])

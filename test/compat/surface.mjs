@@ -2,16 +2,20 @@
  * Compares the exports of two builds of the package, using the TypeScript compiler. It reports anything that was
  * removed, options that became required, arguments that are no longer accepted, and results that lost a member.
  *
- * `node surface.mjs FOLDER OLD NEW`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of
- * packages. Prints one difference per line; the last line counts what was compared.
+ * `node surface.mjs FOLDER OLD NEW NAMES`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of
+ * packages. NAMES is a JSON file that lists the exports and members to compare. Prints one difference per line; the last line counts
+ * what was compared.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-const [folder, before, after] = process.argv.slice(2).map((path) => resolve(path))
+const [folder, before, after, namesFile] = process.argv.slice(2).map((path) => resolve(path))
 const ts = createRequire(join(folder, 'package.json'))('typescript')
+const names = new Set(JSON.parse(readFileSync(namesFile, 'utf8')))
+/** Programs use a well-known symbol without naming it, as in `await using`. */
+const isPromised = (name) => names.has(name) || name.startsWith('[')
 
 /**
  * Returns the declarations and the run-time exports of each entry point. Both matter, because a class that is exported
@@ -225,6 +229,7 @@ function objectLosses(was, is, path, way) {
   const lost = []
   const [had, has] = [properties(was), properties(is)]
   for (const [name, property] of had) {
+    if (!isPromised(name)) continue
     compared++
     const place = `${path}.${name}`
     const same = has.get(name)
@@ -302,6 +307,7 @@ for (const [name, entry] of old) {
   }
   const now = exported(newEntry.types)
   for (const [symbolName, symbol] of exported(entry.types)) {
+    if (!isPromised(symbolName)) continue
     compared++
     const place = `${name} ${symbolName}`
     const same = now.get(symbolName)
@@ -322,11 +328,10 @@ function typeLosses(symbol, same, place) {
   const [was, is] = [symbol, same].map((one) => checker.getDeclaredTypeOfSymbol(one))
   const has = properties(is)
   const words = (was.isUnion() ? was.types : []).filter(({ flags }) => flags & StringLiteral)
-  compared += properties(was).size + words.length
+  const had = [...properties(was).keys()].filter(isPromised)
+  compared += had.length + words.length
   return [
-    ...[...properties(was).keys()]
-      .filter((name) => !has.has(name))
-      .flatMap((name) => found(`${place}.${name}`, 'is gone')),
+    ...had.filter((name) => !has.has(name)).flatMap((name) => found(`${place}.${name}`, 'is gone')),
     ...words
       .filter((word) => !checker.isTypeAssignableTo(word, is))
       .flatMap(({ value }) => found(place, `takes no ${String(value)}`)),

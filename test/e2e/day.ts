@@ -12,7 +12,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { packedRelease } from '../compat/builds.ts'
+import { packedPrevious } from '../compat/builds.ts'
 import { quickstartOnBft } from './day/bft.ts'
 import { setUpDeployment, type Deployment } from './day/deployment.ts'
 import { Day, type StepCost } from './day/day.ts'
@@ -34,7 +34,7 @@ const chosen = chosenParts('day', parts).chosen.map(([name]) => name)
 
 function earlierRelease(): string | undefined {
   try {
-    return packedRelease('0.1.0')
+    return packedPrevious().archive
   } catch (error) {
     if (error instanceof CheckFailed) return undefined
     throw error

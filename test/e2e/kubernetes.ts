@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ownerOf } from '../../src/node/index.ts'
-import { installed, packedRelease } from '../compat/builds.ts'
 import { Ctl } from './etcd/ctl.ts'
 import { Cluster, freePorts, main, nitrostate, root, until } from './harness/index.ts'
 import { expectNoLeaderAlert } from './kubernetes/alert.ts'
@@ -75,14 +74,6 @@ async function validateManifests(plane: ControlPlane) {
   await assert.rejects(apply('-f', file), /unknown field/)
 }
 
-async function logInWithRelease(cluster: Cluster, directory: string) {
-  const released = await installed(join(directory, 'released'), packedRelease('0.2.0'), [])
-  const { out } = await nitrostate(['invite', '--user', 'ada', '--data-dir', cluster.at('n1').dataDir])
-  const home = { HOME: directory, XDG_CONFIG_HOME: directory }
-  const { code, err } = await nitrostate(['login', /nsi1\S+/.exec(out)[0]], '', released.main, home)
-  assert.equal(code, 0, err)
-}
-
 await main('kubernetes', async ({ report, directory }) => {
   const plane = await ControlPlane.make(directory)
   const client = {
@@ -148,12 +139,6 @@ await main('kubernetes', async ({ report, directory }) => {
     assert.match(await read('--cert', `${other}.crt`, '--key', `${other}.key`), /another authority/)
     assert.deepEqual(await (await cluster.client()).auth.userList(), ['root'])
   })
-  if (process.env['NITROSTATE_RELEASES'] === undefined)
-    report.note('the client of 0.2.0 is left out: NITROSTATE_RELEASES is not set')
-  else
-    await report.check("a client of 0.2.0 still gets the cluster's certificate", () =>
-      logInWithRelease(cluster, directory),
-    )
   await report.check('every object has its old resourceVersion', async () => {
     assert.equal(listed.length, objects)
     for (const which of [0, 1]) assert.deepEqual(await readObjects(plane, which), listed)

@@ -53,7 +53,7 @@ const scripts: Readonly<Record<string, string>> = {
   receipts: 'clients that trust no member, against one that forges, replays and withholds; needs chromium',
   ledger: 'the example ledger of four companies, and its receipts in a browser; needs chromium',
   draws: 'draws through crashes, new members and a backup, with a dealer that cheats; needs chromium',
-  modules: 'deployed programs through crashes, a backup and an upgrade, and a hostile one; needs clang and lld',
+  modules: 'deployed programs through crashes and a backup, and a hostile one; needs clang and lld',
   endless: 'methods that never end are interrupted and skipped, under Raft and BFT',
   programs: 'each mistake that the rules of determinism name, in a method under load',
   lottery: 'the example lottery in a browser; needs chromium',

@@ -1,8 +1,7 @@
 /**
- * Tests deployed programs (WebAssembly modules) on real servers. Needs Debian's `clang` and `lld`, and the packed
- * release (see `../compat/builds.ts`).
+ * Tests deployed programs (WebAssembly modules) on real servers. Needs Debian's `clang` and `lld`.
  *
- * Parts: three, hostile, versions, upgrade, unable, and with `--consensus bft` unchecked.
+ * Parts: three, hostile, versions, unable, and with `--consensus bft` unchecked.
  * Name some to run only those. `--short` is the quick run for every
  * change: the first three parts, with fewer calls.
  *
@@ -13,11 +12,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { chosenParts, main } from './harness/index.ts'
 import { hostile } from './modules/hostile.ts'
-import { unable, upgrade, versions } from './modules/mixed.ts'
+import { unable, versions } from './modules/mixed.ts'
 import { three } from './modules/three.ts'
 import { unchecked } from './modules/unchecked.ts'
 
-const parts = { three, hostile, versions, upgrade, unable, unchecked }
+const parts = { three, hostile, versions, unable, unchecked }
 const { chosen, isShort } = chosenParts('modules', parts)
 const areAll = chosen.length === Object.keys(parts).length
 

@@ -10,7 +10,7 @@
  *   reset      two voters lose their disks, and the cluster starts again empty
  *   healing    replicas are killed, wiped, damaged and removed
  *   frozen     empty replicas found nothing beside members that do not answer
- *   adoption   a cluster of release 0.2.0 adopts `discover`; needs the packed release and npm's registry
+ *   adoption   a cluster with `peers` adopts `discover`
  *   addresses  all replicas restart on new addresses
  *   mistakes   a wrong secret, an unknown name, two clusters behind one name, options that exclude each other
  *

@@ -1,19 +1,19 @@
 /**
- * Tests rolling upgrades from each packed release to this build, back, and forward again. Clients of both versions and
+ * Tests rolling upgrades from the previous release to this build, back, and forward again. Clients of both versions and
  * of etcd meanwhile write, read, watch and hold locks, and must be unaffected. If this build has flags (feature gates)
- * that the release lacks, they are activated at the end, and the release must then be rejected. From 0.2.0 on,
- * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too, and switched to TLS. In the end each
+ * that the release lacks, they are activated at the end, and the release must then be rejected. Documents,
+ * streams, draws and modules are in use throughout, and a BFT cluster is upgraded too, and switched to TLS. In the end each
  * cluster must have kept its history, and takes a quota.
  *
- * `--release VERSION` selects one release. `--seconds` is how long clients work for each release, by default 180.
+ * `--seconds` is how long clients work, by default 180.
  * `--only-bft` leaves the Raft clusters out.
  * `--short` is the quick run for every change: ten clients of each version, and members are replaced as fast as
- * possible. Needs the packed releases and npm's registry (see `../compat/builds.ts`).
+ * possible. Needs the packed release and npm's registry (see `../compat/builds.ts`).
  */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { install, isSince, packedReleases } from '../compat/builds.ts'
+import { install, packedPrevious } from '../compat/builds.ts'
 import { atExit, expect, main } from './harness/index.ts'
 import { upgradeBft } from './upgrade/bft.ts'
 import { upgradeRaft } from './upgrade/raft.ts'
@@ -22,7 +22,6 @@ await main('upgrade', async ({ report, directory, only }) => {
   const { values } = parseArgs({
     args: [...only],
     options: {
-      release: { type: 'string' },
       'only-bft': { type: 'boolean', default: false },
       seconds: { type: 'string', default: '180' },
       short: { type: 'boolean', default: false },
@@ -32,12 +31,10 @@ await main('upgrade', async ({ report, directory, only }) => {
   const clientsEach = values.short ? 10 : 50
   expect(seconds >= 0, `--seconds ${values.seconds}`)
   removeWhenInterrupted(directory)
-  for (const builds of await install(directory, packedReleases(values.release))) {
-    const { version } = builds
-    if (!values['only-bft'])
-      await upgradeRaft(report, builds, { directory: join(directory, version, 'raft'), seconds, clientsEach })
-    if (isSince('0.2.0', builds)) await upgradeBft(report, builds, join(directory, version, 'bft'))
-  }
+  const [builds] = await install(directory, [packedPrevious()])
+  if (!values['only-bft'])
+    await upgradeRaft(report, builds, { directory: join(directory, 'raft'), seconds, clientsEach })
+  await upgradeBft(report, builds, join(directory, 'bft'))
 })
 
 /** Removes the directory if the user interrupts the script. After a failure it is kept. */

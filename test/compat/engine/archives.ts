@@ -1,22 +1,27 @@
-/** Checks that a release and this build restore the archive of a continuous backup, also if it spans an upgrade or a rollback. */
+/** Checks that this build restores the archive of a continuous backup that spans an upgrade. The previous release does too, also after a rollback. */
 import { join } from 'node:path'
 import type { Report } from '../../e2e/harness/index.ts'
-import type { Builds } from '../builds.ts'
-import { prepare, readWithBoth, start } from '../frozen.ts'
+import { isPrevious } from '../builds.ts'
+import type { Build, Builds } from '../builds.ts'
+import { expectKnownLines, prepare, readWithBoth, start } from '../frozen.ts'
 
 export async function archives(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('archives of continuous backup')
   const { released, current } = builds
   const program = await prepare(builds, '0.4.0/archive', 1)
-  for (const [deploy, first, second] of [
-    ['upgrade', released, current],
-    ['rollback', current, released],
-  ] as const) {
-    await report.check(`both builds restore the points before and after the ${deploy}`, async () => {
-      const folder = join(directory, deploy)
-      await start(program, first, 'begin', folder)
-      await start(program, second, 'continue', folder)
-      return readWithBoth(program, 'read', folder)
-    })
+  const archiveOf = async (deploy: string, first: Build, second: Build): Promise<string> => {
+    const folder = join(directory, deploy)
+    await start(program, first, 'begin', folder)
+    await start(program, second, 'continue', folder)
+    return folder
   }
+  await report.check('the points before and after the upgrade are restored', async () => {
+    const folder = await archiveOf('upgrade', released, current)
+    if (isPrevious(builds)) return readWithBoth(program, 'read', folder)
+    return expectKnownLines('this build', await start(program, current, 'read', folder), program.name)
+  })
+  if (!isPrevious(builds)) return
+  await report.check('so are those before and after a rollback', async () =>
+    readWithBoth(program, 'read', await archiveOf('rollback', current, released)),
+  )
 }

@@ -1,6 +1,6 @@
 /**
  * Checks the encodings of documents between a release and this build. Each opens what the other has written, with the same
- * bytes. Release 0.2.0 refuses a document with a fraction, and reads it again once that is gone.
+ * bytes. A client of the previous release also reads fractions and long values from this build.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -14,12 +14,11 @@ import { diceOf } from '../../crdt/laws/history.ts'
 import { sequenceKinds, undoneKinds } from '../../crdt/laws/sequence-kinds.ts'
 import { Cluster, expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { isSince } from '../builds.ts'
+import { isPrevious, isSince } from '../builds.ts'
 import type { Builds } from '../builds.ts'
 
 export async function documentValues(report: Report, builds: Builds, directory: string): Promise<void> {
   const { released, current } = builds
-  const takesAllValues = isSince('0.3.0', builds)
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(released.path, 'dist', file)).href)
   const old = {
     ...((await load('crdt/index.js')) as { Doc: typeof Doc }),
@@ -27,8 +26,9 @@ export async function documentValues(report: Report, builds: Builds, directory: 
   }
   await report.check('documents of every type have the same bytes in both, and open whole', () => {
     for (const kind of [...cellKinds, ...sequenceKinds, ...undoneKinds])
-      for (let seed = 0; seed < 10; seed++) compare(old.Doc, kind, seed, !takesAllValues)
+      for (let seed = 0; seed < 10; seed++) compare(old.Doc, kind, seed, !isSince('0.3.0', builds))
   })
+  if (!isPrevious(builds)) return
 
   const cluster = await Cluster.make({ directory, founders: ['n1'] })
   try {
@@ -46,39 +46,14 @@ export async function documentValues(report: Report, builds: Builds, directory: 
       ['a fraction', 1.5],
       ['a value of 2 MB', 'x'.repeat(2e6)],
     ] as const) {
-      if (takesAllValues) {
-        await report.check(`a client of the release reads a document with ${name}`, async () => {
-          await set(value)
-          expect(isDeepStrictEqual((await early.read()).value(), { it: value }), 'it reads another value')
-        })
-        continue
-      }
-      await report.check(
-        `a client of the release refuses a document with ${name}, and opens it again without`,
-        async () => {
-          const { revision } = await set(value)
-          const codes = await Promise.all([client.store.doc('note'), early.read(), early.reach(revision)].map(codeOf))
-          expect(
-            codes.every((code) => code === 'UnsupportedFormat'),
-            `it gets ${codes.join(', ')}`,
-          )
-          await set(name)
-          await store.forgetDoc('note')
-          const found = (await client.store.doc('note')).value()
-          expect(isDeepStrictEqual(found, { it: name }), () => `it reads ${JSON.stringify(found)}`)
-        },
-      )
+      await report.check(`a client of the release reads a document with ${name}`, async () => {
+        await set(value)
+        expect(isDeepStrictEqual((await early.read()).value(), { it: value }), 'it reads another value')
+      })
     }
   } finally {
     await cluster.close()
   }
-}
-
-function codeOf(work: Promise<unknown>): Promise<string | undefined> {
-  return work.then(
-    () => 'no error',
-    (error: { readonly code?: string }) => error.code,
-  )
 }
 
 /** A writer of each build edits a document in turns, and then both forget its history. */

@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { isSince } from '../builds.ts'
 import type { Builds } from '../builds.ts'
 import { load } from './logins.ts'
 
@@ -43,19 +42,17 @@ export async function expiry(report: Report, builds: Builds, directory: string):
     () =>
       withPair(current, released, async ({ store, sync }, client) => {
         const write = () =>
-          client.store.put('session', 'v', { ttl: dayMs }).then(
+          client.store.put('session', 'v', { ttlMs: dayMs }).then(
             () => 'ok',
             ({ code }) => code,
           )
         const outcomes = []
         while (outcomes.length < 100_000) outcomes.push(...(await Promise.all(Array.from({ length: 500 }, write))))
         const refused = outcomes.filter((code) => code !== 'ok').join()
-        // From 0.4.0 on, a client grants no lease for such a write, so it cannot use them up.
-        const expected = isSince('0.4.0', builds) ? '' : 'LimitExceeded'
-        expect(refused === expected, `the refusals are [${refused}] instead of [${expected}]`)
-        await sync.lock('new', { wait: 10_000 })
-        await sync.leader('cron', { wait: 10_000 })
-        await client.sync.lock('old', { wait: 10_000 })
+        expect(refused === '', `it was refused with ${refused}`)
+        await sync.lock('new', { waitMs: 10_000 })
+        await sync.leader('cron', { waitMs: 10_000 })
+        await client.sync.lock('old', { waitMs: 10_000 })
         await store.put('session', 'v', { ttlMs: dayMs })
         expect((await store.add('n', 1)).value === 22, 'the counter has changed')
         return ''

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { isSince } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 
 export const load = ({ project }: Build) =>
@@ -64,22 +63,13 @@ export async function logins(report: Report, builds: Builds, directory: string):
         const lock = await holder.sync.lock('job', { ttlMs: 6_000 })
         const watch = watcher.store.watch({ key: 'watched' })
         await watch.opened
-        const byToken = await connect({ endpoints: [address], ...(await node.auth.authenticate('root', 'secret')) })
-        clients.push(byToken)
-        const kept = byToken.store.watch({ key: 'watched' })
-        await kept.opened
 
         await end(node)
         for (const [what, client] of askers)
           await requests[what](client).catch((error) => expect(false, `${what} fails with ${error.code}`))
-        // From 0.4.0 on, a client that has only a token stops when it expires.
-        const keepsToken = ending === 'expired' && !isSince('0.4.0', builds)
-        // Clients make this call in the background too.
-        if (keepsToken) await byToken.admin.members()
         await node.store.put('watched', '1', { ttlMs: 7_000 })
         // The second event is the key's expiry, which a lock outlasts only by being renewed.
         for (const event of ['put', 'expiry']) expect(!(await watch.next()).done, `the watch ended before the ${event}`)
-        if (keepsToken) expect(!(await kept.next()).done, 'the watch of a client with a token has ended')
         expect(!lock.signal.aborted, `the lock was lost: ${lock.signal.reason}`)
         return `${askers.size} kinds of requests`
       } finally {

@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module'
 import type { Report } from '../../e2e/harness/index.ts'
 import { findPostgres, startPostgres } from '../../e2e/streams/postgres.ts'
-import { run } from '../builds.ts'
+import { isPrevious, run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { writeSideBySide } from './records-side-by-side.ts'
 import { checkStoredForms, compareOutputs, compile, prepare, scriptOf } from '../frozen.ts'
@@ -39,6 +39,7 @@ export async function postgresRecords(report: Report, builds: Builds): Promise<v
         return start(build, 'read', copy)
       })
     })
+    if (!isPrevious(builds)) return
     await report.check('apps of the release and of this build write them and add indexes side by side', () =>
       writeSideBySide(builds, postgres),
     )

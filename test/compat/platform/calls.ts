@@ -5,11 +5,11 @@
 import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, freePorts } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { isSince, run } from '../builds.ts'
+import { run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectKnownLines, scriptOf } from '../frozen.ts'
 
-/** One handler returns the event of its abort, which gives one warning from 0.4.0 on. */
+/** One handler returns the event of its abort, for which the user docs promise nothing. */
 const eventWarning =
   /^\(node:\d+\) NitroStateWarning: an Event can't be sent as MessagePack .*\n\(Use `node --trace-warnings.*\n/m
 
@@ -20,20 +20,13 @@ export async function calls(report: Report, builds: Builds, directory: string): 
   for (const [callerName, caller] of sides) {
     for (const [serverName, server] of sides) {
       const name = `${callerName} calls ${serverName}`
-      await report.check(name, () =>
-        callAcross(
-          caller,
-          server,
-          join(directory, name.replaceAll(' ', '-')),
-          server === builds.current || isSince('0.4.0', builds),
-        ),
-      )
+      await report.check(name, () => callAcross(caller, server, join(directory, name.replaceAll(' ', '-'))))
     }
   }
 }
 
 /** The node is of the caller's build, so each app also registers with a node of the other build. */
-async function callAcross(caller: Build, server: Build, directory: string, warns: boolean): Promise<void> {
+async function callAcross(caller: Build, server: Build, directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: ['n1'] })
   const [port] = await freePorts(1)
   const args = [cluster.at('n1').address, String(port)]
@@ -48,12 +41,7 @@ async function callAcross(caller: Build, server: Build, directory: string, warns
     expectKnownLines('the caller', printed, 'services/caller')
     const { code } = await app.end()
     expect(code === 0, `the app ends with the exit code ${code}:\n${app.tail()}`)
-    const lines = app.stderr.replace(eventWarning, '')
-    expect(
-      (lines !== app.stderr) === warns,
-      `the app ${warns ? 'does not warn' : 'warns'} of the event:\n${app.tail()}`,
-    )
-    expectKnownLines("the app's plugin", lines, 'services/server')
+    expectKnownLines("the app's plugin", app.stderr.replace(eventWarning, ''), 'services/server')
   } finally {
     await Promise.all([app?.kill(), cluster.close()])
   }

@@ -8,6 +8,7 @@ import { ownerOf } from '../../../src/index.ts'
 import { Cluster, expect, freePorts } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import { Machine } from '../../e2e/trust/machine.ts'
+import { isPrevious } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compareReadings, compile, expectSameLines, start } from '../frozen.ts'
 import { expectNoRepair } from '../stored.ts'
@@ -39,11 +40,12 @@ export async function trust(report: Report, builds: Builds, directory: string): 
       return printed
     }),
   )
-  await report.check("the same holds for the release's client at servers of this build", async () => {
-    const copy = join(directory, 'mixed')
-    cpSync(issued, copy, { recursive: true })
-    expectAsBefore(await use(released, current, copy))
-  })
+  if (isPrevious(builds))
+    await report.check("the same holds for the release's client at servers of this build", async () => {
+      const copy = join(directory, 'mixed')
+      cpSync(issued, copy, { recursive: true })
+      expectAsBefore(await use(released, current, copy))
+    })
   await report.check('the same holds after a backup is restored with the keys of a member', async () => {
     const copy = join(directory, 'restored')
     cpSync(issued, copy, { recursive: true })

@@ -1,6 +1,7 @@
 /**
- * One replica of an application that keeps itself busy: `replica.mjs DIRECTORY OWN_ADDRESS ADDRESS,... LIFE USERS [REPORTS]`. It is the same
- * program for both releases, and has no option for upgrades. The first life of each replica logs its share of the users in.
+ * One replica of an application that keeps itself busy: `replica.mjs DIRECTORY OWN_ADDRESS ADDRESS,... LIFE USERS [REPORTS]`. It is written against
+ * the previous release, takes the upgrade steps for this build, and has no option for upgrades.
+ * The first life of each replica logs its share of the users in.
  * At SIGHUP it checks every login. At SIGUSR2 it ends its requests. At SIGTERM it also closes, and prints a {@link LifeReport}.
  * Given the reports of the earlier lives, it makes no requests of its own, and checks that all their results are there.
  */
@@ -34,7 +35,9 @@ await node.ready()
 const { store, sync } = node
 const app = createApp({ name: 'shop', cluster: node, timeoutMs })
 const mails = app.queue<string>('mails')
-const cache = keyvStore(store)
+const events = app.stream<string>('events')
+const cache = keyvStore(store, { maxBytes: 64_000_000, timeoutMs })
+const lasting = keyvStore(store, { prefix: 'lasting/' })
 const limiter = rateLimitStore(store)
 limiter.init({ windowMs: hourMs })
 const sessions = sessionStore(store, { ttlMs: hourMs })
@@ -106,6 +109,13 @@ const kinds: Readonly<Record<string, Kind>> = {
     },
     check: async (id) => deepStrictEqual(await cache.get(id), id),
   },
+  'lasting entries': {
+    async request(id) {
+      for (const name of [id, 'shared']) await lasting.set(name, id)
+      ok(await lasting.get('shared'))
+    },
+    check: async (id) => deepStrictEqual(await lasting.get(id), id),
+  },
   'expiring keys': {
     async request(id) {
       await store.put(`kept/${id}`, id, { ttlMs: hourMs })
@@ -117,8 +127,12 @@ const kinds: Readonly<Record<string, Kind>> = {
     check: async (id) => deepStrictEqual((await store.get(`kept/${id}`))?.text(), id),
   },
   jobs: {
-    request: async (id) => void (await mails.add(id)),
+    request: async (id) => void (await mails.add(id, { priority: randomInt(3) })),
     check: async (id) => deepStrictEqual((await store.get(`default/sent/${id}`))?.version, 1),
+  },
+  events: {
+    request: async (id) => void (await events.append(id, { key: id })),
+    check: async (id) => deepStrictEqual((await store.get(`default/booked/${id}`))?.version, 1),
   },
   locks: {
     request: () =>
@@ -148,6 +162,7 @@ async function keepBusy(name: string): Promise<void> {
 
 async function checkAll(earlier: readonly LifeReport[]): Promise<void> {
   while (await mails.status().then(({ waiting, running, delayed }) => waiting + running + delayed > 0)) await sleep(100)
+  while ((await events.status()).groups[0].lag > 0) await sleep(100)
   for (const report of earlier) {
     for (const [name, { check }] of Object.entries(kinds))
       await Promise.all(Array.from({ length: report.done[name] }, async (_, at) => check?.(`${report.life}-${at}`)))
@@ -171,6 +186,16 @@ const worker = mails.work(
   },
   { concurrency: 8 },
 )
+const consumer = events.consume(
+  'booking',
+  async ({ value }, context) => {
+    await context
+      .txn()
+      .then(put(`default/booked/${value}`, ''))
+      .commit()
+  },
+  { from: 'earliest' },
+)
 process.once('SIGHUP', () => void forEachOf(users, sessionOf).then(() => say('has found every login.')))
 if (isFirstLife) await forEachOf(visitors, logIn)
 const work = reports === undefined ? Promise.all(Object.keys(kinds).map(keepBusy)) : checkAll(JSON.parse(reports))
@@ -178,7 +203,7 @@ await Promise.race([stopped, new Promise((resolve) => process.once('SIGUSR2', re
 const { incarnation, active, rollbackUntilMs } = node.status()
 isStopping = true
 await work
-await worker.close()
+await Promise.all([worker.close(), consumer.close()])
 await app.close()
 say('is idle.')
 await stopped

@@ -29,6 +29,7 @@ import {
 } from '../../../src/storage/index.ts'
 import { Witness, createWitness, readWitness } from '../../../src/storage/log/witness.ts'
 import { founded, member, ports as proofPorts } from '../../proofs/history.ts'
+import { decodeSaved, encodeSaved } from '../../../src/replica/upgrade/progress.ts'
 import { smallFilesIn } from '../../../src/replica/index.ts'
 
 export interface Access {
@@ -192,6 +193,10 @@ export const access = {
       await file.load()
       return file.loaded
     },
+  },
+  upgrade: {
+    write: (directory, progress) => small(directory).upgrade.write(encodeSaved(progress)),
+    read: (directory) => small(directory).upgrade.read(decodeSaved),
   },
 } satisfies Record<string, Access>
 

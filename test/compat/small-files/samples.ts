@@ -131,6 +131,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     read: { minRevision: 1_700_000_002_000_000, isExact: true },
   },
+  upgrade: { file: 'upgrade', value: { flag: 26, ranMs: 200_000_000, savedAtMs: 1_700_000_000_000 } },
 }
 
 function membership(founders: typeof plain): Sample {

@@ -4,14 +4,13 @@
 import { until } from '../harness/index.ts'
 import type { Day } from './day.ts'
 import type { Line } from './manual.ts'
-import { reworded, withFlags, type Command } from './terminal.ts'
+import { reworded, type Command } from './terminal.ts'
 
 const names = ['n1', 'n2', 'n3']
 
 export async function upgrade(day: Day): Promise<void> {
   const running = day.read('docs/operating/running.md#One machine')
   const steps = day.read('docs/operating/upgrading.md#Upgrading')
-  const twoRestarts = day.read('docs/operating/upgrading.md#From 0.3.0 or earlier')
   const endpoints = names.map((_, at) => day.places.here(`127.0.0.1:740${at + 1}`))
   const terminal = day.machine('veteran', { PATH: day.path('earlier'), NITROSTATE_ENDPOINTS: endpoints.join(',') })
   const lineOf = (name: string): Line =>
@@ -20,10 +19,10 @@ export async function upgrade(day: Day): Promise<void> {
     until(`${names[at]} is ready`, async () => (await fetch(`http://${endpoints[at]}/readyz`)).ok, { everyMs: 50 })
   const get = { ...running.line(' get '), shown: 'hello' }
   const servers: Command[] = []
-  const restartAll = async (flags: string): Promise<void> => {
+  const restartAll = async (): Promise<void> => {
     for (const [at, name] of names.entries()) {
       await servers[at]?.stop('SIGTERM')
-      servers[at] = terminal.start(withFlags(lineOf(name), flags))
+      servers[at] = terminal.start(lineOf(name))
       await isReady(at)
     }
     await terminal.type(get)
@@ -38,9 +37,7 @@ export async function upgrade(day: Day): Promise<void> {
     const status = steps.line('nitrostate status')
     await terminal.type(steps.line('snapshot save'))
     terminal.environment['PATH'] = day.path('global')
-    await restartAll(twoRestarts.line('--flags-up-to ').text)
-    await terminal.repeat(status, (printed) => printed.includes(twoRestarts.line('held back').text))
-    await restartAll('')
+    await restartAll()
     await terminal.repeat(status, (printed) => printed.includes(steps.line('rolled back until').text))
     await terminal.type(steps.line('finish-upgrade'))
     await terminal.repeat(status, (printed) => !printed.includes('flag'))

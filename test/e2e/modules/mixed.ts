@@ -1,16 +1,13 @@
 /**
- * Tests deployed programs in clusters whose members differ in Node version, in release, or in their ability to run
- * WebAssembly.
+ * Tests deployed programs in clusters whose members differ in Node version, or in their ability to run WebAssembly.
  */
 import { spawnSync } from 'node:child_process'
-import { join } from 'node:path'
 import { isNitroError, messageOf } from '../../../base/index.ts'
-import { installed, packedRelease } from '../../compat/builds.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
 import { commandOutput, runCommand } from '../draws/assertions.ts'
-import { expect, isBft, mainPath, nitrostate, until } from '../harness/index.ts'
+import { expect, until } from '../harness/index.ts'
 import type { Cluster, ScenarioContext, StartOptions } from '../harness/index.ts'
-import { expectCountOnAll, founders, saveModule, withCluster } from './setup.ts'
+import { expectCountOnAll, founders, withCluster } from './setup.ts'
 
 const nodes = (process.env['NODES'] ?? process.execPath).split(':')
 
@@ -86,8 +83,8 @@ async function nodeOf(cluster: Cluster, name: string): Promise<string | undefine
 }
 
 /** Checks that each member rejects a deploy because the flag (feature gate) is not active. */
-async function allRefuse(cluster: Cluster, names = founders): Promise<void> {
-  for (const name of names) {
+async function allRefuse(cluster: Cluster): Promise<void> {
+  for (const name of founders) {
     const { admin } = await cluster.only(name)
     const outcome = await admin
       .deployProgram('counter', counterModule(), { timeoutMs: 10_000 })
@@ -99,9 +96,9 @@ async function allRefuse(cluster: Cluster, names = founders): Promise<void> {
   }
 }
 
-async function restart(cluster: Cluster, name: string, options?: StartOptions): Promise<void> {
+async function restart(cluster: Cluster, name: string): Promise<void> {
   await cluster.server(name).stop()
-  cluster.start(name, options)
+  cluster.start(name)
   await cluster.whole(founders)
 }
 
@@ -111,63 +108,6 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
   await admin.deployProgram('counter', counterModule())
   await programs.call('counter', 'add', { key: 'visits', by: 3 })
   await expectCountOnAll(cluster, 3)
-}
-
-/** BFT began with release 0.2.0, where it has no deployed programs. */
-async function upgradeBft(report: ScenarioContext['report'], directory: string): Promise<void> {
-  report.section('a member of release 0.2.0 among those of this one')
-  const released = await installed(join(directory, 'released'), packedRelease('0.2.0'), [])
-  await withCluster({ directory }, async (cluster) => {
-    cluster.main = released.main
-    cluster.start('n3')
-    cluster.main = mainPath
-    for (const name of ['n1', 'n2']) cluster.start(name)
-    await cluster.whole(founders)
-    await report.check('deploy is UnknownProgram at the new members', () => allRefuse(cluster, ['n1', 'n2']))
-    await report.check('it works when all are new', async () => {
-      await restart(cluster, 'n3')
-      await deploysAndCounts(cluster)
-    })
-  })
-}
-
-export async function upgrade({ report, directory }: ScenarioContext): Promise<void> {
-  if (isBft()) return upgradeBft(report, directory)
-  report.section('members of release 0.1.0 and of this one')
-  const released = await installed(join(directory, 'released'), packedRelease('0.1.0'), [])
-  const file = saveModule(directory, 'counter', counterModule())
-  await withCluster({ directory }, async (cluster) => {
-    cluster.start('n1')
-    cluster.main = released.main
-    for (const name of ['n2', 'n3']) cluster.start(name)
-    cluster.main = mainPath
-    await cluster.whole(founders)
-    const { admin, store } = await cluster.client()
-    const ledBy = async (name: string): Promise<void> => {
-      await admin.transferLeadership(name)
-      await until(`${name} leads`, async () => (await cluster.whole(founders)) === name)
-      await store.put('leader', name)
-    }
-    await report.check('with one new member, deploy is UnknownProgram at each, whoever leads', async () => {
-      for (const name of ['n2', 'n1']) {
-        await ledBy(name)
-        await allRefuse(cluster)
-      }
-    })
-    await report.check('so it is with two, and the command line says which flag is lacking', async () => {
-      await restart(cluster, 'n2')
-      for (const name of ['n1', 'n3']) {
-        await ledBy(name)
-        await allRefuse(cluster)
-      }
-      const { code, err } = await nitrostate(['program', 'deploy', file, '--endpoints', cluster.at('n3').address])
-      expect(code === 1 && /^error: UnknownProgram: .*\nhint: .*status.*flag 8\n$/.test(err), err)
-    })
-    await report.check('it works when all are new', async () => {
-      await restart(cluster, 'n3')
-      await deploysAndCounts(cluster)
-    })
-  })
 }
 
 type Restriction = readonly [name: string, how: string, start: StartOptions, cause: RegExp]

@@ -1,6 +1,5 @@
 /** Cluster setup and assertions that the end-to-end tests of deployed programs share. */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync } from 'node:fs'
 import { Cluster, expect } from '../harness/index.ts'
 import type { ClusterOptions } from '../harness/index.ts'
 
@@ -18,13 +17,6 @@ export async function withCluster(
   } finally {
     await cluster.close()
   }
-}
-
-/** Writes a module to a file, and returns its path. */
-export function saveModule(directory: string, name: string, module: Uint8Array): string {
-  const path = join(directory, `${name}.wasm`)
-  writeFileSync(path, module)
-  return path
 }
 
 /** Checks that each running server, asked by itself, has this count for `visits`. */

@@ -3,8 +3,6 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeOperatorKey } from '../../../src/identity/index.ts'
 import { ownerOf } from '../../../src/index.ts'
-import { packedReleases } from '../../compat/builds.ts'
-import { unpacked } from '../../sim/run/older.ts'
 import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
 import type { ClusterOptions, Report } from '../harness/index.ts'
 import { RunnerFixture } from '../run/fixture.ts'
@@ -18,7 +16,7 @@ const four = [...three, 'n4']
 type NewAddresses = (options: Omit<ClusterOptions, 'hasLiar'>) => Promise<Cluster>
 
 export async function addresses(report: Report, directory: string, isShort: boolean): Promise<void> {
-  const cases = isShort ? { plain, bft } : { plain, encrypted, bft, older }
+  const cases = isShort ? { plain, bft } : { plain, encrypted, bft }
   for (const [name, run] of Object.entries(cases)) {
     const clusters: Cluster[] = []
     const make: NewAddresses = async (options) => {
@@ -172,26 +170,5 @@ async function bft(report: Report, directory: string, make: NewAddresses, isShor
     await killAll(after)
     for (const name of four) after.start(name, { entry: [] })
     await expectValue(after, 'n2', 'new')
-  })
-}
-
-async function older(report: Report, directory: string, make: NewAddresses): Promise<void> {
-  const [release] = process.env['NITROSTATE_RELEASES'] ? packedReleases('0.2.0') : []
-  report.section(
-    `with members of release 0.2.0${release === undefined ? ': left out without NITROSTATE_RELEASES' : ''}`,
-  )
-  if (release === undefined) return
-  const main = join(unpacked(release), 'dist/src/cli/main.js')
-  const before = await make({ directory, founders: three })
-  const stays = Number(before.at('n1').address.split(':')[1])
-  const after = await make({ directory, founders: three, ports: [stays] })
-  for (const name of three) before.start(name, { main })
-  await write(before, 'n1', 'old')
-
-  await report.check('two members move and are upgraded, and the third follows them without a restart', async () => {
-    for (const name of ['n2', 'n3']) await before.server(name).kill()
-    for (const name of ['n2', 'n3']) after.start(name)
-    await recorded(after, three)
-    await write(after, 'n1', 'new')
   })
 }

@@ -1,13 +1,11 @@
 /** Rotates the authority of an encrypted cluster under load, and checks that the old one is worthless afterwards. */
-import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isNitroError, systemRandom } from '../../../base/index.ts'
-import { findReleases } from '../../../bench/budgets/release.ts'
 import { connect } from '../../../src/client/environment/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
-import { expect, root, until } from '../harness/index.ts'
+import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { withFixture } from '../run/fixture.ts'
 import { AppProcess, compileApps } from '../service/app-process.ts'
@@ -147,33 +145,29 @@ async function startLoad(closed: SecureCluster, opened: Opened): Promise<Repeate
   return load
 }
 
-/** etcdctl with exported files, and the command line of release 0.2.0 with a copy of the laptop's identity. */
+/** etcdctl, with files that were exported before the rotation and during it. */
 class OtherClients {
   private readonly report: Report
   private readonly laptop: Machine
-  private readonly old: { readonly etcd: EtcdFiles; readonly release: Machine | undefined }
+  private readonly old: EtcdFiles
   private exported: EtcdFiles | undefined
 
   static async start(report: Report, { directory }: SecureCluster, laptop: Machine): Promise<OtherClients> {
-    const main = unpackedRelease()
-    if (main === undefined) report.note('release 0.2.0 is left out: NITROSTATE_RELEASES has no packed release')
     const copy = new Machine(directory, 'old-tools')
     mkdirSync(join(copy.identityFile, '..'), { recursive: true })
     copyFileSync(laptop.identityFile, copy.identityFile)
-    const release = main === undefined ? undefined : new Machine(directory, 'old-tools', main)
-    return new OtherClients(report, laptop, { etcd: await EtcdFiles.write(copy), release })
+    return new OtherClients(report, laptop, await EtcdFiles.write(copy))
   }
 
-  private constructor(report: Report, laptop: Machine, old: OtherClients['old']) {
+  private constructor(report: Report, laptop: Machine, old: EtcdFiles) {
     this.report = report
     this.laptop = laptop
     this.old = old
   }
 
   async during(): Promise<void> {
-    await this.report.check('etcdctl and release 0.2.0 go on with the old certificate', async () => {
-      await this.old.etcd.ok('put', 'app/etcd', 'old')
-      await this.old.release?.ok('put app/release old')
+    await this.report.check('etcdctl goes on with the old certificate', async () => {
+      await this.old.ok('put', 'app/etcd', 'old')
     })
   }
 
@@ -186,20 +180,9 @@ class OtherClients {
   }
 
   async after(): Promise<void> {
-    await this.report.check('they still work, and so does release 0.2.0 with the renewed identity file', async () => {
+    await this.report.check('they still work, and the identity file can be renewed', async () => {
       await this.exported?.ok('put', 'app/etcd', 'after')
       await this.laptop.ok('trust renew')
-      await this.old.release?.ok(`put app/release new --identity ${this.laptop.identityFile}`)
     })
   }
-}
-
-/** Returns the executable of release 0.2.0. It is unpacked inside the project, whose packages it uses. */
-function unpackedRelease(): string | undefined {
-  const release = findReleases(root).find(({ version }) => version === '0.2.0')
-  if (release === undefined) return undefined
-  const folder = join(root, 'build/e2e-rotation')
-  mkdirSync(folder, { recursive: true })
-  execFileSync('tar', ['-xzf', release.archive, '-C', folder])
-  return join(folder, 'package/dist/src/cli/main.js')
 }

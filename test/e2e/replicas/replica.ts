@@ -18,8 +18,6 @@ const withResolver = { NODE_OPTIONS: `--import=${resolverUrl}` }
 export class Replica {
   host: string
   options: Options
-  /** The folder of the package that the next start uses. */
-  build = root
   /** All processes of this replica, the latest first. */
   readonly processes: ServerProcess[] = []
   readonly dataDir: string
@@ -47,11 +45,11 @@ export class Replica {
     const options = { dataDir: this.dataDir, listen: this.address, ...this.options }
     const command =
       this.kind === 'server'
-        ? { main: join(this.build, 'dist/src/cli/main.js'), args: this.flagsOf(options) }
+        ? { main: join(root, 'dist/src/cli/main.js'), args: this.flagsOf(options) }
         : {
             main: join(root, 'test/e2e/replicas/application.mjs'),
             words: [],
-            args: [join(this.build, 'dist/src/index.js'), JSON.stringify(options)],
+            args: [join(root, 'dist/src/index.js'), JSON.stringify(options)],
           }
     const environment = { ...withResolver, E2E_HOST: this.host }
     this.processes.unshift(new ServerProcess({ ...command, environment, logPath: `${this.dataDir}.log` }))

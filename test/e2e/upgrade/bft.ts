@@ -7,7 +7,7 @@ import type { Builds } from '../../compat/builds.ts'
 import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { switchToTls } from './bft-tls.ts'
-import { finishUpgrade, wayBackOptions } from './finish.ts'
+import { finishUpgrade } from './finish.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
 import { upgradedSettings } from './settings.ts'
@@ -21,12 +21,13 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
   const cluster = await Cluster.make({ directory, founders: names, args })
   const bft = ['--consensus', 'bft', '--programs', writeCounterProgram(join(directory, 'counter.mjs'))]
   const old: Replacement = { build: builds.released, args: bft }
+  const upgraded: Replacement = { build: builds.current, args: bft }
   const rounds: readonly (readonly [string, Replacement])[] = [
-    ['this build with its flags held back', { build: builds.current, args: [...bft, ...wayBackOptions(builds)] }],
+    ['this build', upgraded],
     ['the old release again', old],
-    ['this build', { build: builds.current, args: bft }],
+    ['this build once more', upgraded],
   ]
-  const rolling = new RollingUpgrade(cluster, args, builds.released)
+  const rolling = new RollingUpgrade(cluster, args)
   const promises = new ExpectedState()
   let running: Load | undefined
   try {
@@ -61,7 +62,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
       return `${load.acknowledged} writes, ${await cluster.hashesAgree(names)}`
     })
     await report.check('no request has failed', () => expect(load.failures.length === 0, load.failures.join('\n')))
-    await upgradedSettings(report, builds, cluster, names)
+    await upgradedSettings(report, cluster, names)
     const useTls = (mode: string): void => rolling.use({ build: builds.current, args: [...bft, '--tls', mode] })
     await switchToTls(report, cluster, promises, useTls)
   } finally {

@@ -14,8 +14,6 @@ export interface EtcdOptions {
   readonly wrong: ReportViolation
   /** Whether the member was away at some time between two moments. */
   readonly wasAway: (fromMs: number, toMs: number) => boolean
-  /** Whether the member ran the old release before or after its latest downtime. */
-  readonly wasOld: () => boolean
 }
 
 /** One writer of rising numbers under one key. */

@@ -24,8 +24,6 @@ export class EtcdClients {
   private isStopping = false
   private isClosed = false
   grants = 0
-  /** How often a server of the old release canceled the watch of `etcdctl`. */
-  canceled = 0
 
   constructor(options: EtcdOptions) {
     this.options = options
@@ -136,9 +134,7 @@ export class EtcdClients {
       this.watch = new Etcdctl(this.options.address, ['watch', `etcdctl/${this.options.name}`, '--rev', revision])
       await this.watch.ended
       if (this.isClosed) return
-      // Servers of 0.1.0 cancel watches now and then when they start or stop.
-      if (this.options.wasOld() && /watch (?:was|is) canceled/.test(this.watch.err)) this.canceled++
-      else this.shell.wrong('watches', `the watch ended: ${this.watch.err}`)
+      this.shell.wrong('watches', `the watch ended: ${this.watch.err}`)
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps the features of 0.2.0 in use during a rolling upgrade: a device's document, a stream, draws and a deployed
+ * Keeps more than keys in use during a rolling upgrade: a device's document, a stream, draws and a deployed
  * program.
  */
 import type { LiveDocument } from '../../../src/api/index.ts'

@@ -1,17 +1,11 @@
 /** Ends an upgrade as an operator does who will not wait for three days. */
 import { flagsUpTo } from '../../../execution/index.ts'
-import { isSince } from '../../compat/builds.ts'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { expect, nitrostate, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
-/** The options with which this build can go back to the release. From 0.4.0 on there are none. */
-export function wayBackOptions(builds: Builds): readonly string[] {
-  return isSince('0.4.0', builds) ? [] : ['--flags-up-to', String(lastFlagOf(builds))]
-}
-
-/** Call it when all members run this build without `--flags-up-to`. */
+/** Call it when all members run this build. */
 export async function finishUpgrade(
   report: Report,
   builds: Builds,

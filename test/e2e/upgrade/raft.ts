@@ -1,18 +1,16 @@
-/** Tests the rolling upgrade of a Raft cluster from one release to this build, under client load. */
+/** Tests the rolling upgrade of a Raft cluster from the previous release to this build, under client load. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { flagNumbers } from '../../../base/index.ts'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { isSince } from '../../compat/builds.ts'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { Cluster, expect, recordFigure, nitrostate, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { ClientGroup } from './client-group.ts'
-import { Documents } from './documents.ts'
 import { EtcdClients } from './etcd.ts'
 import { Features } from './features.ts'
-import { finishUpgrade, wayBackOptions } from './finish.ts'
+import { finishUpgrade } from './finish.ts'
 import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
 import { RollingUpgrade } from './rolling.ts'
@@ -41,14 +39,12 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
   const lastFlag = lastFlagOf(builds)
   // The first flag that the release lacks, as `status` names it. There may be none.
   const [newFlag] = Object.values(flagNumbers).flatMap((flag) => (flag > lastFlag ? [`flag ${flag}`] : []))
-  const hasFeatures = isSince('0.2.0', builds)
-  const held: Replacement = { build: current, args: wayBackOptions(builds) }
   const old: Replacement = { build: released, args: [] }
-  const whole: Replacement = { build: current, args: [] }
+  const upgraded: Replacement = { build: current, args: [] }
 
   const args: string[] = []
   const cluster = await Cluster.make({ directory, founders: names, others: [newcomer], args })
-  const rolling = new RollingUpgrade(cluster, args, released)
+  const rolling = new RollingUpgrade(cluster, args)
   const wrongs = new Violations()
   const holders = join(directory, 'holders')
   mkdirSync(holders)
@@ -65,9 +61,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     closing.push(...crowds.map((crowd) => () => crowd.close()))
     const etcd = names.map((name) => {
       const wasAway = (fromMs: number, toMs: number): boolean => rolling.wasAway(name, fromMs, toMs, graceMs)
-      // Only a server of 0.1.0 may cancel a watch when it stops.
-      const wasOld = (): boolean => version === '0.1.0' && rolling.wasOld(name)
-      return new EtcdClients({ name, address: cluster.at(name).address, holders, wrong: wrongs.add, wasAway, wasOld })
+      return new EtcdClients({ name, address: cluster.at(name).address, holders, wrong: wrongs.add, wasAway })
     })
     closing.push(...etcd.map((clients) => () => clients.close()))
     await report.check('all connect and watch', async () => {
@@ -75,24 +69,16 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     })
     for (const crowd of crowds) crowd.order({ kind: 'write' })
     const hashes = new HashMonitor(cluster, names)
-    const documents = new Documents(cluster, names, directory)
-    closing.push(() => documents.close())
-    const features = hasFeatures ? new Features(cluster, join(directory, 'features')) : undefined
-    if (features === undefined) {
-      await report.check('documents are refused by the old release, and the error says why', () => documents.refused())
-    } else {
-      closing.push(() => features.close())
-      await report.check('the old release takes a document, a stream, a draw and a module', () => features.begin('n1'))
-    }
+    const features = new Features(cluster, join(directory, 'features'))
+    closing.push(() => features.close())
+    await report.check('the old release takes a document, a stream, a draw and a module', () => features.begin('n1'))
     const startMs = performance.now()
 
-    const thisBuild = `this build with ${held.args.join(' ') || 'no option'}`
     const rounds: (readonly [string, Replacement])[] = [
-      [thisBuild, held],
+      ['this build', upgraded],
       ['the old release again', old],
-      [`${thisBuild} once more`, held],
+      ['this build once more', upgraded],
     ]
-    if (held.args.length > 0) rounds.push(['this build without that option', whole])
     const slotMs = (Math.max(0, seconds - endSeconds) * 1000) / (rounds.length * names.length)
     for (const [what, by] of rounds) {
       report.section(`members are replaced by ${what}`)
@@ -102,17 +88,14 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
           await cluster.whole(names)
           return recordFigure(reactions.replacement, tookMs)
         })
-        if (features !== undefined) {
-          await report.check(`${name} goes on with the document, stream, draws and module`, () => features.use(name))
-        }
+        await report.check(`${name} goes on with the document, stream, draws and module`, () => features.use(name))
         await sleep(Math.max(0, startMs + rolling.tookMs.length * slotMs - performance.now()))
       }
-      if (by === held && newFlag !== undefined) {
+      if (by === upgraded && newFlag !== undefined) {
         await report.check(`${newFlag} is held back`, async () => {
           const active = await activeOn(cluster)
           expect(!active.flat().includes(newFlag), `in force is ${JSON.stringify(active)}`)
         })
-        if (!hasFeatures) await report.check('so are documents, and the error says why', () => documents.refused())
       }
     }
     await finishUpgrade(report, builds, cluster, names)
@@ -120,10 +103,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
       await report.check(`${newFlag} comes into force on all members`, async () => {
         await until('it is active', async () => (await activeOn(cluster)).every((active) => active.includes(newFlag)))
       })
-      if (!hasFeatures) {
-        await report.check('documents come into use, also on a device that was refused before', () => documents.used())
-      }
-      await refusal(report, { cluster, rolling, names, newcomer, directory, old, current: whole, flag: newFlag })
+      await refusal(report, { cluster, rolling, names, newcomer, directory, old, current: upgraded, flag: newFlag })
     }
 
     report.section('what clients saw')
@@ -139,9 +119,8 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
           `${release} release: ${requests} requests, ${grants} locks, the longest took ${worstMs.toFixed(0)} ms`,
         )
       }
-      for (const [at, { written, refused, grants, canceled }] of etcd.entries()) {
+      for (const [at, { written, refused, grants }] of etcd.entries()) {
         report.note(`etcd's at ${names[at]}: ${written} writes, ${grants} locks, ${refused} refused while it was away`)
-        if (canceled > 0) report.note(`  its watch of etcdctl was canceled ${canceled} times by the old release`)
       }
       return `after ${((performance.now() - startMs) / 1000).toFixed(0)} s`
     })
@@ -149,10 +128,10 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     await report.check('no acknowledged write is lost or undone', () => wrongs.check('writes'))
     await report.check('no watch missed anything', () => wrongs.check('watches'))
     await report.check('no lock was held by two at a time, or lost', () => wrongs.check('locks'))
-    await report.check('documents have all changes', () => documents.compare())
+    await report.check('the document, stream, draws and module have all changes', () => features.use('n1'))
     await report.check('hashes agreed all the time', () => hashes.stop())
     await report.check('and at the end', () => cluster.hashesAgree(names))
-    await upgradedSettings(report, builds, cluster, names)
+    await upgradedSettings(report, cluster, names)
   } finally {
     await Promise.allSettled(closing.map((close) => close()))
     await cluster.close()

@@ -71,7 +71,7 @@ async function startTooLate(
   const { dataDir } = cluster.at(name)
   const copies = join(directory, 'copies')
   let remark = ''
-  await rolling.away(name, true, async () => {
+  await rolling.away(name, async () => {
     await cluster.server(name)[how]()
     const before = await contentsOf(dataDir, copies)
     rolling.use(old)

@@ -15,8 +15,6 @@ export interface Replacement {
 
 interface Downtime {
   readonly name: string
-  /** Whether the old release ran before, during or after this downtime. */
-  readonly isOld: boolean
   readonly fromMs: number
   toMs: number
 }
@@ -28,15 +26,11 @@ export class RollingUpgrade {
   private readonly cluster: Cluster
   /** The argument array that the cluster passes to each server. It is changed in place. */
   private readonly args: string[]
-  private readonly old: Build
   private readonly absences: Downtime[] = []
-  /** The build that each replaced member runs. */
-  private readonly running = new Map<string, Build>()
 
-  constructor(cluster: Cluster, args: string[], old: Build) {
+  constructor(cluster: Cluster, args: string[]) {
     this.cluster = cluster
     this.args = args
-    this.old = old
   }
 
   /** Sets the build and arguments for all later starts. */
@@ -48,9 +42,7 @@ export class RollingUpgrade {
   /** Stops a member gracefully and restarts it with `by`. Resolves with the time until it was ready. */
   async replace(name: string, by: Replacement): Promise<number> {
     const startedMs = performance.now()
-    const isOld = [this.running.get(name) ?? this.old, by.build].includes(this.old)
-    this.running.set(name, by.build)
-    await this.away(name, isOld, async () => {
+    await this.away(name, async () => {
       await this.cluster.server(name).stop()
       this.use(by)
       this.cluster.start(name)
@@ -61,8 +53,8 @@ export class RollingUpgrade {
   }
 
   /** Runs an action that restarts a member, waits until the member serves again, and records the downtime. */
-  async away(name: string, isOld: boolean, run: () => Promise<void>): Promise<void> {
-    const absence: Downtime = { name, isOld, fromMs: performance.now(), toMs: Infinity }
+  async away(name: string, run: () => Promise<void>): Promise<void> {
+    const absence: Downtime = { name, fromMs: performance.now(), toMs: Infinity }
     this.absences.push(absence)
     await run()
     const { address } = this.cluster.at(name)
@@ -77,10 +69,5 @@ export class RollingUpgrade {
   /** Whether a member was away at some time between two moments; `graceMs` after its return count as well. */
   wasAway(name: string, fromMs: number, toMs: number, graceMs: number): boolean {
     return this.absences.some((one) => one.name === name && one.fromMs <= toMs && fromMs <= one.toMs + graceMs)
-  }
-
-  /** Whether the old release was involved in a member's latest downtime. */
-  wasOld(name: string): boolean {
-    return this.absences.findLast((one) => one.name === name)?.isOld ?? true
   }
 }

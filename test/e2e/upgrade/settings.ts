@@ -1,24 +1,17 @@
 /** Checks that an upgrade discards no history and changes no bound, and that the upgraded cluster then takes a quota. */
 import { isNitroError } from '../../../base/index.ts'
 import { defaultLimits } from '../../../execution/index.ts'
-import { isSince } from '../../compat/builds.ts'
-import type { Builds } from '../../compat/builds.ts'
-import { expect, nitrostate, until } from '../harness/index.ts'
+import { expect, nitrostate } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
 const patient = { timeoutMs: 60_000 }
+/** The bound that a new cluster has. */
+const historyBytes = 256 * 2 ** 20
 const value = 'x'.repeat(100_000)
 
 /** Call it when all members run this build with all flags, and the load has ended. */
-export async function upgradedSettings(
-  report: Report,
-  builds: Builds,
-  cluster: Cluster,
-  names: readonly string[],
-): Promise<void> {
+export async function upgradedSettings(report: Report, cluster: Cluster, names: readonly string[]): Promise<void> {
   report.section('the settings of the upgraded cluster')
-  // Since 0.3.0, a new cluster bounds its history by bytes.
-  const historyBytes = isSince('0.3.0', builds) ? 256 * 2 ** 20 : 0
   const members = await Promise.all(names.map((name) => cluster.only(name)))
   const { store, admin } = await cluster.client(names, patient.timeoutMs)
 
@@ -32,7 +25,6 @@ export async function upgradedSettings(
 
   await report.check('no member has a quota, or another bound of its history than the release has set', async () => {
     for (const member of members) {
-      await until('flag 10 is in force', async () => (await member.admin.status()).active.includes('flag 10'), patient)
       const settings = await member.admin.settings(patient)
       expect(
         settings.historyBytes === historyBytes && settings.quotaBytes + settings.quotaKeys === 0,

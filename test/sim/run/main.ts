@@ -11,14 +11,10 @@
  * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
  * With `--receipts` every seed runs verifying clients on BFT, against members that lie to them (`../receipts`).
  *
- * With `--older`, members change between a packed release and this build. The seeds run once for each release in NITROSTATE_RELEASES
- * that has the chosen consensus, and `--runs` and `--minutes` count for each. `--release VERSION` chooses one release.
+ * With `--older`, members change between the previous release, whose package is in NITROSTATE_RELEASES, and this build.
  */
-import { flagNumbers } from '../../../base/index.ts'
-import type { Release } from '../../../bench/budgets/release.ts'
 import type { Knobs } from '../../../src/testing/index.ts'
-import { packedReleases } from '../../compat/builds.ts'
-import { lastFlagOf } from '../../compat/flags.ts'
+import { packedPrevious } from '../../compat/builds.ts'
 import { climates } from '../mutants/climates.ts'
 import { receiptsClimate } from '../receipts/knobs.ts'
 import { many } from './many.ts'
@@ -44,7 +40,6 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     from: { type: 'string' },
     out: { type: 'string' },
     older: { type: 'boolean', default: false },
-    release: { type: 'string' },
     draws: { type: 'boolean', default: false },
     modules: { type: 'boolean', default: false },
     mesh: { type: 'boolean', default: false },
@@ -77,7 +72,7 @@ const knobs: Partial<Knobs> = {
 }
 
 /** Does what the command line asks for, and resolves with the exit code. */
-async function run(cluster: SeedOptions, out: string | undefined): Promise<number> {
+async function run(cluster: SeedOptions): Promise<number> {
   const isPlain = cluster.older === undefined && Object.keys(knobs).length === 0
   const usual: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
   const options = values.receipts ? { ...cluster, receipts: true } : usual
@@ -99,29 +94,10 @@ async function run(cluster: SeedOptions, out: string | undefined): Promise<numbe
     minutes: number(values.minutes),
     jobs: number(values.jobs) ?? 1,
     from: number(values.from),
-    out,
+    out: values.out,
     options,
   })
 }
 
-/** Runs the seeds beside each release in turn. With several releases, each has a file of results of its own. */
-async function runBeside(releases: readonly Release[]): Promise<number> {
-  const fitting = releases.filter((release) => knobs.consensus !== 'bft' || lastFlagOf(release) >= flagNumbers.bft)
-  if (fitting.length === 0) {
-    process.stderr.write('none of these releases has BFT\n')
-    return 2
-  }
-  let worst = 0
-  for (const release of fitting) {
-    const { version } = release
-    if (!values.worker) process.stdout.write(`== beside release ${version}\n`)
-    const out = values.out === undefined || fitting.length === 1 ? values.out : `${values.out}.${version}`
-    const code = await run({ ...only, knobs, older: await olderRelease(release) }, out)
-    if (code === 1) process.stdout.write(`the runs with --older --release ${version} FAILED\n`)
-    worst = Math.max(worst, code)
-  }
-  return worst
-}
-
-const hasOlder = values.older || values.release !== undefined
-process.exitCode = await (hasOlder ? runBeside(packedReleases(values.release)) : run({ ...only, knobs }, values.out))
+const beside = values.older ? { older: await olderRelease(packedPrevious()) } : {}
+process.exitCode = await run({ ...only, knobs, ...beside })

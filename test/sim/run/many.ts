@@ -70,12 +70,7 @@ async function feed(
   take: (result: SeedResult) => void,
   { older, knobs = {}, meshes, receipts }: SeedOptions,
 ): Promise<void> {
-  const args = [
-    '--worker',
-    '--knobs',
-    JSON.stringify(knobs),
-    ...(older === undefined ? [] : ['--release', older.version]),
-  ]
+  const args = ['--worker', '--knobs', JSON.stringify(knobs), ...(older === undefined ? [] : ['--older'])]
   if (meshes === 'only') args.push('--mesh')
   if (receipts === true) args.push('--receipts')
   let child: ChildProcess | undefined

@@ -1,20 +1,19 @@
 /**
- * Loads a packed older release for mixed-version simulations. Its own code runs over the simulator's clock, disk and
+ * Loads the packed previous release for mixed-version simulations. Its own code runs over the simulator's clock, disk and
  * network.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { compareVersions } from '../../../bench/budgets/release.ts'
 import type { Release } from '../../../bench/budgets/release.ts'
 import * as product from '../../../src/index.ts'
 import type * as testing from '../../../src/testing/index.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { loadInternal } from '../../compat/internals.ts'
 
-/** What the simulator needs of a release, and its version. */
-export type Older = NonNullable<testing.SimulationOptions['older']> & { readonly version: string }
+/** What the simulator needs of a release. */
+export type Older = NonNullable<testing.SimulationOptions['older']>
 
 /** Loads a release into this process. */
 export async function olderRelease(release: Release): Promise<Older> {
@@ -29,11 +28,10 @@ export async function olderRelease(release: Release): Promise<Older> {
   unite([product.ProgramError, older.ProgramError])
   // While an outdated member holds the flags back, a node accepts only errors of its own package from a program, by their prototype.
   Object.setPrototypeOf(product.ProgramError.prototype, older.ProgramError.prototype)
-  // From 0.3.0 on, a node gets its code for BFT and modules through ports, and must not get that of this build.
-  const hasLoaders = compareVersions(release.version, '0.3.0') >= 0
-  const code = hasLoaders ? await loadInternal(folder, 'src/testing/ports/preloaded-code.js', 'preloadedCode') : {}
+  // A node gets its code for BFT and modules through ports, and must not get that of this build.
+  const code = await loadInternal(folder, 'src/testing/ports/preloaded-code.js', 'preloadedCode')
   const openNode = (options) => older.openNode({ ...options, ports: { ...options.ports, ...code } })
-  return { version: release.version, openNode, flagsUpTo: lastFlagOf(release) }
+  return { openNode, flagsUpTo: lastFlagOf(release) }
 }
 
 /**
@@ -50,7 +48,7 @@ function unite(classes: readonly object[]): void {
 }
 
 /** Unpacks the release, unless that was done, below `node_modules`, where it finds its dependencies. */
-export function unpacked({ version, archive }: Release): string {
+function unpacked({ version, archive }: Release): string {
   const place = join(process.cwd(), `node_modules/.cache/nitrostate-${version}`)
   if (!existsSync(place)) {
     const partial = `${place}-${process.pid}`

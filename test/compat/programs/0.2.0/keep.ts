@@ -1,6 +1,6 @@
 /**
  * `keep.js die DIR` stores a stream, records, settings and a document of the cluster, and then ends as the loss of power would end it.
- * `keep.js read DIR` prints them. It adds to `../keep.ts`, and may use the same directory.
+ * `keep.js read DIR` prints them. It adds to `../0.1.0/keep.ts`, and may use the same directory.
  */
 import { join } from 'node:path'
 import { openNode } from 'nitrostate'

@@ -1,6 +1,6 @@
 /**
  * `keep.js die DIR` stores what 0.3.0 has added, saves an encrypted backup, and then ends as the loss of power would end it.
- * `keep.js read DIR` prints what the node and the backup hold. It adds to `../keep.ts`, and may use the same directory.
+ * `keep.js read DIR` prints what the node and the backup hold. It adds to `../0.1.0/keep.ts`, and may use the same directory.
  * It stores no certificates, because they expire.
  */
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
  * `keep.js die DIR` stores what 0.4.0 has added in the archive of a continuous backup, and then in a node that it kills before any flush.
- * `keep.js read DIR` prints what both hold. It adds to `../keep.ts`, and may use the same directory.
+ * `keep.js read DIR` prints what both hold. It adds to `../0.1.0/keep.ts`, and may use the same directory.
  */
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:net'

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger } from '../../../../base/index.ts'
-import { findReleases } from '../../../../bench/budgets/release.ts'
 import { createApp } from '../../../../src/platform/service/index.ts'
 import { root, until } from '../../harness/index.ts'
 import { run } from '../../kubernetes/programs.ts'
@@ -69,9 +68,6 @@ export async function checkLimits({ report, directory }: PartContext) {
   await checkAccounts(check)
   await checkConnections(check, directory)
   await checkFullStorage(check)
-  const release = findReleases(root).find(({ version }) => version === '0.3.0')
-  if (release === undefined) report.note('left out: apps of 0.3.0, as NITROSTATE_RELEASES lacks that release')
-  else await checkOlderApps(check, directory, release.archive)
 }
 
 const strict = {
@@ -299,56 +295,4 @@ async function checkFullStorage(check) {
       await using worker = appWith({ streams: address })
       await drain(worker, waiting)
     })
-}
-
-async function checkOlderApps(check, directory: string, archive: string) {
-  await run('tar', '-xzf', archive, '-C', directory)
-  const folder = join(directory, 'package')
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
-  writeFileSync(join(folder, 'entry.mjs'), "export * from 'nitrostate/service'")
-  const released = await import(join(folder, 'entry.mjs'))
-  const olderApp = (streams: string) => released.createApp({ streams, logger: silentLogger, timeoutMs: 60_000 })
-
-  await check('an app of 0.3.0 shares a stream and a group in a strict account', strict, async ({ address }) => {
-    await using app = appWith({ streams: address })
-    await using older = olderApp(address)
-    const [waiting, workers] = [new Set(), new Set()]
-    for (const one of [app, older])
-      await jobsOf(one)
-        .consume('working', ({ value }) => workers.add(one) && waiting.delete(value), { from: 'earliest' })
-        .ready()
-    let number = 0
-    await until('both work', async () => {
-      for (const one of [app, older]) {
-        waiting.add(++number)
-        await jobsOf(one).append(number)
-      }
-      return workers.size === 2
-    })
-    await until('every job is handled', () => waiting.size === 0)
-  })
-
-  await check('a stream that an app of 0.3.0 has made in a cluster is drained', smallCluster, async ({ address }) => {
-    await using app = appWith({ streams: addressFor(smallCluster, { address }) })
-    await using older = olderApp(address)
-    await jobsOf(older).append({ load: new Uint8Array(900_000) })
-    await drain(app, await fill(jobsOf(app), 20_000))
-  })
-
-  await check('a server whose only producers are of 0.3.0 is drained', smallServer, async (servers) => {
-    await using app = appWith({ streams: servers.address })
-    await using older = olderApp(servers.address)
-    await jobsOf(older).append({})
-    await makeGroup(jobsOf(app))
-    const hasReserve = async () => (await servers.api('STREAM.INFO.nitrostate_default')).state.bytes > 256 << 10
-    await until('the consumer has made the reserve', hasReserve)
-    await drain(app, await fill(jobsOf(older), 20_000))
-  })
-
-  await check('a server that an app of 0.3.0 has filled is drained', smallServer, async ({ address }) => {
-    await using app = appWith({ streams: address })
-    await using older = olderApp(address)
-    await jobsOf(app).append({})
-    await drain(app, await fill(jobsOf(older), 20_000))
-  })
 }

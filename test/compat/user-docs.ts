@@ -1,0 +1,23 @@
+/** Finds the names that the user docs of a release show. Only those are promised to programs and scripts. */
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The README, the guides and the hand-written reference pages. Their code counts, also within sentences. */
+const userPage = /^(?:README\.md|docs\/(?:coding|concepts|deploy|operating)\/.*\.md|docs\/reference\/[^/]*\.md)$/
+const codeBlock = /^ *```[^]*?^ *```/gm
+const codeSpan = /`[^`]+`/g
+/** A flag of the command line, or an identifier. */
+const name = /--[a-z][\w-]*|[A-Za-z_$][\w$]*/g
+
+/** The identifiers, metrics and flags in the user docs of the package in `folder`, and in the examples of its other READMEs. */
+export function shownNames(folder: string): Set<string> {
+  const pages = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
+    (path) => !path.startsWith('node_modules') && (userPage.test(path) || path.endsWith('/README.md')),
+  )
+  const code = pages.flatMap((path) => {
+    const text = readFileSync(join(folder, path), 'utf8')
+    const spans = userPage.test(path) ? text.replaceAll(codeBlock, '').match(codeSpan) : null
+    return [...(text.match(codeBlock) ?? []), ...(spans ?? [])]
+  })
+  return new Set(code.join('\n').match(name))
+}
