@@ -24,6 +24,18 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
   '0.6.0': [
     {
       who: 'Programs that pass `undefined` as a key, a prefix, a condition, a bound of a delete or a value of `where`',
+      steps: [
+        {
+          files: ['programs/0.2.0/services/records.ts'],
+          find: 'import type { App,',
+          replace: "import { missing } from 'nitrostate/service'\nimport type { App,",
+        },
+        {
+          files: ['programs/0.2.0/services/records.ts'],
+          find: 'where: { rank }',
+          replace: 'where: { rank: rank === undefined ? missing : rank }',
+        },
+      ],
     },
     { who: 'Programs that delete all keys with `{}` or an empty prefix' },
     { who: 'Programs that got a warning about a mistaken option' },
@@ -49,7 +61,22 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Programs that write back a value which their schema transforms' },
     { who: 'Programs that close a document without `storage` while changes are unsent' },
     { who: 'Apps that read settings without a schema, or from a file that may be missing' },
-    { who: 'Callers of `keyvStore` without `maxBytes`' },
+    {
+      who: 'Callers of `keyvStore` without `maxBytes`',
+      steps: [
+        {
+          files: ['programs/0.4.0/state/caches.ts', 'programs/0.5.0/state/caches.ts'],
+          find: 'keyvStore(node.store)',
+          replace: 'keyvStore(node.store, { maxBytes: Infinity })',
+        },
+        {
+          files: ['rollback/replica.ts'],
+          find: "{ prefix: 'lasting/' }",
+          replace: "{ prefix: 'lasting/', maxBytes: Infinity }",
+        },
+      ],
+      differences: [/^\.\/stores keyvStore\(\)/],
+    },
     {
       who: 'Programs with several calls of `rateLimitStore` without a `prefix`',
       steps: [

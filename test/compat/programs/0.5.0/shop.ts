@@ -1,4 +1,5 @@
 /** All the data that the programs of this folder store, with the flags of 0.5.0 on or off. */
+import { ok } from 'node:assert'
 import { until } from '../0.2.0/engine/output.ts'
 import type { Context, Subject } from '../0.3.0/state/subject.ts'
 import { caches } from './state/caches.ts'
@@ -31,6 +32,7 @@ export async function readAndExtend(context: Context): Promise<void> {
   await take('read', withoutFlags, context)
   if (!context.node.status().active.includes('flag 26')) await take('write', withFlags, context)
   await take('read', withFlags, context)
+  ok(!context.node.status().active.includes('flag 27'), 'what 0.5.0 could do has switched a later flag on')
   await context.node.admin.finishUpgrade()
   console.log('-- work goes on')
   await take('extend', all, context)
