@@ -8,7 +8,7 @@ export interface Break {
   readonly who: string
   /** The row's upgrade step, as edits of the programs that it affects. Builds that have the break run the edited programs. */
   readonly steps?: readonly Step[]
-  /** The differences that it causes. A check that fails prints each one on a line, which a pattern here has to match. */
+  /** The differences that it causes. A check that fails prints each one on a line, which a pattern without flags has to match. */
   readonly differences?: readonly RegExp[]
 }
 
@@ -40,7 +40,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Programs that delete all keys with `{}` or an empty prefix' },
     { who: 'Programs that got a warning about a mistaken option' },
     {
-      who: 'Programs that pass `ttl`',
+      who: 'Programs that pass `ttl`, `wait`, `maxHold`, `every` or `grace`',
       steps: [
         {
           files: [
@@ -53,7 +53,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           replace: '{ ttlMs: ',
         },
       ],
-      differences: [/\.ttl: is gone$/],
+      differences: [/\.ttl: is gone$/, /[oO]ptions\.(?:wait|maxHold|every|grace): is gone$/],
     },
     { who: 'Programs that send or store a promise, or use a key that is cut inside an emoji' },
     { who: 'Callers of `range` without a `limit`' },
@@ -75,7 +75,7 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
           replace: "{ prefix: 'lasting/', maxBytes: Infinity }",
         },
       ],
-      differences: [/^\.\/stores keyvStore\(\)/],
+      differences: [/ keyvStore\(\)(?:: needs more arguments| options(?:\.maxBytes)?: )/],
     },
     {
       who: 'Programs with several calls of `rateLimitStore` without a `prefix`',

@@ -1,10 +1,12 @@
 /** Decides which differences between a release and this build are intended. Each difference is one line of text. */
 import { breaks } from './breaks.ts'
 
+/** The patterns of all intended differences. */
+export const intended = Object.values(breaks).flatMap((list) => list.flatMap(({ differences = [] }) => differences))
+
 /** The differences that no intended break covers. */
 export function unintended(differences: readonly string[]): string[] {
-  const patterns = Object.values(breaks).flatMap((list) => list.flatMap((one) => one.differences ?? []))
-  return differences.filter((difference) => !patterns.some((pattern) => pattern.test(difference)))
+  return differences.filter((difference) => !intended.some((pattern) => pattern.test(difference)))
 }
 
 /** Throws unless intended breaks cover all of these differences. */

@@ -8,7 +8,7 @@ import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { expectIntended } from './differences.ts'
+import { expectIntended, intended } from './differences.ts'
 import { shownNames } from './user-docs.ts'
 
 /** A change to a file below `dist` that breaks programs, and a part of the line with which the comparison reports it. */
@@ -49,7 +49,11 @@ const breakages: readonly Breakage[] = [
 ]
 
 /** Removes a name that only the generated reference lists. */
-const removal: Breakage = { file: 'src/stores/throttler.d.ts', find: /timeToBlockExpire: .*\n/, reported: 'timeToBlockExpire' }
+const removal: Breakage = {
+  file: 'src/stores/throttler.d.ts',
+  find: /timeToBlockExpire: .*\n/,
+  reported: 'timeToBlockExpire',
+}
 
 /** Compares the library of this build with that of the release. */
 export async function library(report: Report, { released, current }: Builds, directory: string): Promise<void> {
@@ -83,9 +87,10 @@ export async function brokenLibrary(report: Report, { released }: Builds, direct
 /** Returns the incompatibilities of the package in `path`, and a line that counts the compared items. */
 async function compare(released: Build, path: string, directory: string): Promise<readonly [string[], string]> {
   const script = join(root, 'test/compat/surface.mjs')
-  const names = join(directory, 'names.json')
-  writeFileSync(names, JSON.stringify([...shownNames(released.path)]))
-  const args = [script, released.project, copy(released, join(directory, 'released')), path, names]
+  const rules = join(directory, 'rules.json')
+  const names = [...shownNames(released.path)]
+  writeFileSync(rules, JSON.stringify({ names, intended: intended.map(({ source }) => source) }))
+  const args = [script, released.project, copy(released, join(directory, 'released')), path, rules]
   const lines = (await run(process.execPath, args, root)).trim().split('\n')
   return [lines.slice(0, -1), lines.at(-1) ?? '']
 }

@@ -2,18 +2,20 @@
  * Compares the exports of two builds of the package, using the TypeScript compiler. It reports anything that was
  * removed, options that became required, arguments that are no longer accepted, and results that lost a member.
  *
- * `node surface.mjs FOLDER OLD NEW NAMES`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of
- * packages. NAMES is a JSON file that lists the exports and members to compare. Prints one difference per line; the last line counts
- * what was compared.
+ * `node surface.mjs FOLDER OLD NEW RULES`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of
+ * packages. RULES is a JSON file with the `names` of the exports and members to compare, and the patterns of `intended` differences.
+ * Prints each other difference on a line; the last line counts what was compared.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-const [folder, before, after, namesFile] = process.argv.slice(2).map((path) => resolve(path))
+const [folder, before, after, rulesFile] = process.argv.slice(2).map((path) => resolve(path))
 const ts = createRequire(join(folder, 'package.json'))('typescript')
-const names = new Set(JSON.parse(readFileSync(namesFile, 'utf8')))
+const rules = JSON.parse(readFileSync(rulesFile, 'utf8'))
+const names = new Set(rules.names)
+const intended = rules.intended.map((source) => new RegExp(source))
 /** Programs use a well-known symbol without naming it, as in `await using`. */
 const isPromised = (name) => names.has(name) || name.startsWith('[')
 
@@ -66,7 +68,8 @@ const {
 
 const problems = new Set()
 let compared = 0
-const found = (path, says) => [`${path}: ${says}`]
+/** An intended difference is dropped where it is found, or each union with that type in it would differ too. */
+const found = (path, says) => [`${path}: ${says}`].filter((line) => !intended.some((pattern) => pattern.test(line)))
 
 /**
  * Returns the breaking changes when type `is` replaces type `was`. Results (`out`) must offer everything that they
@@ -75,7 +78,7 @@ const found = (path, says) => [`${path}: ${says}`]
  * member by member.
  */
 function losses(was, is, path, way) {
-  if (was === is || isInside(was)) return []
+  if (was === is || isInside(was) || (way === 'in' && isPassedOn(was) && isPassedOn(is))) return []
   if (was.flags & is.flags & TypeParameter) return constraintLosses(was, is, path, way)
   if ([was, is].some(({ flags }) => flags & (TypeParameter | Conditional | IndexedAccess | Index))) return []
   // Both are the same generic type of the language or of Node, such as a promise or a tuple.
@@ -129,6 +132,9 @@ function once(was, is, way, compare) {
 const isInside = ({ symbol }) =>
   symbol !== undefined &&
   (symbol.name === 'Verification' || ((symbol.flags & ts.SymbolFlags.Class) !== 0 && !offered.has(symbol)))
+
+/** Programs get these from the library, and only pass them on. So their methods may come to accept more. */
+const isPassedOn = ({ symbol }) => ['Node', 'Client', 'Store'].includes(symbol?.name)
 
 /**
  * Identifies a type by its declaration, distinguishing a class from its instances. Mapped types and types without a
@@ -302,7 +308,7 @@ for (const symbol of offered)
 for (const [name, entry] of old) {
   const newEntry = current.get(name)
   if (newEntry === undefined) {
-    problems.add(`${name}: is gone`)
+    for (const problem of found(name, 'is gone')) problems.add(problem)
     continue
   }
   const now = exported(newEntry.types)
@@ -312,7 +318,8 @@ for (const [name, entry] of old) {
     const place = `${name} ${symbolName}`
     const same = now.get(symbolName)
     const isValue = symbolName in entry.values
-    if (same === undefined || (isValue && !(symbolName in newEntry.values))) problems.add(`${place}: is gone`)
+    if (same === undefined || (isValue && !(symbolName in newEntry.values)))
+      for (const problem of found(place, 'is gone')) problems.add(problem)
     else {
       const lost = isValue ? losses(checker.getTypeOfSymbol(symbol), checker.getTypeOfSymbol(same), place, 'out') : []
       const isType = (symbol.flags & ts.SymbolFlags.Type) !== 0

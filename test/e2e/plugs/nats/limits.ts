@@ -1,11 +1,10 @@
 /** NATS servers that others manage: the limits of shared accounts, full storage, and renewed certificates. */
 import assert from 'node:assert/strict'
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger } from '../../../../base/index.ts'
 import { createApp } from '../../../../src/platform/service/index.ts'
-import { root, until } from '../../harness/index.ts'
-import { run } from '../../kubernetes/programs.ts'
+import { until } from '../../harness/index.ts'
 import { makeCertificate } from '../discovery/checks.ts'
 import type { PartContext } from '../part.ts'
 import { NatsServers } from './servers.ts'
