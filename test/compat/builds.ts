@@ -4,7 +4,9 @@
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { compareVersions, findReleases } from '../../bench/budgets/release.ts'
 import type { Release } from '../../bench/budgets/release.ts'
 import { expect, root } from '../e2e/harness/index.ts'
@@ -137,6 +139,11 @@ export function linkPackages(folder: string, names: readonly string[]): void {
     mkdirSync(dirname(link), { recursive: true })
     symlinkSync(join(root, 'node_modules', name), link)
   }
+}
+
+/** Loads an entry point of a build into this process. */
+export function load({ project }: Build, entry = 'nitrostate') {
+  return import(pathToFileURL(createRequire(join(project, 'package.json')).resolve(entry)).href)
 }
 
 /** Runs a command and resolves with its output. Rejects with the output if the exit code or signal is not `end`. */

@@ -2,8 +2,6 @@
  * Checks the encodings of documents between a release and this build. Each opens what the other has written, with the same
  * bytes. A client of the previous release also reads fractions and long values from this build.
  */
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import { equalBytes } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
@@ -14,15 +12,14 @@ import { diceOf } from '../../crdt/laws/history.ts'
 import { sequenceKinds, undoneKinds } from '../../crdt/laws/sequence-kinds.ts'
 import { Cluster, expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import { isPrevious, isSince } from '../builds.ts'
+import { isPrevious, isSince, load } from '../builds.ts'
 import type { Builds } from '../builds.ts'
 
 export async function documentValues(report: Report, builds: Builds, directory: string): Promise<void> {
   const { released, current } = builds
-  const load = (file: string): Promise<unknown> => import(pathToFileURL(join(released.path, 'dist', file)).href)
   const old = {
-    ...((await load('crdt/index.js')) as { Doc: typeof Doc }),
-    ...((await load('src/client/index.js')) as { connect: typeof connect }),
+    ...((await load(released, 'nitrostate/crdt')) as { Doc: typeof Doc }),
+    ...((await load(released, 'nitrostate/client')) as { connect: typeof connect }),
   }
   await report.check('documents of every type have the same bytes in both, and open whole', () => {
     for (const kind of [...cellKinds, ...sequenceKinds, ...undoneKinds])

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
+import { load } from '../builds.ts'
 import type { Builds } from '../builds.ts'
-import { load } from './logins.ts'
 
 const dayMs = 86_400_000
 

@@ -1,13 +1,9 @@
 /** Clients of a release with a password, on a node of this build whose tokens expire or are ended. */
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
-import type { Build, Builds } from '../builds.ts'
-
-export const load = ({ project }: Build) =>
-  import(pathToFileURL(createRequire(join(project, 'package.json')).resolve('nitrostate')).href)
+import { load } from '../builds.ts'
+import type { Builds } from '../builds.ts'
 
 const requests = {
   'a put': (client) => client.store.put('a', '1'),
