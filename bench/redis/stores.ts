@@ -44,35 +44,15 @@ export async function openOurs({ root, options }: NodeBackend): Promise<Stores> 
   const node = await openNode(options)
   await node.ready({ timeoutMs: 120_000 })
   const { store } = node
-  // Release 0.4.0 has neither this function nor the option.
-  const lazily = Object.hasOwn(stores, 'fastifyRateLimitStore') ? { renewLazily: true } : {}
   return {
     sessions: (framework) =>
-      stores.sessionStore(store, framework === 'express' ? { base: session.Store } : lazily) as Sessions,
+      stores.sessionStore(store, framework === 'express' ? { base: session.Store } : { renewLazily: true }) as Sessions,
     expressLimiter: (limiter) => stores.rateLimitStore(store, { ...limiter, prefix: 'rate-limits/' }),
     fastifyLimiter: (limiter) => ({
-      store: Object.hasOwn(stores, 'fastifyRateLimitStore')
-        ? stores.fastifyRateLimitStore(store, { ...limiter, prefix: 'fastify-rate-limits/' })
-        : countersOf(store),
+      store: stores.fastifyRateLimitStore(store, { ...limiter, prefix: 'fastify-rate-limits/' }),
     }),
     lock: (name) => node.sync.lock(name, { ttlMs: lockMs }),
     leads: () => node.status().role === 'leader',
-  }
-}
-
-/** Release 0.4.0 has no store for `@fastify/rate-limit`, and its manual advises a counter. */
-function countersOf(store: Engine.Store): FastifyRateLimitStoreCtor {
-  type Done = (error: Error | null, result?: { current: number; ttl: number }) => void
-  return class {
-    incr(key: string, done: Done, ttlMs: number): void {
-      store
-        .add(`hits/${key}`, 1, { ttlMs })
-        .then(({ value, remainingMs = ttlMs }) => done(null, { current: value, ttl: remainingMs }), done)
-    }
-
-    child(): this {
-      return this
-    }
   }
 }
 

@@ -2,7 +2,7 @@
  * Implements the `nitrostate service stream` commands: reading events, listing consumer groups, retrying and discarding
  * dead letters, and setting retention. Events are read as raw bytes, so even an undecodable event is shown.
  */
-import { NitroError, isNitroError, text } from '../../base/index.ts'
+import { NitroError, flagNumbers, isNitroError, text } from '../../base/index.ts'
 import { retriedFor } from '../../execution/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
 import {
@@ -158,13 +158,28 @@ export async function settle(
   const dead = await client.streams.status(deadLettersName(stream, groupName(group)), { timeoutMs })
   if (dead === undefined && !(await statusOf(scope, name)).groups.some((one) => one.name === group))
     throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
-  if (action === 'retry') await statusOf(scope, name)
+  if (action === 'retry') {
+    const others = (await statusOf(scope, name)).groups.map((one) => one.name).filter((one) => one !== group)
+    if (dead !== undefined && letter === undefined && allGroups !== true) await checkNoOlderConsumers(scope, others)
+  }
   const how = action === 'retry' ? retryDeadLetters : discardDeadLetters
   const choice = { stream, group, which: letter ?? 'all', isForAll: allGroups === true } as const
   const count = dead === undefined ? 0 : await how(client, choice, { timeoutMs })
   if (count === 0 && letter !== undefined)
     throw new NitroError('NotFound', `no dead letter ${letter} of the group ${group} waits`)
   return { count, dropped: dead === undefined ? 0 : droppedDeadLetters(dead) }
+}
+
+/** Consumers of release 0.5.0 take every retried event for their own. Throws `InvalidArgument` while the upgrade is not finished. */
+async function checkNoOlderConsumers({ client, timeoutMs }: AppScope, groups: readonly string[]): Promise<void> {
+  if (groups.length === 0) return
+  const { active } = await client.admin.status({ timeoutMs })
+  if (active.includes(`flag ${flagNumbers.safeDefaults}`)) return
+  const remedy = 'update their apps and run "nitrostate member finish-upgrade", or accept that with --all-groups'
+  throw new NitroError(
+    'InvalidArgument',
+    `other groups may get the events a second time: ${groups.join(', ')}; ${remedy}`,
+  )
 }
 
 /** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */

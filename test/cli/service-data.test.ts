@@ -198,6 +198,16 @@ describe('service stream', () => {
     expect(await json('stream groups orders')).toMatchObject([{ lag: 3, deadLetters: 0 }])
   })
 
+  test('refuses a retry beside other groups until the upgrade is finished, since older consumers would get it too', async () => {
+    await app.stream('mixed').append([1])
+    await bury('mixed', 'billing', 1)
+    await bury('mixed', 'mail', 0)
+    const retry = (active) =>
+      run('stream retry mixed billing -o value', { admin: { status: async () => ({ ...node.status(), active }) } })
+    expect((await retry(['flag 26'])).err).toContain('other groups may get the events a second time: mail')
+    expect((await retry(node.status().active)).out).toBe('1\n')
+  })
+
   test('retries and discards single letters for their group, and lists those that still wait', async () => {
     await app.stream('shared').append([1, 2, 3, 4])
     await bury('shared', 'billing', 4)

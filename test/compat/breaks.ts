@@ -23,7 +23,7 @@ export interface Step {
 export const breaks: Readonly<Record<string, readonly Break[]>> = {
   '0.6.0': [
     {
-      who: 'Programs that pass `undefined` as a key, a prefix, a condition, a bound of a delete or a value of `where`',
+      who: 'Programs that pass `undefined` or null as a key, a prefix, a condition or a bound of a delete, as the `user` or `service` of an invite, or `undefined` in `where`',
       steps: [
         {
           files: ['programs/0.2.0/services/records.ts'],
@@ -37,8 +37,10 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
         },
       ],
     },
-    { who: 'Programs that delete all keys with `{}` or an empty prefix' },
-    { who: 'Programs that got a warning about a mistaken option' },
+    { who: 'Programs that delete all keys with `{}` or an empty prefix, and scripts that grant a permission for `""`' },
+    {
+      who: 'Programs that got a warning about a mistaken option or `NITROSTATE_APP_` variable, about `learner` on BFT, or about different counts at a double barrier',
+    },
     {
       who: 'Programs that pass `ttl`, `wait`, `maxHold`, `every` or `grace`',
       steps: [
@@ -55,12 +57,30 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
       differences: [/\.ttl: is gone$/, /[oO]ptions\.(?:wait|maxHold|every|grace): is gone$/],
     },
-    { who: 'Programs that send or store a promise, or use a key that is cut inside an emoji' },
-    { who: 'Callers of `range` without a `limit`' },
+    { who: 'Callers of `sync.enter` with `waitMs: 0`' },
+    { who: 'Callers of `range` or `history` without a `limit`' },
+    {
+      who: 'Programs that send or store a promise, a function or an opaque object, half an emoji, or `NaN`, `Infinity` or an invalid date as JSON',
+    },
+    { who: 'Handlers that put an `Error` inside their answer' },
     { who: "Programs that remove unknown fields by `update`, or by a record's `put` with `ifVersion`" },
-    { who: 'Programs that write back a value which their schema transforms' },
-    { who: 'Programs that close a document without `storage` while changes are unsent' },
-    { who: 'Apps that read settings without a schema, or from a file that may be missing' },
+    { who: 'Programs that write back a value which their schema transforms, as from euros to cents' },
+    { who: 'Programs that rely on a key with `ttlMs` outlasting a stop or a restore' },
+    { who: "Programs' methods that compare a date's `constructor` with a `Date` that was saved outside the method" },
+    { who: 'Callbacks that read the `AsyncLocalStorage` of a caller in the same process' },
+    {
+      who: 'Scheduled runs, and queue handlers without a `key`, that go on for over ten seconds after their signal aborts',
+    },
+    {
+      who: 'Programs that close a document, client, node or app while changes of a document cannot be sent, or were refused unnoticed',
+    },
+    { who: 'Code that edits an object of a document outside `change`, reads it again, and sets that' },
+    { who: 'Apps that read settings without a schema' },
+    { who: 'Callers of `env()` without a prefix, with a field such as `user` or `path`' },
+    { who: 'Callers of `file()` whose file may be missing' },
+    { who: 'Programs and scripts that replace a secret setting by a plain value' },
+    { who: 'Integers beyond 2^53 in the JSON of a form, query, flag or configuration file, and `1e999` anywhere' },
+    { who: 'Apps whose overlapping requests change one web session' },
     {
       who: 'Callers of `keyvStore` without `maxBytes`',
       steps: [
@@ -77,8 +97,9 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
       differences: [/ keyvStore\(\)(?:: needs more arguments| options(?:\.maxBytes)?: )/],
     },
+    { who: 'Caches without `timeoutMs`' },
     {
-      who: 'Programs with several calls of `rateLimitStore` without a `prefix`',
+      who: 'Programs with a second `rateLimitStore` or equal Fastify limiter without a `prefix`, a second flexible limiter without a `keyPrefix`, or one store for two limiters',
       steps: [
         {
           files: ['programs/0.4.0/state/limits.ts'],
@@ -88,8 +109,16 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
       ],
     },
     { who: 'Callers of `flexibleRateLimiter` with `customIncrTtlLuaScript`' },
-    { who: 'Streams with a group that nobody uses any more' },
-    { who: 'Consumers that set neither `attempts` nor `order`' },
+    { who: 'Users of @nestjs/throttler before version 6 with a `ttl` below 1,000' },
+    { who: 'Streams with a group that nobody uses any more, or with dead letters that nobody settles' },
+    { who: 'Groups with `retainBacklog: false` whose events wait for a retry' },
+    { who: 'Consumers without `attempts` and `retryForMs`, or without `order`' },
+    { who: 'Operators who retry or read dead letters' },
     { who: "Users who only read a stream, and move another user's group" },
+    { who: 'Callers of `stream.read` whom retention overtakes' },
+    { who: 'Services under `nitrostate run` with a `dataDir` in their own folder, and no `discover`' },
+    { who: 'Teams that delete a setting from `nitrostate.json`' },
+    { who: "Projects of pnpm or Yarn on a runner without that tool, and projects with only Bun's lockfile" },
+    { who: 'Services that read `prod.env`, `.env-production` or the like from their folder' },
   ],
 }

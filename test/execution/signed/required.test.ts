@@ -60,6 +60,7 @@ describe('while signatures are required', () => {
       ...['open', 'close', 'cancel'].map((method) => `session.${method}`),
       'system.activate',
       'system.cosigned',
+      'system.addDowntime',
       ...'found seal admit issued device rotate renewed switch retire'.split(' ').map((method) => `trust.${method}`),
       'documents.fold',
       'documents.foldPart',

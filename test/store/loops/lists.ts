@@ -128,7 +128,7 @@ async function findLoop(round: Round, isCluster: boolean) {
     other: () => tables.records(name, { indexes: [`new${draw(9)}`] } as never).delete('none'),
   }
   const [group, least, order] = [['rare', 'common'][draw(4)], [5, 40][draw(3)], ['n', 'minus'][draw(3)]]
-  const query = { where: group && { group }, range: least && { n: { gte: least } }, order, reverse: draw(2) === 0 }
+  const query = { where: group ? { group } : {}, range: least && { n: { gte: least } }, order, reverse: draw(2) === 0 }
   const outcome = await run(round, writer, () => map(table.find(query), ({ id, value }) => ({ id, n: value.n })))
   await tables.close()
   const isSorted = (order ?? least) !== undefined
