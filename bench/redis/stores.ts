@@ -1,7 +1,7 @@
 /** The stores and locks that an application would use on each system. */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { FastifyRateLimitStoreCtor, RateLimitPluginOptions } from '@fastify/rate-limit'
+import type { RateLimitPluginOptions } from '@fastify/rate-limit'
 import { RedisStore as RedisSessions } from 'connect-redis'
 import type { Store as CounterStore } from 'express-rate-limit'
 import session from 'express-session'
