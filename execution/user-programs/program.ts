@@ -83,7 +83,7 @@ export interface LeaseTransaction extends LeaseView {
 export interface PutOptions {
   /** The lease to attach the key to. Default: none, and the key is detached from the lease that it had. */
   readonly lease?: number | undefined
-  /** Milliseconds of log time after which the key is deleted, unless `lease` is given. 0 means never. Needs flag 19. */
+  /** Milliseconds after which the key is deleted, unless `lease` is given. 0 means never. Needs flag 19. */
   readonly ttlMs?: number | undefined
 }
 

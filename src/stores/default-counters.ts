@@ -5,8 +5,10 @@ import { StoreNames } from './store-names.ts'
 
 const claimed = new StoreNames()
 
+const repeatAdvice = 'If one limiter is created repeatedly, as by hot reload or in tests, give that one a prefix too'
+
 /** Throws `InvalidArgument` with this message if a limiter on the same node or client has claimed the name. */
 export function claimDefaultCounters(store: Store, name: string, message: string): void {
-  if (claimed.has(store, name)) throw new NitroError('InvalidArgument', message)
+  if (claimed.has(store, name)) throw new NitroError('InvalidArgument', `${message}. ${repeatAdvice}`)
   claimed.add(store, name)
 }

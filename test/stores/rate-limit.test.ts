@@ -106,6 +106,19 @@ test('a node refuses a second store without a prefix, and the first keeps its ke
   expect([hits, logins.prefix]).toEqual([[1, 1, 2], 'rate-limits/=5-in-5000/='])
 })
 
+test('a module that is loaded again is told to give its store a prefix, with which it keeps its counts', async () => {
+  const { store } = await begin()
+  const load = (options) => {
+    const counters = rateLimitStore(store, options)
+    rateLimit({ windowMs: 5_000, limit: 5, store: counters })
+    return counters.increment('k')
+  }
+  await load({})
+  expect(() => load({})).toThrow('as by hot reload or in tests, give that one a prefix too')
+  await load({ prefix: 'rate-limits/' })
+  expect((await load({ prefix: 'rate-limits/' })).totalHits).toBe(3)
+})
+
 // express-rate-limit/rate-limit-redis#171
 test.each([{}, { limit: 9 }, { windowMs: 1 }])(
   'a second limiter with %o cannot be created on a store',

@@ -94,6 +94,13 @@ test('the standard variables of shells set no field, but those with a prefix do'
   expect((await read(environment, undefined, below)).value).toEqual({ ...below, path: '/shop' })
 })
 
+test('the error about a missing field with the name of a standard variable says to use a prefix', async () => {
+  const schema = z.object({ user: z.string(), port: z.number() })
+  const advice = /user: [^(]+\(env\(\) ignores the shell's USER; use a prefix, as in env\('SHOP_'\)\); port: [^(]+$/
+  await expect(read({ USER: 'ada' }, schema, {}, '')).rejects.toThrow(advice)
+  await expect(read({ USER: 'ada' }, schema)).rejects.toThrow(/user: [^(]+$/)
+})
+
 test('a longer name never replaces a field that a variable sets', async () => {
   const environment = { SHOP_URL: 'a', SHOP_URL_REPLICA: 'b' }
   expect((await read(environment, z.object({ url: z.string().nullable() }))).value).toEqual({ url: 'a' })

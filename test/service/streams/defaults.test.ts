@@ -61,7 +61,10 @@ describe.each([
     await fixture.until(() => billed.includes(4) && mailed.includes(4))
     expect({ billed, mailed }).toEqual({ billed: [3, 2, 4], mailed: [1, 2, 3, 4] })
     expect(await fixture.values(stream)).toEqual([1, 2, 3, 4])
-    await expect(stream.discardDeadLetters('billing', undefined)).rejects.toMatchObject({ code: 'InvalidArgument' })
+    await expect(stream.discardDeadLetters('billing', undefined)).rejects.toMatchObject({
+      code: 'InvalidArgument',
+      message: "the second argument is undefined; it must be the sequence number of a dead letter, or 'all'",
+    })
   })
 
   test('a forgotten group stops appends before the cluster is full, and loses nothing', async () => {

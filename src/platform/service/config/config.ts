@@ -73,6 +73,7 @@ interface AcceptedValue<T> {
 class LiveConfig<T> implements Config<T> {
   private readonly ports: ConfigPorts
   private readonly options: ConfigOptions<T>
+  private readonly sources: readonly ConfigSource[]
   private readonly onClosed: () => void
   private readonly stop = new AbortController()
   /** The latest layer of each source, in order. Undefined until the source has loaded. */
@@ -91,6 +92,7 @@ class LiveConfig<T> implements Config<T> {
   constructor(ports: ConfigPorts, options: ConfigOptions<T>, onClosed: () => void) {
     this.ports = ports
     this.options = options
+    this.sources = options.sources ?? ports.defaultSources()
     this.onClosed = onClosed
     this.changed = this.nextChange()
   }
@@ -100,13 +102,13 @@ class LiveConfig<T> implements Config<T> {
   }
 
   async begin(): Promise<void> {
-    const { schema, sources = this.ports.defaultSources() } = this.options
+    const { schema } = this.options
     const ports = {
       ...this.ports,
       signal: this.stop.signal,
       schema: schema === undefined ? {} : jsonSchemaOf(schema, 'input'),
     }
-    await Promise.all(sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))
+    await Promise.all(this.sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))
     await this.reload()
     if (this.stop.signal.aborted) throw new NitroError('Closed', 'the app was closed')
   }
@@ -155,10 +157,11 @@ class LiveConfig<T> implements Config<T> {
     return trees
   }
 
-  /** Names the source that changed a value last. An object has none, since it can be merged from several. */
+  /** Names the source that changed a value last, or says why none has set it. An object has none, since it can be merged from several. */
   private placeOf(trees: readonly unknown[], path: readonly PropertyKey[]): string | undefined {
     const value = valueAt(trees.at(-1), path)
-    if (value === undefined || isBranch(value)) return undefined
+    if (value === undefined) return this.sources.map((source) => source.whyUnset?.(path)).find(Boolean)
+    if (isBranch(value)) return undefined
     const at = trees.findLastIndex((tree) => !Object.is(valueAt(tree, path), value))
     return this.options.sources?.[at]?.place
   }

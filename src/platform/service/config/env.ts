@@ -20,10 +20,15 @@ const standardNames: ReadonlySet<string> = new Set(
  */
 export function env(prefix = ''): ConfigSource {
   if (typeof prefix !== 'string') throw new NitroError('InvalidArgument', "env takes a prefix such as 'SHOP_'")
+  const isIgnored = (name: string): boolean => prefix === '' && standardNames.has(name.toUpperCase())
   return {
+    whyUnset(path) {
+      const name = path.map(String).join('_').toUpperCase()
+      return isIgnored(name) ? `env() ignores the shell's ${name}; use a prefix, as in env('SHOP_')` : undefined
+    },
     follow(take, ports) {
       const variables = Object.entries(ports.host.environment)
-        .filter(([name]) => prefix !== '' || !standardNames.has(name.toUpperCase()))
+        .filter(([name]) => !isIgnored(name))
         .map(([name, value = '']) => ({
           name,
           text: value.replace(/[\r\n]+$/, ''),

@@ -57,6 +57,8 @@ export interface SourcePorts {
 export interface ConfigSource {
   /** Names the source in errors about its values, such as `file shop.yaml`. */
   readonly place?: string
+  /** Says why the source leaves a field unset on purpose, for the error about its absence. */
+  whyUnset?(path: readonly PropertyKey[]): string | undefined
   /**
    * Passes the source's values to `take`, initially and after each change. Resolves after the first time, or rejects if
    * the values can't be loaded. Later errors are logged, and the last values are kept.

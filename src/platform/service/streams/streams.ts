@@ -8,6 +8,7 @@ import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
 import { NameCache } from '../name-cache.ts'
+import { wrongOption } from '../wrong-option.ts'
 import type {
   AppendOptions,
   AppendedOptions,
@@ -36,7 +37,6 @@ import {
   readConsumeOptions,
   readStreamOptions,
   streamName,
-  whole,
 } from './input.ts'
 import { Isolation } from './isolation.ts'
 import { finalCommitMs } from './partition.ts'
@@ -296,7 +296,8 @@ export class Streams {
     checkObject(options, 'the third argument', '{ timeoutMs: 5000 }')
     requestRules.check(options, `${how === retryDeadLetters ? 'retry' : 'discard'}DeadLetters()`)
     groupName(group)
-    if (which !== 'all') whole(which, "the dead letter, unless it is 'all',", 1)
+    if (which !== 'all' && !(Number.isSafeInteger(which) && which >= 1))
+      throw wrongOption('the second argument', which, "the sequence number of a dead letter, or 'all'")
     if (this.options.adapter !== undefined) {
       const advice = `consume ${name}.dead.${group} with the group ${group} instead`
       throw new NitroError(
