@@ -9,6 +9,8 @@
 interface Socket {
   _write: (...args: unknown[]) => void
   _writev?: (...args: unknown[]) => void
+  readonly writable: boolean
+  write(text: string): void
   destroy(): void
 }
 
@@ -67,8 +69,13 @@ export class HeldResponse {
   readonly #hold = (socket: Socket): void => {
     const { _write, _writev } = socket
     let delayed: (() => void) | undefined
-    socket['_write'] = (...args) => void (delayed = () => _write.apply(socket, args))
-    if (_writev) socket['_writev'] = (...args) => void (delayed = () => _writev.apply(socket, args))
+    let onDelayed: (() => void) | undefined
+    const delay = (write: Socket['_write'], ...args: unknown[]): void => {
+      delayed = () => write.apply(socket, args)
+      onDelayed?.()
+    }
+    socket['_write'] = delay.bind(undefined, _write)
+    if (_writev) socket['_writev'] = delay.bind(undefined, _writev)
     const resume = (): void => {
       if (this.#hasFailed) socket.destroy()
       Object.assign(socket, { _write, _writev })
@@ -76,8 +83,11 @@ export class HeldResponse {
     }
     this.#release = () => {
       this.#release = undefined
-      if (this.#hasFailed && !this.#isLate) _write.call(socket, refusal, 'latin1', resume)
-      else resume()
+      if (!this.#hasFailed || this.#isLate) return resume()
+      // The refusal takes the turn of a write. An earlier one, such as a 100 Continue, may be under way, and TLS aborts the process at two.
+      onDelayed = () => _write.call(socket, refusal, 'latin1', resume)
+      if (delayed) onDelayed()
+      else if (socket.writable) socket.write('')
     }
     if (this.#pending === 0) this.#release()
   }

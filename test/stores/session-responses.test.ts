@@ -1,6 +1,7 @@
 /** A response of Express waits until its session is stored. */
 import { EventEmitter, once } from 'node:events'
 import { Agent, createServer, request as httpRequest } from 'node:http'
+import { createServer as createHttpsServer, request as httpsRequest } from 'node:https'
 import { connect } from 'node:net'
 import { Readable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
@@ -11,6 +12,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { NitroError } from '../../src/index.ts'
 import { sessionStore } from '../../src/stores/index.ts'
 import { SharedLeases } from '../../src/stores/shared-leases.ts'
+import { TestAuthority, pkcs8 } from '../identity/test-authority.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { begin } from './world.ts'
 
@@ -248,4 +250,25 @@ test.each([false, true])('a held response closes when its client has gone (the w
   socket.write(`GET / HTTP/1.1\r\nHost: a\r\nCookie: ${cookie}\r\n\r\n`)
   await once(events, 'closed')
   expect((await send('/user', cookie)).body).toBe(fail ? 'ann' : 'bob')
+})
+
+test.each([
+  ['a redirect', (response) => response.redirect('/user')],
+  ['headers that are not written yet', (response) => response.writeHead(200)],
+])('over TLS, the 500 in place of %s waits for a 100 Continue that is under way', async (_name, respond) => {
+  const { store } = await begin()
+  const spy = vi.spyOn(SharedLeases.prototype, 'write').mockRejectedValue(new NitroError('Closed', 'closed'))
+  const app = express().use(session({ ...options, store: sessionStore(store, { base: session.Store }) }))
+  const authority = await TestAuthority.found()
+  const { certificate: cert, key } = await authority.issue({ name: 'site', hosts: ['127.0.0.1'] })
+  const server = createHttpsServer({ cert, key: pkcs8(key) }, app.use(loggingIn(respond))).listen(0, '127.0.0.1')
+  onTestFinished(() => {
+    spy.mockRestore()
+    server.close().closeAllConnections()
+  })
+  await once(server, 'listening')
+  const target = { host: '127.0.0.1', port: server.address().port, ca: authority.certificate, agent: false }
+  const sent = httpsRequest({ ...target, method: 'POST', headers: { expect: '100-continue' } })
+  const [response] = await once(sent.end(), 'response')
+  expect(response.resume().statusCode).toBe(500)
 })
