@@ -43,8 +43,12 @@ export class Downtime {
     return logClock.missedMs >= downtimeMsMin && memberStatus.machine?.activation.flagOn(downtimeFlag) === true
   }
 
+  /** A frame may have waited through this member's pause, so it lowers no offset until that pause is dealt with. */
   heard(member: number, wallMs: number): void {
-    this.wallOffsetsMs.set(member, wallMs - this.options.clock.monotonicMs())
+    const { clock, logClock } = this.options
+    const offsetMs = wallMs - clock.monotonicMs()
+    const isLower = offsetMs < (this.wallOffsetsMs.get(member) ?? -Infinity)
+    if (!isLower || logClock.missedMs < downtimeMsMin) this.wallOffsetsMs.set(member, offsetMs)
   }
 
   /** Whether a leader must hold reads. */

@@ -18,6 +18,9 @@ import type { Clock } from '../../../base/index.ts'
 /** The longest step that is still taken for a busy event loop. */
 const busyStepMsMax = 1000
 
+/** A leader whose majority has paused goes on stamping entries until it steps down. Those entries know nothing of the pause. */
+const unawareMsMax = 2000
+
 /** One node's view of log time, in whole milliseconds. */
 export class LogClock {
   private readonly clock: Clock
@@ -66,7 +69,8 @@ export class LogClock {
   /** A leader's time makes up for what was left out, so `ms` can be negative. Small steps are the jitter of the network. */
   private leaveOut(ms: number): void {
     this.leftOutMs = Math.max(0, this.leftOutMs + ms)
-    if (ms > this.pauseCountsMs) this.leftOutAtMs = Math.max(this.leftOutAtMs, this.estimateMs)
+    if (ms > this.pauseCountsMs)
+      this.leftOutAtMs = Math.max(this.leftOutAtMs, this.estimateMs + Math.min(ms, unawareMsMax))
   }
 
   /**
