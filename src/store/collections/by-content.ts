@@ -34,7 +34,8 @@ export function addTo<Item>(lists: Map<string, Item[]>, name: string, item: Item
 
 /** Equal for values with the same content, whatever the order of their fields. */
 function hashOf(value: unknown): string {
-  if (!isPlain(value)) return String(value)
+  // The text of a date lacks its milliseconds.
+  if (!isPlain(value)) return String(value instanceof Date ? value.getTime() : value)
   const fields = Object.entries(value).filter(([, part]) => part !== undefined)
   return String(fields.map(([name, part]) => `${name}:${hashOf(part)}`).sort())
 }

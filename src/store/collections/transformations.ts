@@ -6,7 +6,7 @@
  * alone, such as trimming, does no harm. Nor does one that gives another type, because its output cannot be taken for its input.
  */
 import { NitroError, type ValuePath, withPath } from '../../../base/index.ts'
-import { ByContent } from './by-content.ts'
+import { ByContent, addTo } from './by-content.ts'
 import { classOf, isObject, isSame } from './difference.ts'
 import { allParts, changedParts, partAt, withParts } from './parts.ts'
 import type { ChangedPart, Part } from './parts.ts'
@@ -66,18 +66,13 @@ function suspectsOf({ read, input, output }: Replacement): Suspect[] {
   // The caller may have converted a part back to the schema's input.
   const parts = transformedParts(input, output).filter(({ path, value }) => !isSame(value, partAt(read, path)))
   if (parts.length === 0) return []
-  const oldParts = allParts(read)
+  const oldParts = byName(allParts(read))
   const isInPlace = ({ path, value }: Part): boolean =>
     isSame(value, partAt(input, path)) || isSame(value, partAt(output, path))
-  return [...new Set(parts.map(nameOf))].flatMap((name) => {
-    const isNamed = (part: Part): boolean => nameOf(part) === name
-    const old = oldParts.filter(isNamed)
-    return match(
-      parts.filter(isNamed),
-      read,
-      old,
-      old.filter((part) => !isInPlace(part)),
-    )
+  return [...byName(parts)].flatMap(([name, named]) => {
+    const old = oldParts.get(name) ?? []
+    const displaced = old.filter((part) => !isInPlace(part))
+    return match(named, read, old, displaced)
   })
 }
 
@@ -109,8 +104,11 @@ async function transformedAgain({ validate, input }: Replacement, suspects: Susp
   }
 }
 
-function nameOf({ path }: Part): string | number | undefined {
-  return path.findLast((step) => typeof step === 'string')
+/** An item has the name of its array. */
+function byName<One extends Part>(parts: readonly One[]): Map<string, One[]> {
+  const lists = new Map<string, One[]>()
+  for (const part of parts) addTo(lists, part.path.findLast((step) => typeof step === 'string') ?? '', part)
+  return lists
 }
 
 function typeOf(value: unknown): string {

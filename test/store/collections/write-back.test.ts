@@ -1,7 +1,7 @@
 /** Values of collections and records that are read and written back, through schemas that strip or transform fields. */
 import { type } from 'arktype'
 import * as v from 'valibot'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { txn } from '../../../src/store/index.ts'
@@ -250,6 +250,20 @@ describe('a record alone', () => {
     await user.change(rename)
     expect((await user.get()).password).toBe('1:secret')
   })
+})
+
+test('a record with thousands of dates in one second is written back without comparing each with all others', async () => {
+  const dates = Array.from({ length: 2_000 }, (_, at) => new Date(at % 1_000))
+  const Log = z.object({ items: z.array(z.object({ at: z.date() })) })
+  await createApp({ cluster: node })
+    .records('logs')
+    .put('a', { items: dates.map((at) => ({ at, note: 'unknown' })) })
+  const logs = app.records('logs', { schema: Log })
+  const { value, version } = await logs.get('a')
+  const comparisons = vi.spyOn(Date.prototype, 'toJSON')
+  onTestFinished(() => comparisons.mockRestore())
+  await logs.put('a', { items: value.items.toReversed() }, { ifVersion: version })
+  expect(comparisons.mock.calls.length).toBeLessThan(50 * dates.length)
 })
 
 describe('a collection alone', () => {
