@@ -1,5 +1,5 @@
 /** Finds items by their content. To compare each item of a long array with all others would block the event loop for seconds. */
-import { isPlain, isSame } from './difference.ts'
+import { classOf, isObject, isPlain, isSame } from './difference.ts'
 
 export class ByContent<Item> {
   private readonly buckets = new Map<string, { readonly item: Item; readonly content: unknown }[]>()
@@ -35,7 +35,8 @@ export function addTo<Item>(lists: Map<string, Item[]>, name: string, item: Item
 /** Equal for values with the same content, whatever the order of their fields. */
 function hashOf(value: unknown): string {
   // The text of a date lacks its milliseconds.
-  if (!isPlain(value)) return String(value instanceof Date ? value.getTime() : value)
+  if (isObject(value) && classOf(value) === 'Date') return String(Number(value))
+  if (!isPlain(value)) return String(value)
   const fields = Object.entries(value).filter(([, part]) => part !== undefined)
   return String(fields.map(([name, part]) => `${name}:${hashOf(part)}`).sort())
 }
