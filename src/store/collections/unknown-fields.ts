@@ -117,8 +117,14 @@ export class UnknownFields {
 /** The caller's item for each written one. A schema may sort or filter the items, or change their fields. */
 function sourcesOf(next: unknown[], written: unknown[]): unknown[] {
   let byField: Map<string, unknown[]> | undefined
+  let common: string[] | undefined
   const search = (item: Fields): unknown => {
     const lists = (byField ??= itemsByField(next))
+    // If the schema has converted a field that all items have, none can agree, and to try each would take seconds.
+    const isConverted = (name: string): boolean =>
+      Object.hasOwn(item, name) && !lists.has(`${name}:${String(item[name])}`)
+    common ??= commonNames(next)
+    if (common.some(isConverted)) return undefined
     const alike = scalarFields(item).map((field) => lists.get(field) ?? next)
     const [fewest = next] = alike.sort((one, other) => one.length - other.length)
     return fewest.find((other) => isSameItem(other, item))
@@ -127,6 +133,12 @@ function sourcesOf(next: unknown[], written: unknown[]): unknown[] {
   const hasSameOrder =
     next.length === written.length && found.every((item, at) => item === undefined || item === next[at])
   return hasSameOrder ? next : found
+}
+
+/** The names of the fields that {@link isSameItem} compares in every item. */
+function commonNames(items: unknown[]): string[] {
+  const objects = items.filter(isPlain)
+  return Object.keys(objects[0] ?? {}).filter((name) => objects.every((item) => isCompared(item[name])))
 }
 
 function itemsByField(items: unknown[]): Map<string, unknown[]> {
@@ -200,8 +212,10 @@ function tagged(read: unknown, stripped: Stripped | undefined, names: ReadonlySe
 /** Compares only fields that hold no objects, and as text, because a schema may add defaults and coerce types. */
 function isSameItem(given: unknown, written: Fields): boolean {
   const agrees = ([name, part]: [string, unknown]): boolean =>
-    !['string', 'number', 'boolean'].includes(typeof part) ||
-    !Object.hasOwn(written, name) ||
-    String(part) === String(written[name])
+    !isCompared(part) || !Object.hasOwn(written, name) || String(part) === String(written[name])
   return isPlain(given) && Object.entries(given).every(agrees)
+}
+
+function isCompared(part: unknown): boolean {
+  return ['string', 'number', 'boolean'].includes(typeof part)
 }

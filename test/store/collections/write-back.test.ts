@@ -252,18 +252,18 @@ describe('a record alone', () => {
   })
 })
 
-test('a record with thousands of dates in one second is written back without comparing each with all others', async () => {
-  const dates = Array.from({ length: 2_000 }, (_, at) => new Date(at % 1_000))
-  const Log = z.object({ items: z.array(z.object({ at: z.date() })) })
-  await createApp({ cluster: node })
-    .records('logs')
-    .put('a', { items: dates.map((at) => ({ at, note: 'unknown' })) })
-  const logs = app.records('logs', { schema: Log })
+test.each([
+  ['dates in one second', (ms) => new Date(ms), 'toJSON'],
+  ['texts that the schema converts', (ms) => new Date(ms).toISOString(), 'toString'],
+])('a record with thousands of %s is written back without comparing each with all others', async (_name, make, use) => {
+  const items = Array.from({ length: 2_000 }, (_, at) => ({ at: make(at % 1_000), note: 'unknown' }))
+  await createApp({ cluster: node }).records('logs').put('a', { items })
+  const logs = app.records('logs', { schema: z.object({ items: z.array(z.object({ at: z.coerce.date() })) }) })
   const { value, version } = await logs.get('a')
-  const comparisons = vi.spyOn(Date.prototype, 'toJSON')
+  const comparisons = vi.spyOn(Date.prototype, use)
   onTestFinished(() => comparisons.mockRestore())
   await logs.put('a', { items: value.items.toReversed() }, { ifVersion: version })
-  expect(comparisons.mock.calls.length).toBeLessThan(50 * dates.length)
+  expect(comparisons.mock.calls.length).toBeLessThan(50 * items.length)
 })
 
 describe('a collection alone', () => {
