@@ -1,7 +1,7 @@
 /** Values of collections and records that are read and written back, through schemas that strip or transform fields. */
 import { type } from 'arktype'
 import * as v from 'valibot'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { txn } from '../../../src/store/index.ts'
@@ -250,6 +250,20 @@ describe('a record alone', () => {
     await user.change(rename)
     expect((await user.get()).password).toBe('1:secret')
   })
+})
+
+test.each([
+  ['dates in one second', (ms) => new Date(ms), 'toJSON'],
+  ['texts that the schema converts', (ms) => new Date(ms).toISOString(), 'toString'],
+])('a record with thousands of %s is written back without comparing each with all others', async (_name, make, use) => {
+  const items = Array.from({ length: 2_000 }, (_, at) => ({ at: make(at % 1_000), note: 'unknown' }))
+  await createApp({ cluster: node }).records('logs').put('a', { items })
+  const logs = app.records('logs', { schema: z.object({ items: z.array(z.object({ at: z.coerce.date() })) }) })
+  const { value, version } = await logs.get('a')
+  const comparisons = vi.spyOn(Date.prototype, use)
+  onTestFinished(() => comparisons.mockRestore())
+  await logs.put('a', { items: value.items.toReversed() }, { ifVersion: version })
+  expect(comparisons.mock.calls.length).toBeLessThan(50 * items.length)
 })
 
 describe('a collection alone', () => {
