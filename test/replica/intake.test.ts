@@ -56,6 +56,7 @@ function setUp(leaderId: number) {
     wake: () => undefined,
     hooks: {},
     deployed: {} as DeployedHooks,
+    backlogs: { check: () => {} },
     failed: (error) => expect.unreachable(String(error)),
   })
   const peers = {

@@ -39,7 +39,10 @@ export async function checkFreshInput(replacement: Replacement): Promise<void> {
   const passedOn = suspectsOf(replacement).filter(({ isRead }) => isRead)
   const [found] = await transformedAgain(replacement, passedOn)
   if (found === undefined) return
-  throw secondTransformation(found.path, "give the schema's input, or transform the value before you write it")
+  throw secondTransformation(
+    found.path,
+    "it equals what a read gives, so pass the schema's input; if it is new input, delete the value first",
+  )
 }
 
 /**
