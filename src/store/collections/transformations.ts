@@ -58,10 +58,10 @@ export async function unchangedParts(replacement: Replacement): Promise<{ path: 
 
 export function secondTransformation(
   path: ValuePath,
-  advice = "write the schema's input with a plain put, or transform the value before you write it",
+  advice = "write the schema's input with a plain put, or transform the value before you write it, and not in the schema",
 ): NitroError {
   const problem = withPath('the schema would transform a value', path)
-  return new NitroError('InvalidArgument', `${problem} a second time; ${advice}, and not in the schema`)
+  return new NitroError('InvalidArgument', `${problem} a second time; ${advice}`)
 }
 
 /** Items and objects move, so a part is compared with all fields of its name in the read. */
