@@ -28,7 +28,7 @@ cluster      7  failover, membership, watches, locks, bad input, durability
 replicas    12  identical replicas form and heal their cluster, embedded and as servers
 shop         8  the example shop through a deploy and a killed leader, and beside a careless application
 thirdparty   5  Parse Server and Better Auth from npm, in place of Redis, through a deploy and a killed leader
-partitions   8  partitions of a real network under Raft and BFT, and a Socket.IO chat, in network namespaces
+partitions  10  partitions of a real network under Raft, BFT and replicas, and a Socket.IO chat, in network namespaces
 damage       9  damage to every file of a node
 recovery     7  lost majorities, new addresses, backups, deleted keys, scrubbing, a new authority
 exhaustion   4  small disks and heaps are filled with every kind of data
@@ -233,6 +233,7 @@ suite_thirdparty() {
 needs_partitions() { echo chromium iproute2 nftables util-linux; }
 suite_partitions() {
   beside "partitions of a real network" "$e2e partitions"
+  beside "deploys during a partition, and a vanished archive" "on_node 24 $e2e founding"
   beside "a Socket.IO chat through a deploy and a killed leader" "on_node 24 $e2e chat"
 }
 

@@ -70,6 +70,13 @@ export class Network {
     return network
   }
 
+  /** Adds hosts that are named by their addresses. */
+  async addHosts(count: number): Promise<string[]> {
+    const hosts = Array.from({ length: count }, (_, at) => `192.0.2.${this.pids.size + at}`)
+    for (const host of hosts) await this.add(host)
+    return hosts
+  }
+
   private async add(name: string): Promise<void> {
     // This process keeps the namespace alive until its input closes. Its output says that the namespace exists.
     const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat'], { stdio: ['pipe', 'pipe', 'inherit'] })
@@ -92,14 +99,14 @@ export class Network {
     return ['nsenter', '--net', '--target', String(this.pids.get(host))]
   }
 
-  /** Replaces all blocks. Packets are dropped where they arrive, so that the sender's kernel reports no error. */
-  async set(blocks: readonly Block[]): Promise<void> {
+  /** Replaces the blocks at these hosts. Packets are dropped where they arrive, so that the sender's kernel reports no error. */
+  async set(blocks: readonly Block[], hosts = [...this.pids.keys()]): Promise<void> {
     const ruleOf = ({ from, isRefused = false }: Block): string => {
       const verdict = isRefused ? 'tcp flags & rst == 0 reject with tcp reset' : 'drop'
       return `ip saddr { ${from.map((host) => this.addresses[host]).join(', ')} } ${verdict};`
     }
     const table = 'table inet partition'
-    const changes = [...this.pids.keys()].map((host) => {
+    const changes = hosts.map((host) => {
       const rules = blocks.filter(({ to }) => to.includes(host)).map(ruleOf)
       const chain = `chain arriving { type filter hook input priority 0; ${rules.join(' ')} }`
       return this.run(host, ['nft', `add ${table}; delete ${table}; ${table} { ${chain}; }`])

@@ -4,6 +4,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MemberInfo } from '../../../src/api/index.ts'
 import { type Report, expect, freePorts, until } from '../harness/index.ts'
+import type { Network } from '../partitions/network.ts'
 import { type Kind, type Options, Replica } from './replica.ts'
 
 export type Case = (report: Report, fleet: Fleet, isShort: boolean) => Promise<void>
@@ -18,6 +19,12 @@ export interface Settled {
   readonly members: readonly MemberInfo[]
 }
 
+/** The unused hosts of a real network, for replicas that do not share this process's loopback addresses. */
+interface Hosts {
+  readonly network: Network
+  readonly hosts: string[]
+}
+
 export class Fleet {
   /** The replicas that have a DNS record. */
   replicas: Replica[] = []
@@ -29,14 +36,16 @@ export class Fleet {
   private readonly kind: Kind
   private readonly all: Replica[] = []
   private lastHost = 1
+  private readonly real: Hosts | undefined
 
-  static async make(directory: string, kind: Kind): Promise<Fleet> {
+  static async make(directory: string, kind: Kind, real?: Hosts): Promise<Fleet> {
     mkdirSync(directory)
     const [port] = await freePorts(1)
-    return new Fleet(directory, kind, port)
+    return new Fleet(directory, kind, port, real)
   }
 
-  private constructor(directory: string, kind: Kind, port: number) {
+  private constructor(directory: string, kind: Kind, port: number, real: Hosts | undefined) {
+    this.real = real
     this.directory = directory
     this.kind = kind
     this.port = port
@@ -45,14 +54,16 @@ export class Fleet {
   }
 
   nextHost(): string {
-    return `127.0.0.${++this.lastHost}`
+    return this.real?.hosts.shift() ?? `127.0.0.${++this.lastHost}`
   }
 
   /** Adds replicas with empty directories and publishes their addresses, but does not start them. */
   add(count: number, options: Options = {}): Replica[] {
     const added = Array.from({ length: count }, () => {
       const host = this.nextHost()
-      return new Replica(this.kind, join(this.directory, host), host, this.port, { ...this.options, ...options })
+      const replica = new Replica(this.kind, join(this.directory, host), host, this.port, { ...this.options, ...options })
+      replica.wrapper = this.real?.network.wrapper(host) ?? []
+      return replica
     })
     this.all.push(...added)
     this.replicas = [...this.replicas, ...added]

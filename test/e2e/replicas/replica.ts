@@ -18,10 +18,12 @@ const withResolver = { NODE_OPTIONS: `--import=${resolverUrl}` }
 export class Replica {
   host: string
   options: Options
+  /** The words that run the process in a network namespace. */
+  wrapper: readonly string[] = []
   /** All processes of this replica, the latest first. */
   readonly processes: ServerProcess[] = []
   readonly dataDir: string
-  private readonly kind: Kind
+  readonly kind: Kind
   private readonly port: number
 
   constructor(kind: Kind, dataDir: string, host: string, port: number, options: Options) {
@@ -52,7 +54,7 @@ export class Replica {
             args: [join(root, 'dist/src/index.js'), JSON.stringify(options)],
           }
     const environment = { ...withResolver, E2E_HOST: this.host }
-    this.processes.unshift(new ServerProcess({ ...command, environment, logPath: `${this.dataDir}.log` }))
+    this.processes.unshift(new ServerProcess({ ...command, environment, wrapper: this.wrapper, logPath: `${this.dataDir}.log` }))
     return this
   }
 

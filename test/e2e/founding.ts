@@ -1,0 +1,48 @@
+/**
+ * Replicas whose settings never change after the first deploy, on a real network: `npm run e2e -- founding [CASE...]`.
+ * Each replica has a network namespace of its own. Needs Linux with ip, nft, unshare and nsenter, and root or user namespaces.
+ *
+ * Each case runs once with `openNode` and once with `nitrostate server`:
+ *
+ *   partition  a deploy while a partition hides the running replicas, from DNS too
+ *   archive    the same with an automatic restore, whose archive both sides can reach
+ *   vanished   all disks are lost twice: first the archive is there, and then it is empty
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { archive, partition, vanished } from './founding/cases.ts'
+import type { Case } from './founding/cases.ts'
+import { chosenParts, main } from './harness/index.ts'
+import { Network, isInOwnNamespace, runInOwnNamespace, whyUnsupported } from './partitions/network.ts'
+import { Fleet } from './replicas/fleet.ts'
+import { resolverUrl } from './replicas/replica.ts'
+
+const hostsPerFleet = 9
+const { chosen } = chosenParts<Case>('founding', { partition, archive, vanished })
+
+if (!isInOwnNamespace()) {
+  const reason = whyUnsupported()
+  if (reason !== undefined) process.stdout.write(`left out: ${reason}\n`)
+  process.exit(reason === undefined ? await runInOwnNamespace(fileURLToPath(import.meta.url)) : 0)
+}
+
+await main('founding', async ({ report, directory }) => {
+  process.env['E2E_DNS'] = join(directory, 'dns')
+  mkdirSync(process.env['E2E_DNS'])
+  await import(resolverUrl)
+  process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')
+  const network = await Network.make([])
+
+  for (const [name, run] of chosen) {
+    const runs = []
+    for (const kind of ['openNode', 'server'] as const) {
+      const hosts = await network.addHosts(hostsPerFleet)
+      const fleet = await Fleet.make(join(directory, `${name}-${kind}`), kind, { network, hosts })
+      runs.push(
+        report.group(`${name}, ${kind}`, (group) => run(group, fleet, network).finally(() => fleet.clear())),
+      )
+    }
+    await Promise.all(runs)
+  }
+})
