@@ -39,9 +39,7 @@ await main('founding', async ({ report, directory }) => {
     for (const kind of ['openNode', 'server'] as const) {
       const hosts = await network.addHosts(hostsPerFleet)
       const fleet = await Fleet.make(join(directory, `${name}-${kind}`), kind, { network, hosts })
-      runs.push(
-        report.group(`${name}, ${kind}`, (group) => run(group, fleet, network).finally(() => fleet.clear())),
-      )
+      runs.push(report.group(`${name}, ${kind}`, (group) => run(group, fleet, network).finally(() => fleet.clear())))
     }
     await Promise.all(runs)
   }

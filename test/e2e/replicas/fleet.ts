@@ -61,7 +61,10 @@ export class Fleet {
   add(count: number, options: Options = {}): Replica[] {
     const added = Array.from({ length: count }, () => {
       const host = this.nextHost()
-      const replica = new Replica(this.kind, join(this.directory, host), host, this.port, { ...this.options, ...options })
+      const replica = new Replica(this.kind, join(this.directory, host), host, this.port, {
+        ...this.options,
+        ...options,
+      })
       replica.wrapper = this.real?.network.wrapper(host) ?? []
       return replica
     })

@@ -54,7 +54,9 @@ export class Replica {
             args: [join(root, 'dist/src/index.js'), JSON.stringify(options)],
           }
     const environment = { ...withResolver, E2E_HOST: this.host }
-    this.processes.unshift(new ServerProcess({ ...command, environment, wrapper: this.wrapper, logPath: `${this.dataDir}.log` }))
+    this.processes.unshift(
+      new ServerProcess({ ...command, environment, wrapper: this.wrapper, logPath: `${this.dataDir}.log` }),
+    )
     return this
   }
 

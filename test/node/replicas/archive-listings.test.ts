@@ -87,6 +87,18 @@ describe.each(['a list', 'a whole fetch'])('with %s', (mode) => {
     },
   )
 
+  test('replicas also wait beside a cluster that ships only every five minutes', async () => {
+    const world = new Shipping(alone('a'))
+    world.backup.continuousMs = 300_000
+    await world.start('a')
+    await world.write('first')
+    await world.pass(310_000)
+    world.reader = 'b'
+    showing(world, (names) => names)
+    const copy = await world.start('b', alone('b'))
+    await expect(copy.ready({ timeoutMs: 1_000_000 })).rejects.toThrow('another cluster still writes to the archive')
+  })
+
   test('a copy that ships elsewhere starts from an archive that grows', async () => {
     const world = await used(['a'])
     const before = await world.list()

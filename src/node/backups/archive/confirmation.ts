@@ -16,8 +16,6 @@ import type { FetchPlan } from './download.ts'
 import { hasGrown } from './listing.ts'
 import type { Listing } from './listing.ts'
 
-/** The longest time for which an archive is watched, since the service is down meanwhile. */
-const quietMsMax = 60_000
 /** An archive whose newest point is this much older than the time of watching is not watched. It allows for clocks and a new maker. */
 const staleMs = 60_000
 /** The pause before a listing that lacks the record is repeated. */
@@ -39,7 +37,7 @@ export class Confirmation {
   constructor(plan: FetchPlan, ports: ReplicaPorts) {
     this.plan = plan
     this.ports = ports
-    this.quietMs = Math.min(1.5 * plan.intervalMs + 2_000, quietMsMax)
+    this.quietMs = 1.5 * plan.intervalMs + 2_000
   }
 
   /** Call it for each listing as soon as it has arrived. */
@@ -55,9 +53,12 @@ export class Confirmation {
    */
   async confirm(first: Listing, pointMs: number | undefined, request: ConfirmRequest): Promise<boolean> {
     const { clock, logger } = this.ports
-    if (pointMs !== undefined && clock.wallMs() - pointMs < this.quietMs + staleMs) {
-      request.waitsFor('making sure that no other cluster writes to the archive')
-      await this.wait(this.quietLeftMs, request)
+    const untilStaleMs = pointMs === undefined ? 0 : pointMs + this.quietMs + staleMs - clock.wallMs()
+    const watchMs = Math.min(this.quietLeftMs, untilStaleMs)
+    if (watchMs > 0) {
+      const seconds = Math.ceil(watchMs / 1_000)
+      request.waitsFor(`making sure that no other cluster writes to the archive, which takes ${seconds} s`)
+      await this.wait(watchMs, request)
     }
     request.waitsFor('listing the archive again')
     const second = await this.listWithRecord(request)
