@@ -19,6 +19,17 @@ export function escapeText(text: string): string {
   )
 }
 
+/**
+ * Escapes a log entry that may have several lines, such as a stack. The later lines are indented, so that no text can pose
+ * as another entry.
+ */
+export function escapeLogEntry(text: string): string {
+  return text
+    .split(/\n(?: {4})?/)
+    .map(escapeText)
+    .join('\n    ')
+}
+
 /** The first `charsMax` code points of a text, followed by `...` if it has more. */
 export function truncated(text: string, charsMax: number): string {
   if (text.length <= charsMax) return text

@@ -9,6 +9,7 @@ import type { Random } from './ports/random.ts'
 import type { Wasm } from './ports/wasm.ts'
 import { NitroError, messageOf } from './errors.ts'
 import { untraced } from './open-telemetry.ts'
+import { escapeLogEntry } from './printable.ts'
 
 declare const performance: { now(): number }
 declare const crypto: { getRandomValues<T extends Uint8Array | Uint32Array>(into: T): T }
@@ -16,7 +17,7 @@ declare function setTimeout(run: () => void, delayMs: number): unknown
 declare function clearTimeout(handle: unknown): void
 declare const setImmediate: ((run: () => void) => unknown) | undefined
 declare const MessageChannel: new () => { readonly port1: TurnPort; readonly port2: TurnPort }
-declare const console: { warn(...parts: string[]): void }
+declare const console: { warn(...parts: unknown[]): void }
 declare const process:
   | {
       getBuiltinModule?(name: 'node:async_hooks'): AsyncHooks | undefined
@@ -26,11 +27,19 @@ declare const process:
       getBuiltinModule?(name: 'node:os'): { uptime(): number } | undefined
       getBuiltinModule?(name: 'node:vm'): { runInNewContext(code: 'Date.now'): () => number } | undefined
       readonly platform?: string
+      readonly stderr?: ErrorStream
       listenerCount?(event: string): number
       emitWarning?(message: string, type: string): void
       readonly nextTick?: (run: () => void) => void
     }
   | undefined
+
+interface ErrorStream {
+  readonly writableLength: number
+  write(chunk: string | Uint8Array): unknown
+  listeners(event: 'error'): unknown[]
+  on(event: 'error', listener: () => void): unknown
+}
 
 interface AsyncHooks {
   readonly AsyncLocalStorage: new () => AsyncLocalStorage
@@ -53,8 +62,29 @@ export function systemWasm(): Wasm | undefined {
 
 /** Emits a process warning. Browsers have no `process`, or a substitute without warnings, and get it on the console. */
 export function systemWarn(message: string): void {
-  if (typeof process !== 'undefined' && process.emitWarning) process.emitWarning(message, 'NitroStateWarning')
-  else console.warn('NitroStateWarning:', message)
+  const text = escapeLogEntry(message)
+  ignoreFailedWrites()
+  if (typeof process !== 'undefined' && process.emitWarning) process.emitWarning(text, 'NitroStateWarning')
+  else console.warn('NitroStateWarning:', text)
+}
+
+/** How much output may wait for the reader of a pipe. */
+const unreadOutputMax = 4 * 1024 * 1024
+
+/** Writes to standard error, or to the console where there is none. Output that nobody reads is dropped. */
+export function systemWriteError(chunk: string | Uint8Array): void {
+  ignoreFailedWrites()
+  const stream = typeof process === 'undefined' ? undefined : process.stderr
+  if (stream === undefined) console.warn(chunk)
+  else if (stream.writableLength <= unreadOutputMax) stream.write(chunk)
+}
+
+function ignoreError(): void {}
+
+/** If standard error is a closed pipe or a file on a full disk, a warning would end a process that has no listener there. */
+function ignoreFailedWrites(): void {
+  const stream = typeof process === 'undefined' ? undefined : process.stderr
+  if (stream?.listeners('error').includes(ignoreError) === false) stream.on('error', ignoreError)
 }
 
 /** Whether this is Deno without all of these permissions. It would then hold the process up to ask at the terminal. */

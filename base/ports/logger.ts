@@ -1,4 +1,5 @@
 /** The port for structured logging. As in pino, the fields come first and then the message. */
+import { escapeLogEntry } from '../printable.ts'
 
 /** The named values of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>
@@ -30,13 +31,15 @@ export function withChild(logger: BasicLogger): Logger {
 
 /** Each line looks up its function anew, because error trackers and tests replace those of `console`. */
 function withFields(logger: BasicLogger, bound: LogFields): Logger {
+  // The console escapes the fields, but prints the message as it is.
+  const shown = (message: string): string => (logger === console ? escapeLogEntry(message) : message)
   return {
     debug: (fields, message) => {
       if (logger !== console) logger.debug({ ...bound, ...fields }, message)
     },
-    info: (fields, message) => logger.info({ ...bound, ...fields }, message),
-    warn: (fields, message) => logger.warn({ ...bound, ...fields }, message),
-    error: (fields, message) => logger.error({ ...bound, ...fields }, message),
+    info: (fields, message) => logger.info({ ...bound, ...fields }, shown(message)),
+    warn: (fields, message) => logger.warn({ ...bound, ...fields }, shown(message)),
+    error: (fields, message) => logger.error({ ...bound, ...fields }, shown(message)),
     child: (fields) => withFields(logger, { ...bound, ...fields }),
   }
 }

@@ -205,7 +205,7 @@ export interface OnceOptions extends Omit<AcquireOptions, 'waitMs' | 'maxHoldMs'
   readonly runTimeoutMs?: number | undefined
   /**
    * Receives errors thrown by a run, and failures to reach the cluster. Neither stops the job. Errors thrown by
-   * `onError` go to the logger, or else become process warnings.
+   * `onError` go to the logger, or else to standard error.
    */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal stops the job on this member. */
@@ -281,7 +281,7 @@ export interface AssignOptions extends Omit<AcquireOptions, 'waitMs' | 'maxHoldM
   readonly items: readonly string[]
   /** How long the work on an item may take to stop before the item is reassigned. At most 2^31 - 1. Default 10,000. */
   readonly graceMs?: number | undefined
-  /** Receives errors thrown by `work`, and failures to reach the cluster. Default: the logger, or else a process warning. */
+  /** Receives errors thrown by `work`, and failures to reach the cluster. Default: the logger, or else standard error. */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal leaves the group. */
   readonly signal?: AbortSignal | undefined

@@ -1,6 +1,6 @@
 /** The logger of servers, runners and gateways. pino writes JSON lines, which become plain text for a terminal. */
 import { type DestinationStream, pino } from 'pino'
-import type { Logger } from '../../base/index.ts'
+import { type Logger, escapeText } from '../../base/index.ts'
 import type { ServerHost } from './host.ts'
 import { prettyLine } from './pretty-log.ts'
 
@@ -14,8 +14,10 @@ export interface LoggerOptions {
 
 export function createLogger(options: LoggerOptions): Logger {
   const { write, colors } = options
-  const destination: DestinationStream =
-    options.format === 'json' ? { write } : { write: (line) => write(prettyLine(line, colors)) }
+  const destination: DestinationStream = {
+    // JSON leaves some control characters as they are. Their escapes are valid JSON.
+    write: (line) => write(options.format === 'json' ? `${escapeText(line.trimEnd())}\n` : prettyLine(line, colors)),
+  }
   const settings = {
     level: options.level,
     base: null,

@@ -1,18 +1,22 @@
 /** Turns a JSON log line into one line of text: time, level, message, and then the fields. */
 import picocolors from 'picocolors'
+import { escapeLogEntry, escapeText } from '../../base/index.ts'
 
 const shades = { debug: 'gray', info: 'green', warn: 'yellow', error: 'red' } as const
 
-/** Formats one JSON line. Any other text is returned unchanged. The result ends with a newline. */
+/** Formats one JSON line. Any other text is only escaped. */
 export function prettyLine(line: string, colors: boolean): string {
   const record = parse(line)
-  if (record === undefined) return line
+  if (record === undefined) return line.replace(/[^\n]+/g, escapeText)
   const paint = picocolors.createColors(colors)
   const { time, level, msg, ...fields } = record
-  const label = String(level)
+  const label = escapeText(String(level))
   const shade = Object.hasOwn(shades, label) ? shades[label as keyof typeof shades] : 'white'
-  const facts = Object.entries(fields).map(([name, value]) => `${paint.dim(`${name}=`)}${fact(value)}`)
-  return `${[paint.dim(clockTime(time)), paint[shade](label.padEnd(5)), String(msg ?? ''), ...facts].join(' ').trimEnd()}\n`
+  const facts = Object.entries(fields).map(
+    ([name, value]) => paint.dim(`${escapeText(name)}=`) + escapeText(fact(value)),
+  )
+  const start = [paint.dim(escapeText(clockTime(time))), paint[shade](label.padEnd(5))]
+  return `${[...start, escapeLogEntry(String(msg ?? '')), ...facts].join(' ').trimEnd()}\n`
 }
 
 function parse(line: string): Record<string, unknown> | undefined {

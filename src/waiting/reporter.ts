@@ -6,6 +6,7 @@ import {
   silentLogger,
   silentMetrics,
   stackOf,
+  standardErrorLogger,
   systemWarn,
   warnOnce,
   withChild,
@@ -72,6 +73,7 @@ export class Reporter {
  */
 export function guardedLogger(given: BasicLogger, inContext: RunInContext = captureContext()): Logger {
   if (given === silentLogger) return silentLogger
+  if (given === standardErrorLogger) return standardErrorLogger
   const logger = withChild(given)
   const failed = (error: unknown): void => warnOnce('failed logger', () => `the logger has failed: ${reasonOf(error)}`)
   const at =

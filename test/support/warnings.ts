@@ -1,6 +1,6 @@
-/** Collects the warnings of callers' mistakes. */
+/** Collects process warnings, and the entries of the default logger. */
 import { onTestFinished, vi } from 'vitest'
-import { warnedKinds } from '../../base/index.ts'
+import { errorOutput, warnedKinds } from '../../base/index.ts'
 
 /** Returns a function that takes the warnings so far, after which every kind is reported anew. */
 export function captureWarnings(): () => string[] {
@@ -8,7 +8,11 @@ export function captureWarnings(): () => string[] {
   const spy = vi.spyOn(process, 'emitWarning').mockImplementation((message, type: unknown) => {
     if (type === 'NitroStateWarning') messages.push(String(message))
   })
-  onTestFinished(() => spy.mockRestore())
+  const log = vi.spyOn(errorOutput, 'write').mockImplementation((text) => void messages.push(text))
+  onTestFinished(() => {
+    spy.mockRestore()
+    log.mockRestore()
+  })
   warnedKinds.clear()
   return () => {
     warnedKinds.clear()

@@ -2,10 +2,10 @@
  * Implements `keepDocs`: downloads all documents under a key prefix to the device, and watches the prefix to keep them
  * current.
  */
-import { fromLatin1, isNitroError, latin1, messageOf } from '../../../base/index.ts'
+import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
 import { documentEventOf, documentWatchFilters, documentsBounds } from '../../../execution/format/document-codec.ts'
 import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
-import { pause } from '../../waiting/index.ts'
+import { Reporter, pause } from '../../waiting/index.ts'
 import type { BackgroundSync } from './background-sync.ts'
 import type { DocumentLog } from '../log.ts'
 import { areOtherClusters, clusterOf } from '../restore-gap.ts'
@@ -110,8 +110,8 @@ export class PrefixSync implements KeptDocuments {
             .then(() => this.begin())
             .catch((cause: unknown) => {
               if (!isNitroError(cause, 'Closed'))
-                this.parts.device.logger.error(
-                  { reason: messageOf(cause) },
+                new Reporter(this.parts.device.logger).error(
+                  cause,
                   'documents are no longer kept current on this device',
                 )
             })

@@ -2,7 +2,7 @@
  * Assembles the guard of a node's programs from the parts in `guards/`. It catches mistakes, not malice: it cannot replace
  * a function that a module has already copied (`const { now } = Date`).
  */
-import { silentLogger, systemScheduler } from '../../../base/index.ts'
+import { systemScheduler } from '../../../base/index.ts'
 import type { Clock, Logger } from '../../../base/index.ts'
 import type { MethodGuard } from '../../../execution/index.ts'
 import { defaultCallTimeoutMs } from '../../replica/index.ts'
@@ -22,12 +22,6 @@ export const methodGuard: MethodGuard = new SwappingGuard(alwaysGuarded, false)
 /** As {@link methodGuard}, but files and other processes can't be used either. */
 export const strictMethodGuard: MethodGuard = new SwappingGuard([...alwaysGuarded, ...guardedIfStrict], true)
 
-/** Without the guard, a failed promise would have ended the process. On a node without a log it must not pass in silence. */
-const processWarnings: Pick<Logger, 'warn'> = {
-  warn: (fields, message) =>
-    process.emitWarning(message, { type: 'NitroStateWarning', detail: JSON.stringify(fields) }),
-}
-
 /**
  * The guard of a node with these options. A node without programs has none, and leaves the process untouched. `restart`
  * replaces the advice that is printed when endless work ends the process.
@@ -41,12 +35,7 @@ export function guardOf(options: NodeOptions, logger: Logger, clock: Clock, rest
   }
   const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
   if (!isRealNode) return inner
-  return new ContainingGuard(
-    inner,
-    logger === silentLogger ? processWarnings : logger,
-    clock,
-    leftoversOf(options, logger, restart),
-  )
+  return new ContainingGuard(inner, logger, clock, leftoversOf(options, logger, restart))
 }
 
 /** Under virtual time nothing is watched, and only the real file system can save a call. */

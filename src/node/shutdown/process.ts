@@ -1,6 +1,6 @@
 /** The port through which a shutdown reaches its process, and the adapter for the real one. */
-import { NitroError, silentLogger, systemScheduler } from '../../../base/index.ts'
-import type { LogFields, Logger, Scheduler } from '../../../base/index.ts'
+import { NitroError, standardErrorLogger, systemScheduler } from '../../../base/index.ts'
+import type { Logger, Scheduler } from '../../../base/index.ts'
 
 const signals = ['SIGTERM', 'SIGINT'] as const
 export type StopSignal = (typeof signals)[number]
@@ -16,15 +16,11 @@ export interface ProcessPort {
   exit(code: number): void
 }
 
-function write({ reason, stack = reason }: LogFields, message: string): void {
-  process.stderr.write(`nitrostate: ${message}${typeof stack === 'string' ? `: ${stack}` : ''}\n`)
-}
-
 let isListening = false
 
 export const systemProcess: ProcessPort = {
   scheduler: systemScheduler,
-  logger: { ...silentLogger, warn: write, error: write },
+  logger: standardErrorLogger,
   onSignal(listener) {
     // The first of two shutdowns to finish would end the process in the middle of the other.
     if (isListening) {

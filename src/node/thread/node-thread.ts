@@ -1,7 +1,14 @@
 /** On the application's thread: starts the node's thread, keeps a copy of its status, and notices its end. */
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
-import { NitroError, asNitroError, checkTimeout, isNitroError, messageOf } from '../../../base/index.ts'
+import {
+  NitroError,
+  asNitroError,
+  checkTimeout,
+  isNitroError,
+  messageOf,
+  standardErrorLogger,
+} from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { NodePosition, NodeStatus } from '../../api/index.ts'
 import { defaultTimeoutMs } from '../../replica/index.ts'
@@ -58,7 +65,7 @@ export class NodeThread {
     })
     serveShipping(this.channel, options.backup)
     receiveOutput(this.channel, shared, options)
-    this.ended = this.end(options.logger)
+    this.ended = this.end(options.logger ?? standardErrorLogger)
   }
 
   /** Opens the node. If that fails, the thread is gone before the error is thrown. */
@@ -84,7 +91,7 @@ export class NodeThread {
     this.reportTimer = setTimeout(ask, reportMs).unref()
   }
 
-  private async end(logger: Logger | undefined): Promise<NitroError | undefined> {
+  private async end(logger: Logger): Promise<NitroError | undefined> {
     const { channel, worker } = this
     const releaseLocks = holdLocks(channel)
     let stop: { readonly reason: NitroError | undefined } | undefined
@@ -101,12 +108,12 @@ export class NodeThread {
     return reason
   }
 
-  private died(cause: unknown, logger: Logger | undefined): NitroError {
+  private died(cause: unknown, logger: Logger): NitroError {
     if (!this.isOpen) return startError(cause)
     const error = new NitroError('Internal', `the node's thread has died: ${messageOf(cause)}`, { cause })
     this.status = { ...this.status, role: 'stopped', leader: '', ready: false, waiting: error.message }
     this.position = { ...this.position, leaderId: 0 }
-    queueMicrotask(() => logger?.error({ reason: messageOf(cause) }, "the node's thread has died"))
+    queueMicrotask(() => logger.error({ reason: messageOf(cause) }, "the node's thread has died"))
     return error
   }
 }

@@ -1,4 +1,5 @@
 /** Forwards the log, the metrics and the printed text of the node's thread, in bounded memory and without waiting. */
+import { standardErrorLogger, systemWriteError } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
 import { guardedLogger } from '../../waiting/index.ts'
 import { guardedNodeMetrics, guardedPrint } from '../guarded-callbacks.ts'
@@ -105,15 +106,16 @@ export function receiveOutput(
   shared: Int32Array,
   options: Pick<NodeOptions, 'logger' | 'metrics' | 'print'>,
 ): void {
-  const log = options.logger && guardedLogger(options.logger)
+  const log = guardedLogger(options.logger ?? standardErrorLogger)
   const metrics = options.metrics && guardedNodeMetrics(options.metrics)
   const print = guardedPrint(options.print)
   channel.handle({
     output(output, sizeBytes) {
       Atomics.sub(shared, slots.unreadOutputBytes, sizeBytes)
-      if (output.length === 2) process[output[0]].write(output[1])
+      if (output[0] === 'stderr') systemWriteError(output[1])
+      else if (output.length === 2) process.stdout.write(output[1])
       else if (output[0] === 'print') print?.(output[1], output[2])
-      else log?.[output[0]](output[1], output[2])
+      else log[output[0]](output[1], output[2])
     },
     metrics({ add, set, observe }) {
       for (const args of add) metrics?.add(...args)

@@ -2,7 +2,15 @@
  * The `Node` that an application gets with `thread: true`. Store, sessions, locks and the like are built on this thread,
  * as a client builds them, so an application that hangs loses its locks.
  */
-import { NitroError, copyData, isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import {
+  NitroError,
+  copyData,
+  isNitroError,
+  standardErrorLogger,
+  systemClock,
+  systemRandom,
+  systemScheduler,
+} from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { Actor, Admin, Deed, Engine, Principal, Store, Trust } from '../../api/index.ts'
@@ -37,8 +45,8 @@ import type { Opened } from './protocol.ts'
 
 export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
   const thread = new NodeThread(options)
-  const node = new Interfaces(thread, await thread.open(), options.logger && guardedLogger(options.logger)).node()
   const { metrics, logger } = options
+  const node = new Interfaces(thread, await thread.open(), guardedLogger(logger ?? standardErrorLogger)).node()
   // A thread that dies sends no last report.
   if (metrics) void thread.ended.then(() => setStoppedGauges(guardedNodeMetrics(metrics)))
   return Object.assign(node, { metrics, logger })
@@ -48,7 +56,7 @@ export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): 
 class Interfaces {
   private readonly thread: NodeThread
   private readonly opened: Opened
-  private readonly logger: Logger | undefined
+  private readonly logger: Logger
   private readonly timing: RequestsOptions
   private readonly channels: EngineClient
   private readonly channelClients: ChannelClients
@@ -60,7 +68,7 @@ class Interfaces {
   private readonly openDocuments = new OpenDocuments()
   private readonly stopped: Promise<NitroError | undefined>
 
-  constructor(thread: NodeThread, opened: Opened, logger: Logger | undefined) {
+  constructor(thread: NodeThread, opened: Opened, logger: Logger) {
     this.logger = logger
     this.thread = thread
     this.opened = opened

@@ -1,7 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { ContainingGuard } from '../../../src/node/containment/guards/containing-guard.ts'
-import { guardOf } from '../../../src/node/containment/method-guard.ts'
 
 test('a method that uses promises is named once, before its code after an await runs', async () => {
   const events: unknown[] = []
@@ -21,16 +20,4 @@ test('a method that uses promises is named once, before its code after an await 
   await run('plain', 2, () => 1)
   await run('late', 3, late)
   expect(events).toEqual([['late', 1], 'continued', 'continued'])
-})
-
-test('a node without a logger warns through the process', () => {
-  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
-  const options = { programs: [{ name: 'p', version: 1, methods: {} }] }
-  const guard = guardOf(options, silentLogger, { monotonicMs: () => 0, wallMs: () => 0 })!
-  guard.enter({ program: 'p', method: 'late', times: { index: 1, logTime: 0, wallTime: 0 }, hasProgramsFlag: true })
-  void Promise.resolve()
-  guard.leave()
-  expect(warn.mock.calls).toMatchObject([
-    [expect.stringContaining('promises'), { detail: expect.stringContaining('late') }],
-  ])
 })

@@ -4,7 +4,7 @@ import { connect } from 'node:http2'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { silentLogger, utf8 } from '../../../base/index.ts'
-import { warnedKinds } from '../../../base/warnings.ts'
+import { errorOutput, warnedKinds } from '../../../base/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import { CallsWorld } from '../calls/samples.ts'
 
@@ -18,6 +18,7 @@ beforeEach(() => {
   warnings = []
   warnedKinds.clear()
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)))
+  vi.spyOn(errorOutput, 'write').mockImplementation((text) => void warnings.push(text))
 })
 
 afterEach(() => vi.restoreAllMocks())
