@@ -3,6 +3,7 @@
  * configuration merges.
  */
 import { z } from 'zod'
+import { openNode } from '../../src/node/index.ts'
 import { createApp, defaults } from '../../src/platform/service/index.ts'
 import type { App, ConfigSource } from '../../src/platform/service/index.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
@@ -31,7 +32,7 @@ export const service: Subject = {
         ops,
         run: async () => void (await Promise.all(Array.from({ length: ops }, call))),
       })
-      await event(app, measure)
+      await event(measure)
       await merge(app, measure)
     } finally {
       await app.close()
@@ -39,8 +40,10 @@ export const service: Subject = {
   },
 }
 
-/** From an append to the reader that follows the stream, through the app's node in memory. */
-async function event(app: App, measure: Measure): Promise<void> {
+/** From an append to the reader that follows the stream, through a node in memory. */
+async function event(measure: Measure): Promise<void> {
+  await using cluster = await openNode()
+  await using app = createApp({ cluster })
   const stream = app.stream<string>('events', { retainBytes: 1 << 20 })
   await stream.append('first')
   const reader = stream.read({ from: 2, follow: true })[Symbol.asyncIterator]()

@@ -3,7 +3,6 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { MemoryDisk } from '../../src/documents/offline/memory.ts'
 import { anonymous, openNode } from '../../src/node/index.ts'
-import { createApp } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
 import { captureWarnings } from '../support/warnings.ts'
 import { Fixture } from './fixture.ts'
@@ -47,16 +46,6 @@ test('a node in a thread saves the last edit before it closes', async () => {
   await node.close()
   expect(receipt.state).toBe('anchored')
 }, 60_000)
-
-test('an app saves the last edit before it closes its own node', async () => {
-  world.stop()
-  const app = createApp()
-  const note = await (await app.state()).store.doc('note')
-  await type(note).anchored()
-  const receipt = type(note)
-  await app.close()
-  expect(receipt.state).toBe('anchored')
-})
 
 test('a node without a majority stops within its timeoutMs, and then throws', async () => {
   const [a, ...others] = await world.form('a', 'b', 'c')

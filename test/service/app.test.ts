@@ -165,7 +165,8 @@ describe('an app alone', () => {
   })
 
   test('keeps what handlers write in a node in memory', async () => {
-    const app = appOf({ name: 'notes' })
+    await using cluster = await openNode()
+    await using app = appOf({ name: 'notes', cluster })
     app.handle({
       async add({ text }: { text: string }, context) {
         await context.txn().commit()
@@ -178,12 +179,13 @@ describe('an app alone', () => {
     expect(await app.call('notes', 'add', { text: 'milk' })).toBe('milk')
   })
 
-  test('follows its configuration, also in its own node, until it ends', async () => {
+  test('follows its configuration, also in its node, until it ends', async () => {
     const host = new TestHost()
     host.files.set('notes.json', utf8('{ "words": { "a": "file", "b": "file" } }'))
     Object.assign(host.environment, { WORDS_B: 'variable' })
-    const app = appOf({}, host)
-    const { store } = await app.state()
+    await using cluster = await openNode()
+    const app = appOf({ cluster }, host)
+    const { store } = cluster
     await store.put('notes/words/c', 'key')
     const config = await app.config({ sources: [file('notes.json'), stored('notes/'), env()] })
     expect(config.value).toEqual({ words: { a: 'file', b: 'variable', c: 'key' } })

@@ -1,6 +1,7 @@
 /** Handlers that throw something other than an error with a message. */
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
+import { openNode } from '../../src/node/index.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 
 const withMessage = (message: unknown) => Object.assign(new Error('replaced'), { message })
@@ -20,7 +21,8 @@ test.each([
     throw thrown
   }
   const reason = expect.stringContaining(part)
-  await using app = createApp({ name: 'shop', logger })
+  await using cluster = await openNode()
+  await using app = createApp({ name: 'shop', logger, cluster })
   await app.handle({ fail }).start()
   await expect(app.call('shop', 'fail', {})).rejects.toMatchObject({ code: 'HandlerFailed' })
   expect(lines).toMatchObject([{ reason }])

@@ -40,7 +40,7 @@ export interface AppServerOptions {
   readonly settings: AppSettings
   readonly ports: AppPorts
   readonly appContext: AppContext
-  /** Returns the cluster, or an in-memory node that is opened on first use. */
+  /** Returns the cluster, or else the in-memory node that holds only the answers to idempotency keys. */
   readonly state: () => Promise<State['value']>
   readonly handlers: readonly HandlerRegistration[]
   readonly subscriptions: readonly Subscription[]
@@ -88,7 +88,7 @@ export class AppServer {
     this.authorizer = this.newAuthorizer()
     this.once = createIdempotency({ clock, scheduler, state, namespace: appContext.namespace, logger })
     const interceptors = settings.plugins.flatMap(({ handle }) => handle ?? [])
-    const engine = async (): Promise<Engine> => (await state()).engine
+    const engine = appContext.state && (async (): Promise<Engine> => (await state()).engine)
     this.dispatcher = createDispatcher({
       clock,
       scheduler,

@@ -57,6 +57,7 @@ import type { Host } from './host.ts'
 import { readOptions } from './options.ts'
 import type { AppSettings } from './options.ts'
 import { localSource } from './local-discovery.ts'
+import { noCluster } from './no-cluster.ts'
 import type { Queue, QueueOptions } from './queues/api.ts'
 import { Queues } from './queues/queues.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
@@ -67,8 +68,7 @@ import { EndpointTable } from './serve/endpoints.ts'
 import type { Settings } from './settings/api.ts'
 import { StoredSettings } from './settings/settings.ts'
 import { Startup } from './startup.ts'
-import { carrierOf, givenNode, givenState, openState, untilReached } from './state.ts'
-import type { State } from './state.ts'
+import { carrierOf, givenNode, givenState, hasCluster, memoryNode, untilReached } from './state.ts'
 import type { Stream, StreamOptions } from './streams/api.ts'
 import { Streams } from './streams/streams.ts'
 import { dialApp, linkLimitsOf } from './wire/port.ts'
@@ -110,7 +110,7 @@ class ServiceApp implements App {
   private ownName: string | undefined
   private appContext: Promise<AppContext> | undefined
   private stopWatchingIdentity: (() => void) | undefined
-  private stored: Promise<State> | undefined
+  private memory: Promise<Node> | undefined
   private server: AppServer | undefined
   private starting: Promise<void> | undefined
   private ending: Promise<void> | undefined
@@ -158,7 +158,9 @@ class ServiceApp implements App {
       logger,
       backend: async () => ({
         namespace: (await this.getContext()).namespace,
-        store: (await this.adapters.get(settings.records)) ?? engineRecords((await this.state()).store),
+        store:
+          (await this.adapters.get(settings.records)) ??
+          engineRecords((await this.stateFor('a table', 'records')).store),
       }),
       clusterTimeMs: async () => {
         const { state, namespace } = await this.getContext()
@@ -170,9 +172,9 @@ class ServiceApp implements App {
       ...this.ports,
       host,
       logger,
-      store: async () => (await this.whenReachable(() => this.state())).store,
+      store: async () => (await this.whenReachable(() => this.stateFor('stored()'))).store,
       largeIntegers: settings.largeIntegers,
-      defaultSources: () => [this.settings(), env()],
+      defaultSources: () => (this.hasCluster ? [this.settings(), env()] : [env()]),
     })
     const state = givenState(settings.cluster)
     this.known = { namespace: state === undefined ? settings.namespace : namespaceOf(settings, state), state }
@@ -185,7 +187,7 @@ class ServiceApp implements App {
       known: this.known,
       interceptors: plugins.flatMap(({ handle }) => handle ?? []),
       namespace,
-      state: () => this.state(),
+      state: () => this.stateFor('a queue or stream'),
     }
     this.streams = new Streams({ ...common, adapter: this.loaderOf(settings.streams) })
     this.jobQueues = new Queues(common)
@@ -193,6 +195,10 @@ class ServiceApp implements App {
 
   private loaderOf<Adapter>(choice: Choice<Adapter> | undefined): (() => Promise<Adapter>) | undefined {
     return choice && (async () => (await this.adapters.get(choice)) as Adapter)
+  }
+
+  private get hasCluster(): boolean {
+    return hasCluster(this.options, this.host.environment)
   }
 
   get address(): string | undefined {
@@ -273,6 +279,7 @@ class ServiceApp implements App {
   }
 
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In> {
+    this.checkStorage('records()', 'records')
     return this.recordTables.records(table, options)
   }
 
@@ -294,14 +301,17 @@ class ServiceApp implements App {
   }
 
   settings(name?: string): Settings {
+    this.checkStorage('settings()')
     return new StoredSettings({ ...this.ports, state: () => this.state(), names: () => this.getContext() }, name)
   }
 
   stream<In, Out>(name: string, options: StreamOptions<In, Out> = {}): Stream<In, Out> {
+    this.checkStorage('stream()', 'streams')
     return this.streams.stream(name, options) as Stream<In, Out>
   }
 
   queue<In, Out>(name: string, options: QueueOptions<In, Out> = {}): Queue<In, Out> {
+    this.checkStorage('queue()')
     return this.jobQueues.queue(name, options) as Queue<In, Out>
   }
 
@@ -309,13 +319,25 @@ class ServiceApp implements App {
     return this.jobQueues.names()
   }
 
-  async state(): Promise<Node | Client> {
+  state(): Promise<Node | Client> {
+    return this.stateFor('state()')
+  }
+
+  private async stateFor(call: string, adapterOption?: 'records'): Promise<Node | Client> {
     const { state } = await this.getContext()
-    if (state !== undefined) return state.value
+    if (state === undefined) throw noCluster(call, adapterOption)
+    return state.value
+  }
+
+  private checkStorage(call: string, adapterOption?: 'records' | 'streams'): void {
+    const hasAdapter = adapterOption !== undefined && this.options[adapterOption] !== undefined
+    if (!this.hasCluster && !hasAdapter) throw noCluster(call, adapterOption)
+  }
+
+  private async idempotencyState(): Promise<Node | Client> {
+    if (this.hasCluster) return this.state()
     this.checkOpen()
-    this.stored ??= openState(this.options, this.host.environment)
-    this.known.state = (await this.stored).value
-    return this.known.state
+    return (this.memory ??= memoryNode())
   }
 
   /** Retries `reach` while the cluster is unreachable. */
@@ -409,7 +431,7 @@ class ServiceApp implements App {
           handlers: this.given,
           subscriptions: this.subscriptions,
           broker: this.broker,
-          state: () => this.state(),
+          state: () => this.idempotencyState(),
         })
       }
       // A missing package or file stops the start, rather than the first use.
@@ -487,7 +509,7 @@ class ServiceApp implements App {
     await each(() => appContext?.source?.close())
     await each(() => this.adapters.close())
     await each(() => appContext?.state?.close())
-    await each(async () => (await this.stored)?.close())
+    await each(async () => (await this.memory)?.close())
     for (const { stop } of last) if (stop !== undefined) await each(() => stop(this))
     for (const run of this.runs) run()
     if (failures.length > 0) throw failures[0]

@@ -1,4 +1,4 @@
-/** Connects an app to its cluster, or opens an in-memory node for an app that has none. */
+/** Connects an app to its cluster. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Logger, Scheduler } from '../../../base/index.ts'
 import { connect } from '../../client/index.ts'
@@ -39,11 +39,10 @@ export function carrierOf({ cluster, discovery, broadcasts }: AppSettings): Node
   return node?.channels && node
 }
 
-/** Connects to the app's cluster. Without one it opens a node in memory, which lives as long as the app. */
+/** Connects to the cluster of an app that has one. */
 export async function openState(settings: AppSettings, environment: Environment): Promise<State> {
   const { cluster, identity, logger } = settings
   if (cluster !== undefined && !isList(cluster)) return { value: cluster, close: () => Promise.resolve() }
-  if (!hasCluster(settings, environment)) return owned(await memoryNode())
   if (cluster !== undefined && identity === undefined) return owned(await connectPlainly(cluster, environment, logger))
   return owned(await connectWithIdentity({ identity, endpoints: cluster, logger }))
 }
@@ -89,8 +88,11 @@ function owned(value: Node | Client): State {
   return { value, close: () => value.close() }
 }
 
-/** The only place where an app loads a node, so that callers load no storage. */
-async function memoryNode(): Promise<Node> {
+/**
+ * Opens the node in which an app without a cluster remembers the answers to idempotency keys. This is the only place where
+ * an app loads a node, so that callers load no storage.
+ */
+export async function memoryNode(): Promise<Node> {
   const { openNode } = await import('../../node/index.ts')
   const node = await openNode()
   await node.ready()

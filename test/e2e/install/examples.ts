@@ -17,7 +17,7 @@ const examples = [
   { section: 'docs/coding/leases.md#Sessions', prints: 'delete jobs/7', isPlain: true },
   { section: 'docs/coding/sync.md#Elect a leader', prints: '10.0.0.7:80' },
   { section: 'docs/coding/documents.md#Merge concurrent changes', prints: 'hello' },
-  { section: 'docs/coding/streams.md#Try it without a cluster', prints: 'bills/7' },
+  { section: 'docs/coding/streams.md#Try it in memory', prints: 'bills/7' },
   { section: 'docs/coding/draws.md#Draws', prints: 'true' },
   { section: 'docs/coding/programs.md#Programs' },
 ]

@@ -53,7 +53,7 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
     })
 
     const bare = await idleMemory(fixture, 'bare')
-    await report.check('apps with a node in memory start and rest', async () =>
+    await report.check('apps without a cluster start and rest', async () =>
       above(bare, await idleMemory(fixture, 'idle', { NITROSTATE_APP_ENDPOINTS: '' })),
     )
     await report.check('so do apps of a cluster', async () => above(bare, await idleMemory(fixture, 'idle')))

@@ -1,6 +1,7 @@
-/** The records API of apps: without a cluster, with authentication enabled, and with a failing database. */
+/** The records API of apps: on a node in memory, with authentication enabled, and with a failing database. */
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
+import { openNode } from '../../../src/node/index.ts'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 import { ids } from '../../compliance/records/fixture.ts'
@@ -15,8 +16,9 @@ function appOf(given?: AppOptions): App {
   return app
 }
 
-test('an app without a cluster keeps records until its end', async () => {
-  const app = appOf()
+test('an app finishes its writes of records before it closes', async () => {
+  await using cluster = await openNode()
+  const app = appOf({ cluster })
   const users = app.records('users', options)
   await users.put('ada', ada)
   expectTypeOf((await users.get('ada'))?.value).toEqualTypeOf<typeof ada | undefined>()

@@ -43,7 +43,7 @@ describe('a transaction of a handler', () => {
     const { serving, call, log } = newWorld()
     serving.add('bank', { pay: (_: unknown, { txn }: Context) => txn().commit() })
     expect(await call('bank', 'pay')).toMatchObject({ error: { code: 'HandlerFailed' } })
-    expect(log).toMatchObject([{ reason: 'this app has no cluster for transactions' }])
+    expect(log).toMatchObject([{ reason: expect.stringContaining('context.txn() needs a cluster') }])
   })
 })
 

@@ -1,6 +1,7 @@
-/** Streams on real nodes: with authentication enabled, and without a cluster. */
+/** Streams on real nodes: with authentication enabled, and in memory. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
+import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { App } from '../../../src/platform/service/index.ts'
@@ -59,6 +60,7 @@ test('a service of another namespace may do nothing with them', async () => {
   await app.close()
 })
 
-test('an app without a cluster has streams in memory', async () => {
-  expect(await everything(createApp({ logger: silentLogger }))).toEqual(['good', 'bad'])
+test('an app has streams on a node in memory', async () => {
+  await using cluster = await openNode()
+  expect(await everything(createApp({ cluster, logger: silentLogger }))).toEqual(['good', 'bad'])
 })

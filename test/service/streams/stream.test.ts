@@ -147,7 +147,8 @@ test('another number of partitions is refused for every use, and retention can b
 })
 
 test('wrong names and options are refused at once, by their name', async () => {
-  const app = createApp()
+  // The app never connects, so it does not know its namespace.
+  const app = createApp({ identity: 'unread.pem' })
   const handler = (): void => undefined
   const wrong: readonly (readonly [() => unknown, string])[] = [
     [() => app.stream('a/b'), 'the name of the stream is "a/b"'],

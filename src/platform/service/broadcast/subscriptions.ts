@@ -41,7 +41,7 @@ export interface SubscriptionsOptions {
   readonly metrics: Metrics | undefined
   readonly interceptors: readonly Around[]
   /** Where `context.txn()` is committed. */
-  readonly engine: () => Promise<Engine>
+  readonly engine: (() => Promise<Engine>) | undefined
   readonly limits?: InboxLimits | undefined
 }
 

@@ -13,8 +13,8 @@ export interface ConfigOptions<T> {
    */
   readonly schema?: Schema<unknown, T> | undefined
   /**
-   * The sources, merged field by field. Later sources override earlier ones. Default: the app's settings, then `env()`.
-   * Lists are replaced as a whole.
+   * The sources, merged field by field. Later sources override earlier ones. Default: the app's settings if it has a
+   * cluster, then `env()`. Lists are replaced as a whole.
    */
   readonly sources?: readonly ConfigSource[] | undefined
 }

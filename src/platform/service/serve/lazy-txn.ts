@@ -6,6 +6,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { Engine, StoreTxn } from '../../../api/index.ts'
 import { createStore } from '../../../store/index.ts'
+import { noCluster } from '../no-cluster.ts'
 
 /** Begins a transaction, which can be built before there is an engine. */
 export type BeginTxn = () => StoreTxn
@@ -17,7 +18,8 @@ export function lazyTxnFactory(
 ): BeginTxn {
   if (engine === undefined) {
     return () => {
-      throw new NitroError('Unavailable', 'this app has no cluster for transactions')
+      // As `InvalidArgument`, the error would tell the caller that its input was wrong.
+      throw new NitroError('Unavailable', noCluster('context.txn()').message)
     }
   }
   const late: Engine = {
