@@ -31,7 +31,7 @@ import {
 import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
 import type { EngineSync } from '../sync/index.ts'
-import { inTime, atMost } from '../waiting/index.ts'
+import { Reporter, inTime, atMost } from '../waiting/index.ts'
 import {
   CommandSession,
   QueryRetrier,
@@ -395,7 +395,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private recoverIdentity(): void {
     const { endpoints, identity, logger } = this.settings
     identity?.recover(endpoints, this.streaming.signal).catch((error: unknown) => {
-      if (this.closing === undefined) logger.warn({ reason: messageOf(error) }, 'the certificate was not replaced')
+      if (this.closing === undefined)
+        new Reporter(logger).warn('the certificate was not replaced', { reason: messageOf(error) })
     })
   }
 
@@ -422,7 +423,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
         (error: unknown) => {
           this.renewing = undefined
           if (this.closing !== undefined) return
-          logger.warn({ reason: messageOf(error) }, 'the certificate was not renewed')
+          new Reporter(logger).warn('the certificate was not renewed', { reason: messageOf(error) })
           again(renewalPauseMs)
         },
       )

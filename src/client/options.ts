@@ -162,7 +162,7 @@ export interface ConnectOptions<
    * status calls of `admin` trust one member. Default false.
    */
   readonly verify?: boolean | VerifyOptions | undefined
-  /** Gets log messages about lost connections and refusals. Default: no logging. */
+  /** Gets log messages about lost connections and refusals. Default: problems that reach no caller are process warnings. */
   readonly logger?: Log | undefined
   /** Aborting this signal stops `connect`. After `connect` has resolved, the signal has no effect. */
   readonly signal?: AbortSignal | undefined

@@ -3,8 +3,8 @@ import {
   NitroError,
   messageOf,
   readOrigin,
-  silentLogger,
   silentMetrics,
+  standardErrorLogger,
   systemClock,
   systemRandom,
   systemScheduler,
@@ -73,7 +73,7 @@ export function operatorOf(options: NodeOptions): OperatorCertificates | undefin
     wallMs: () => clock.wallMs(),
     // Even an in-memory node reads these from the real file system, where the operator has put them.
     files: ports.files ?? nodeFiles,
-    logger: guardedLogger(logger ?? ports.logger ?? silentLogger),
+    logger: guardedLogger(logger ?? ports.logger ?? standardErrorLogger),
   })
 }
 
@@ -84,7 +84,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const memory = options.dataDir === undefined
   const given = options.ports ?? {}
   const { insecure } = options
-  const logger = guardedLogger(options.logger ?? given.logger ?? silentLogger)
+  const logger = guardedLogger(options.logger ?? given.logger ?? standardErrorLogger)
   const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
   const taken = { ...guardedHandlers(options, logger), allowOrigins, linksPages: true, takesProvisionalLinks: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })

@@ -128,7 +128,7 @@ export interface NodeOptions<
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
   readonly print?: ((text: string, program: string) => void) | undefined
   /**
-   * Gets the log of the node; `console` will do. Default: no logging.
+   * Gets the log of the node; `console` will do. Default: warnings and errors go to standard error.
    *
    * `console` gets no debug lines. To see them, pass `{ ...console }`.
    */

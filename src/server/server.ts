@@ -16,6 +16,7 @@ import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
 import { type HttpSources, http2Routes, httpRoutes } from './http.ts'
 import { processLogger } from './logger.ts'
+import { checkVariables } from './misspelt-variables.ts'
 import { nodeOptionsOf } from './node-options.ts'
 import type { ServerOptions } from './options.ts'
 import { nextStop, parentGone, stopWithin, type StopSource } from './shutdown.ts'
@@ -81,6 +82,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
   const source = host.stops(options.exitWithParent)
   const supervisor = new ReadinessNotifier(parts.notify, scheduler)
   try {
+    await checkVariables(options, host.environment, logger)
     const hooks = failpointOf(host.environment, () => host.crash())
     const nodeOptions: NodeOptions = {
       ...nodeOptionsOf(options),

@@ -120,5 +120,20 @@ export const breaks: Readonly<Record<string, readonly Break[]>> = {
     { who: 'Teams that delete a setting from `nitrostate.json`' },
     { who: "Projects of pnpm or Yarn on a runner without that tool, and projects with only Bun's lockfile" },
     { who: 'Services that read `prod.env`, `.env-production` or the like from their folder' },
+    {
+      who: 'Apps without a cluster that use queues, streams, records, settings, `stored`, `state()` or `context.txn()`',
+      steps: [
+        {
+          files: ['programs/0.3.0/library/traced-call.ts'],
+          find: "  const app = createApp({ name: 'stock',",
+          replace:
+            "  await using cluster = await (await import('nitrostate')).openNode()\n  const app = createApp({ cluster, name: 'stock',",
+        },
+      ],
+    },
+    {
+      who: 'Programs with a node without `logger` that expect an empty standard error, or listen for its process warnings',
+    },
+    { who: 'New servers with a misspelt `NITROSTATE_` variable' },
   ],
 }

@@ -4,6 +4,7 @@
  */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
+import { Reporter } from '../../waiting/index.ts'
 import type { Calls } from '../calls.ts'
 import type { ClientSettings } from '../options.ts'
 
@@ -48,7 +49,7 @@ export class RotationPoller {
       const reason = messageOf(error)
       if (!this.isWorthLogging(error) || reason === this.loggedFailure) return true
       this.loggedFailure = reason
-      logger.warn({ reason }, 'the identity could not follow the rotation of the authority')
+      new Reporter(logger).warn('the identity could not follow the rotation of the authority', { reason })
     }
     return true
   }

@@ -8,6 +8,7 @@ import {
   latin1,
   silentLogger,
   silentMetrics,
+  standardErrorLogger,
   systemClock,
   systemScheduler,
 } from '../../../base/index.ts'
@@ -152,7 +153,7 @@ class Recovery {
         crypto: nodeCrypto,
         logger: silentLogger,
         metrics: silentMetrics,
-        guard: guardOf({ ...calls, dataDir: savedCalls }, silentLogger, systemClock, restart),
+        guard: guardOf({ ...calls, dataDir: savedCalls }, standardErrorLogger, systemClock, restart),
         interrupter: interrupterOf(calls),
       },
     )

@@ -37,7 +37,8 @@ export interface AppOptions<Log extends BasicLogger = Logger> {
   readonly identity?: string | undefined
   /**
    * The cluster: a list of node addresses, or a node or client, which the app does not close. Default: the addresses in
-   * the identity, or an in-memory node if there is no identity.
+   * the identity. An app without a cluster can serve and call. Its queues, settings, `state()` and `context.txn()` throw,
+   * and so do streams and records that have no adapter. For tests, pass `await openNode()`.
    */
   readonly cluster?: Node | Client | readonly string[] | undefined
   /**
@@ -301,7 +302,7 @@ export interface App extends AsyncDisposable {
   queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): Queue<In, Out>
   /** Lists the names of the queues in the app's namespace, in order. */
   queues(): Promise<readonly string[]>
-  /** Returns the app's node or client, for direct access to `store`, `sync`, `leases` and `auth`. */
+  /** Returns the app's node or client, for direct access to `store`, `sync`, `leases` and `auth`. Throws `InvalidArgument` without a cluster. */
   state(): Promise<Node | Client>
   /** Lists the services that this app can discover. */
   services(): Promise<readonly ServiceSummary[]>

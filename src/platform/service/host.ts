@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { NitroError, decodeInput } from '../../../base/index.ts'
-import type { LogFields, Logger } from '../../../base/index.ts'
+import { NitroError, decodeInput, standardErrorLogger } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
 
 /** Signals that ask a process to end. */
 const terminationSignals = ['SIGINT', 'SIGTERM'] as const
@@ -31,33 +31,6 @@ export interface Host {
   onEnd(end: (signal: string) => void): () => void
 }
 
-/**
- * Prevents log injection by text that callers control. Indents continuation lines so that none looks like a new entry,
- * and escapes terminal control characters.
- */
-function escapeForLog(text: string): string {
-  return text
-    .replaceAll(
-      /[\0-\x08\v-\x1f\x7f-\x9f\u2028\u2029]/g,
-      (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-    )
-    .replaceAll(/\n(?! {4})/g, '\n    ')
-}
-
-/** Writes warnings and errors for people: a line each, with the stack of what a handler threw below it. */
-function plainLogger(known: LogFields): Logger {
-  const write = (fields: LogFields, message: string): void => {
-    const { stack, reason, ...facts } = { ...known, ...fields }
-    const where = Object.entries(facts).flatMap(([name, value]) =>
-      value === undefined ? [] : `${name} ${String(value)}`,
-    )
-    const why = stack ?? reason
-    const lines = `${message}${where.length === 0 ? '' : ` (${where.join(', ')})`}${why === undefined ? '' : `: ${String(why)}`}`
-    process.stderr.write(`${escapeForLog(lines)}\n`)
-  }
-  return { debug() {}, info() {}, warn: write, error: write, child: (fields) => plainLogger({ ...known, ...fields }) }
-}
-
 function isAbsent(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR'].includes(String((error as { readonly code?: unknown }).code))
 }
@@ -73,7 +46,7 @@ export function readTextSync(path: string): string | undefined {
 }
 
 export const systemHost: Host = {
-  logger: plainLogger({}),
+  logger: standardErrorLogger,
   get environment() {
     return process.env
   },

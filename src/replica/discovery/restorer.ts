@@ -4,7 +4,7 @@
  * It announces a seed before it fetches, so the others wait for it as for a directory that was restored by hand. Surveys go on
  * meanwhile. A fetched seed can become outdated, so it is given up when other data appears, and does not outlast the process.
  */
-import { asNitroError, backoffMs, hex, messageOf, silentLogger, systemWarn } from '../../../base/index.ts'
+import { asNitroError, backoffMs, hex, messageOf } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { discardFetchedSeed, fetchedName } from '../data/seed.ts'
 import { membersIn, revisionEntry } from '../members/configuration.ts'
@@ -109,8 +109,7 @@ export class Restorer {
         const failure = 'the archive could not be restored, so no cluster is founded'
         // Anybody may read the status, and the reason can hold the output of a command.
         this.progress = `${failure} (${asNitroError(error).code}); this replica logs the reason, and tries again`
-        if (logger === silentLogger) systemWarn(`${failure}: ${messageOf(error)}`)
-        else logger.error({ reason: messageOf(error), retryInMs: waitMs }, failure)
+        logger.error({ reason: messageOf(error), retryInMs: waitMs }, failure)
       }
       await pause(scheduler, waitMs, signal)
     }

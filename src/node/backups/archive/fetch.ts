@@ -64,7 +64,7 @@ async function restore(
       confirm: (confirming) => confirmation.confirm(listing, isUnfinished ? clock.wallMs() : undefined, confirming),
       report() {
         if (isUnfinished) logger.warn({}, 'an earlier cluster was lost before its first backup was complete')
-        logger.warn({ environment }, 'the archive is empty, so the cluster begins without data')
+        logger.info({ environment }, 'the archive is empty, so the cluster begins without data')
       },
     }
   }
