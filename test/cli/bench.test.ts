@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
-import { NitroError } from '../../base/index.ts'
+import { expect, test, vi } from 'vitest'
+import { NitroError, text, utf8 } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
 import { runInHarness } from './harness.ts'
 import { benchReport } from '../../src/cli/bench/report.ts'
@@ -36,10 +36,10 @@ test('keys have the asked size and are all different', () => {
   expect(new Set(keys).size).toBe(1000)
   expect(keys[7]).toBe('0007')
   const sequential = keySource(
-    { keySize: 2, keySpace: 3, sequential: true },
+    { prefix: utf8('p/'), keySize: 2, keySpace: 3, sequential: true },
     { u32: () => 0, bytes: () => new Uint8Array() },
   )
-  expect([0, 1, 2, 3].map((at) => Buffer.from(sequential(at)).toString())).toEqual(['00', '01', '02', '00'])
+  expect([0, 1, 2, 3].map((at) => Buffer.from(sequential(at)).toString())).toEqual(['p/00', 'p/01', 'p/02', 'p/00'])
 })
 
 function ticking(): { monotonicMs(): number; wallMs(): number } {
@@ -106,6 +106,7 @@ test('a load ends when its time is over', async () => {
 
 test('bench put writes its keys and reports as JSON', async () => {
   const store = new FakeStore()
+  const deleteRange = vi.spyOn(store, 'deleteRange')
   const args = [
     'bench',
     'put',
@@ -125,16 +126,52 @@ test('bench put writes its keys and reports as JSON', async () => {
   expect(code).toBe(0)
   expect(JSON.parse(out)).toMatchObject({ subject: 'put', clients: 4, connections: 2, requests: 50, errors: {} })
   expect([connections.length, closed]).toEqual([2, 2])
-  expect((await store.range()).count).toBe(20)
+  expect(await deleteRange.mock.results[0].value).toMatchObject({ deleted: 20 })
 })
 
 test('bench get writes every key once and then reads', async () => {
   const store = new FakeStore()
+  const get = vi.spyOn(store, 'get')
   const args = ['bench', 'get', '--total', '30', '--key-space', '25', '--value-size', '3', '--consistency', 'committed']
   const { out } = await runInHarness(args, { store })
   expect(out).toContain('get committed: 100 clients over 4 connections')
   expect(out).toContain('p99.9')
-  const { entries } = await store.range()
-  expect(entries).toHaveLength(25)
-  expect(entries[0]?.value).toHaveLength(3)
+  expect(get.mock.settledResults.map(({ value }) => value.value.length)).toEqual(Array(30).fill(3))
+})
+
+const small = ['--total', '200', '--key-space', '200', '--sequential', '--clients', '4']
+
+test.each([
+  ['put', 'ends'],
+  ['get', 'ends'],
+  ['put', 'is interrupted'],
+  ['get', 'is interrupted'],
+  ['put', 'fails'],
+])('bench %s leaves all keys as they were if it %s', async (command, end) => {
+  const store = new FakeStore()
+  for (const key of ['00000007', 'bench/00000007']) await store.put(key, 'mine')
+  const before = (await store.range()).entries
+  const put = store.put.bind(store)
+  let interrupt
+  let count = 0
+  const puts = vi.spyOn(store, 'put').mockImplementation(async (key, value) => {
+    if (++count === 20 && end === 'is interrupted') interrupt()
+    if (count === 20 && end === 'fails') throw new NitroError('ValueTooLarge', 'too large')
+    // Other writes are still under way when one fails.
+    await new Promise(setImmediate)
+    return put(key, value)
+  })
+  const onInterrupt = (send) => (interrupt = send)
+  const { code } = await runInHarness(['bench', command, ...small], { store, onInterrupt })
+  await Promise.allSettled(puts.mock.results.map(({ value }) => value))
+  expect([code === 0, count === 200]).toEqual([end !== 'fails', end === 'ends'])
+  expect((await store.range()).entries).toEqual(before)
+})
+
+test('bench names the keys that it could not delete', async () => {
+  const store = new FakeStore()
+  vi.spyOn(store, 'deleteRange').mockRejectedValue(new NitroError('Unavailable', 'no leader'))
+  const { err } = await runInHarness(['bench', 'put', ...small], { store })
+  const [, prefix] = /del --prefix (bench\/\w{12}\/)"/.exec(err)
+  expect(text((await store.range()).entries[0].key)).toBe(`${prefix}00000000`)
 })

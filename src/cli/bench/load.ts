@@ -72,6 +72,9 @@ export function startLoad(options: LoadOptions): Load {
     }
   }
   const all = Array.from({ length: clients }, (_, client) => runClient(client))
-  const result = Promise.all(all).then(() => ({ latency, errors, elapsedMs: clock.monotonicMs() - started }))
+  // A failure waits for the other clients too, so that no write of theirs comes after the cleanup.
+  const result = Promise.allSettled(all)
+    .then(() => Promise.all(all))
+    .then(() => ({ latency, errors, elapsedMs: clock.monotonicMs() - started }))
   return { done: () => answered, result }
 }
