@@ -22,7 +22,7 @@ const scenario = fc.record({
   late: writes,
   meanwhile: fc.array(fc.tuple(key, fc.constant('theirs')), { maxLength: 3 }),
   selection,
-  option: fc.constantFrom('', '', ' --keep-new', ' --only-missing'),
+  option: fc.constantFrom('', ' --delete-new', ' --delete-new', ' --keep-new', ' --only-missing'),
   isBackup: fc.boolean(),
   isCompacted: fc.boolean(),
 })
@@ -32,7 +32,7 @@ function reverted(old: Keys, now: Keys, isSelected: (name: string) => boolean, o
   const part = (keys: Keys, selected: boolean): Keys =>
     Object.fromEntries(Object.entries(keys).filter(([name]) => isSelected(name) === selected))
   if (option === ' --only-missing') return { ...part(old, true), ...now }
-  return { ...(option === ' --keep-new' ? now : part(now, false)), ...part(old, true) }
+  return { ...(option === ' --delete-new' ? part(now, false) : now), ...part(old, true) }
 }
 
 const differences = (a: Keys, b: Keys): string[] => Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name])
@@ -79,7 +79,7 @@ test('a revert gives the keys of the model, writes no other key, and overwrites 
       expect((await store.get(fromLatin1(name)))?.modRevision).toBeLessThanOrEqual(before)
     }
     if (result.transactions === 0) return
-    await on.revert(`--all --rev ${result.undoRevision}`)
+    await on.revert(`--all --delete-new --rev ${result.undoRevision}`)
     expect(await on.contents()).toEqual(now)
   })
   const beforeEach = (): void => Object.keys(model).forEach((name) => delete model[name])

@@ -10,7 +10,7 @@ describe('from history', () => {
   test('a range is put back in one revision, without its unchanged keys, and the printed command undoes that', async () => {
     const { revert, run, contents, store, rev, workDirectories } = await afterMistake()
     const [wrong, same] = [await contents(), await store.get('a/same')]
-    const { code, result, err } = await revert(`--prefix a/ --rev ${rev}`)
+    const { code, result, err } = await revert(`--prefix a/ --rev ${rev} --delete-new`)
     expect(code).toBe(0)
     expect(result).toEqual({
       created: 1,
@@ -31,9 +31,15 @@ describe('from history', () => {
     expect(await contents()).toEqual(wrong)
   })
 
+  test('keys that were created since stay, and the command names the flag that deletes them', async () => {
+    const { revert, contents, rev } = await afterMistake()
+    expect((await revert(`--prefix a/ --rev ${rev}`)).err).toContain('"--delete-new"')
+    expect(await contents()).toMatchObject({ 'a/changed': 'old', 'a/created': 'new' })
+  })
+
   test('a dry run lists the changes and makes none', async () => {
     const { revert, revision, rev } = await afterMistake()
-    const { result, err } = await revert(`--prefix a/ --before ${rev + 1} --dry-run`)
+    const { result, err } = await revert(`--prefix a/ --before ${rev + 1} --delete-new --dry-run`)
     expect(result).toEqual([
       { action: 'delete', key: 'a/created', modRevision: rev + 3 },
       { action: 'update', key: 'a/changed', modRevision: rev + 2 },
@@ -48,7 +54,7 @@ describe('other writers', () => {
   test.each(['beforePage', 'beforeWrite'])('keys that change %s are named and left as they are', async (moment) => {
     const { revert, fill, contents, rev } = await afterMistake()
     const theirs = { 'a/changed': 'theirs', 'a/created': 'theirs', 'a/deleted': 'theirs' }
-    const { code, result, err } = await revert(`--all --rev ${rev}`, {
+    const { code, result, err } = await revert(`--all --rev ${rev} --delete-new`, {
       [moment]: (count) => count === 1 && fill(theirs),
     })
     expect([code, result.conflicts, result.updated]).toEqual([1, 3, 1])
@@ -82,7 +88,7 @@ describe('leases', () => {
     '--leased %s never touches the locks of etcd, and makes no key permanent unasked',
     async (policy, wanted, says) => {
       const { revert, leases, rev } = await afterLeasedKeysWereDeleted()
-      const line = `--all --rev ${rev}${policy === 'skip' ? '' : ` --leased ${policy}`}`
+      const line = `--all --rev ${rev} --delete-new${policy === 'skip' ? '' : ` --leased ${policy}`}`
       expect(await revert(line)).toMatchObject({ code: 0, err: expect.stringContaining(says) })
       expect(await leases()).toEqual(wanted)
       expect((await revert(line)).result.transactions).toBe(0)

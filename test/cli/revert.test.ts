@@ -69,7 +69,7 @@ describe('from history', () => {
     const keys = join(directory, workDirectories()[0], 'keys')
     const log = join(keys, readdirSync(keys).find((name) => name.endsWith('.log')) ?? '')
     writeFileSync(log, readFileSync(log, 'latin1').replace('old', 'odd'), 'latin1')
-    expect((await revert(`--prefix a/ --rev ${rev}`)).err).not.toContain('Using the copy')
+    expect((await revert(`--prefix a/ --rev ${rev} --delete-new`)).err).not.toContain('Using the copy')
     expect(await contents()).toEqual({ 'a/changed': 'old', 'a/deleted': 'old', 'a/same': 'old', a0: 'new' })
   })
 
@@ -121,7 +121,7 @@ describe('from history', () => {
     const rev = await fill(numbered(200))
     await store.deleteRange({ all: true })
     await fill(Object.fromEntries(Object.keys(numbered(200)).map((key) => [`z${key}`, 'new'])))
-    expect((await revert(`--all --rev ${rev}`)).code).toBe(0)
+    expect((await revert(`--all --rev ${rev} --delete-new`)).code).toBe(0)
     expect(await contents()).toEqual(numbered(200))
   })
 

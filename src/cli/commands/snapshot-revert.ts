@@ -25,16 +25,17 @@ interface Flags extends SelectionFlags {
   readonly skipHashCheck?: true
   readonly otherCluster?: true
   readonly dryRun?: true
-  readonly keepNew?: true
+  readonly deleteNew?: true
   readonly onlyMissing?: true
   readonly leased: Request['leased']
   readonly workDir?: string
 }
 
 const examples = `
-Deleted keys are created again, changed keys get their old values, and newer keys are deleted. A key
-that somebody changes during the run is left as it is. An interrupted run can be repeated.
-Documents, streams, queues, locks and the records of apps are not keys, and are never changed.
+Deleted keys are created again, and changed keys get their old values. Newer keys stay, unless you
+give --delete-new. A key that somebody changes during the run is left as it is. An interrupted run
+can be repeated. Documents, streams, queues, locks and the records of apps are not keys, and are
+never changed.
 
 Examples:
   nitrostate history --prefix config/    # find the revision of the mistake
@@ -56,7 +57,10 @@ export function revertCommand(context: CliContext): Command {
     .option('--skip-hash-check', 'accept a database of etcd without a checksum, such as member/snap/db')
     .option('--other-cluster', 'accept a backup of another cluster, or of etcd')
     .option('--dry-run', 'list what would change, and change nothing')
-    .option('--keep-new', 'do not delete the keys that were created since')
+    .addOption(
+      new Option('--delete-new', 'also delete the keys that were created since').conflicts(['keepNew', 'onlyMissing']),
+    )
+    .addOption(new Option('--keep-new', 'keep the keys that were created since (the default)').hideHelp())
     .option('--only-missing', 'only create the keys that are missing; change and delete none')
     .addOption(
       oneOf(
@@ -90,7 +94,7 @@ function requestOf(key: string | undefined, flags: Flags): Omit<Request, 'output
     source: sourceOf(flags),
     allowsOtherCluster: flags.otherCluster === true,
     isDryRun: flags.dryRun === true,
-    keepNew: flags.keepNew === true,
+    keepNew: flags.deleteNew !== true,
     onlyMissing: flags.onlyMissing === true,
     leased: flags.leased,
     workDir: flags.workDir,

@@ -89,12 +89,15 @@ export async function noteLeft(context: CliContext, key: Uint8Array, reason: Act
 export function undoNote({ invocation }: CliContext, { selectionWords, leased }: Request, before: number): string {
   const leases = leased === 'skip' ? [] : ['--leased', 'attach']
   // Revision 0 is an empty cluster, and can't be read.
-  const words = before === 0 ? ['del'] : ['snapshot', 'revert', '--rev', String(before), ...leases]
+  const words = before === 0 ? ['del'] : ['snapshot', 'revert', '--rev', String(before), '--delete-new', ...leases]
   return `To undo this: ${invocation} ${shellLine([...words, ...selectionWords])}`
 }
 
 /** Says why keys are skipped, or why there is nothing to do. */
-async function explain(context: CliContext, { source }: Request, plan: Plan, counts: Counts): Promise<void> {
+async function explain(context: CliContext, request: Request, plan: Plan, counts: Counts): Promise<void> {
+  const { source, onlyMissing } = request
+  if (plan.kept > 0 && !onlyMissing)
+    await note(context, `Kept: ${keysText(plan.kept)} created since; "--delete-new" deletes such keys.`)
   const reasons = {
     leased: 'with a lease, then or now; "--leased attach" includes them',
     'lease-ended': 'whose lease has ended; "--leased permanent" puts them back without one',
