@@ -1,5 +1,6 @@
 /** What `run` finds out about a project: how it is built, and what its user must be warned of. */
 import { execFileSync } from 'node:child_process'
+import { generateKeyPairSync } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -51,10 +52,23 @@ test.each<[string, string | Buffer]>([
   ['.npmrc', 'registry=https://ada:hunter2@npm.example/'],
   ['.yarnrc', '"//npm.example/:_authToken" hunter2'],
   ['.yarnrc.yml', 'npmAuthToken: "hunter2"'],
-])('a token in %s is warned of, and not shown: %#', async (path, content) => {
-  const { warnings } = await open({ [path]: content })
-  expect(warnings).toEqual([expect.stringContaining(`${path} has a token`)])
-  expect(warnings.join()).not.toContain('hunter2')
+])('a token in %s is refused, and not shown: %#', async (path, content) => {
+  const { message } = await open({ [path]: content }).catch((error) => error)
+  expect(message).toContain(`${path} has a token`)
+  expect(message).not.toContain('hunter2')
+})
+
+const { privateKey } = generateKeyPairSync('ed25519')
+const pem = privateKey.export({ type: 'pkcs8', format: 'pem' })
+
+test.each([
+  ['tls/server.key', pem],
+  ['windows.pem', Buffer.from(`\uFEFF${pem.replaceAll('\n', '\r\n')}`, 'utf16le')],
+  ['account.json', JSON.stringify({ private_key: pem })],
+  ['id_ed25519', pem.replaceAll('PRIVATE', 'OPENSSH PRIVATE')],
+  ['backup.key', `AGE-SECRET-KEY-1${'Q'.repeat(58)}\n`],
+])('the private key in %s is refused', async (path, content) => {
+  await expect(open({ [path]: content })).rejects.toThrow(`${path} has a private key`)
 })
 
 test.each<Files>([
@@ -62,7 +76,10 @@ test.each<Files>([
   { '.npmrc': '_auth=\r\nfund=false' },
   { '.yarnrc.yml': 'npmAuthToken: "${NPM_TOKEN}"' },
   { '.npmrc': '_auth=hunter2', '.gitignore': '.npmrc' },
-])('%j packs no token', async (files) => {
+  { 'server.key': pem, '.gitignore': '*.key' },
+  { 'server.key': privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'p' }) },
+  { 'pem.js': 'const pem = `-----BEGIN PRIVATE KEY-----\\n${body}\\n-----END PRIVATE KEY-----`' },
+])('other files pack no token or key: %#', async (files) => {
   expect((await open(files)).warnings).toEqual([])
 })
 

@@ -10,6 +10,7 @@ import { sizeText } from '../deploy/sizes.ts'
 import type { SourceArchive } from '../deploy/upload.ts'
 import type { BuildRules, Source } from '../state/model.ts'
 import { buildRulesOf } from './build-rules.ts'
+import { checkNoCredentials } from './credentials.ts'
 import { listFolder, pack } from './folder.ts'
 import type { Limits, Listing } from './folder.ts'
 import { fetchGit } from './git.ts'
@@ -80,6 +81,7 @@ export async function readFolder(directory: string, limits?: Limits): Promise<Fo
   const listing = await listFolder(directory, limits)
   const files = listing.entries.filter(({ type }) => type !== 'directory').length
   if (files === 0) throw new NitroError('InvalidArgument', `the folder ${directory} has no files to run`)
+  await checkNoCredentials(listing)
   const manifest = (await readObject(directory, 'package.json')) ?? {}
   const rules = buildRulesOf(
     manifest,
