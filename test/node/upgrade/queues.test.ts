@@ -44,3 +44,30 @@ test('plain jobs are added beside those that an older or absent member keeps fro
     expect(await queue.add(7, { timeoutMs: 500 })).toMatchObject({ added: true })
   })
 })
+
+test('every request that waits for a flag while a member is away names the flag when it times out', async () => {
+  const cluster = await Deployment.of('raft')
+  await cluster.deploy()
+  const { store, streams } = cluster.nodes[1]
+  const queue = queueOf(cluster, cluster.nodes[1])
+  const { revision } = await store.put('k', 'v')
+  await queue.add(0)
+  await cluster.nodes[0].close()
+  await cluster.world.pass(5_000)
+  const limit = { timeoutMs: 1_000 }
+  const flagOf = (request) => request.then(String, (error) => `${error.code} ${/flag \d+/.exec(error.message)}`)
+  const outcomes = [
+    queue.add(1, { priority: 1, key: 'a', ...limit }),
+    queue.add(2, { key: 'a', ...limit }),
+    queue.addMany([{ data: 3, attempts: 1 }], limit),
+    store
+      .txn()
+      .then(queue.added(4, { priority: 1 }))
+      .commit(limit),
+    queue.pause(limit),
+    store.compact(revision, { erase: true, ...limit }),
+    streams.retryLetter('default/s', 'g', 1, limit),
+    streams.discardLetter('default/s', 'g', 1, limit),
+  ].map(flagOf)
+  expect(await Promise.all(outcomes)).toEqual([26, 26, 26, 26, 26, 25, 27, 27].map((flag) => `Timeout flag ${flag}`))
+})

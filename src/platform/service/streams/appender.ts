@@ -6,7 +6,7 @@
  * Commands have no deadline, because a key may be reused only when its command can no longer enter the log. An append
  * that times out just stops waiting for its command.
  */
-import { NitroError, isNitroError, timerMsMax } from '../../../../base/index.ts'
+import { NitroError, flagNumbers, isNitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
 import type { NewStreamEvent, StreamAppendOptions, StreamSettings } from '../../../api/index.ts'
 import { AbortListeners } from '../call/aborts.ts'
@@ -47,7 +47,7 @@ export interface AppendRequest extends EncodedEvents {
   readonly signal: AbortSignal | undefined
   /** The append keeps its position in the queue, but is not sent until this resolves. It fails if this rejects. */
   readonly after: Promise<unknown> | undefined
-  /** Whether the cluster refuses it, or lets it wait, until a feature flag is on. */
+  /** Whether the cluster refuses it, or lets it wait, until the feature flag for the options of jobs is on. */
   readonly needsFlag?: boolean | undefined
 }
 
@@ -251,12 +251,19 @@ export class Appender {
     this.alarm = undefined
     const nowMs = this.ports.clock.monotonicMs()
     const errors = { no: late('no'), maybe: late('maybe') }
+    const flagErrors = { no: late('no', flagAdvice), maybe: late('maybe', flagAdvice) }
     let earliestMs = Infinity
     for (const append of this.open) {
-      if (append.deadlineMs <= nowMs) this.fail(append, append.isSent ? errors.maybe : errors.no)
-      else earliestMs = Math.min(earliestMs, append.deadlineMs)
+      if (append.deadlineMs > nowMs) earliestMs = Math.min(earliestMs, append.deadlineMs)
+      else this.fail(append, (this.mayAwaitFlag(append) ? flagErrors : errors)[append.isSent ? 'maybe' : 'no'])
     }
     this.wakeAt(earliestMs)
+  }
+
+  /** An append waits for the flag itself, or behind one with its key. Commands have no deadline, so no refusal of theirs tells. */
+  private mayAwaitFlag({ request: { needsFlag, key }, isSent }: Append): boolean {
+    if (needsFlag === true) return this.flag !== 'on'
+    return this.flag === 'asked' && key !== undefined && !isSent
   }
 }
 
@@ -264,8 +271,13 @@ export function tooManyAppends(count: number, bytes: number): NitroError {
   return new NitroError('Overloaded', `${count} requests of ${bytes} bytes wait already: await some`)
 }
 
-function late(executed: Executed): NitroError {
-  return new NitroError('Timeout', 'the cluster has not confirmed a new job or event before its deadline', { executed })
+const flagAdvice =
+  `; the priority and attempts of a job need flag ${flagNumbers.jobOptions}, which cannot come on while a member is away: ` +
+  '"nitrostate status" shows whether it is on'
+
+function late(executed: Executed, advice = ''): NitroError {
+  const message = `the cluster has not confirmed a new job or event before its deadline${advice}`
+  return new NitroError('Timeout', message, { executed })
 }
 
 function closed(executed: Executed): NitroError {
