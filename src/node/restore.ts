@@ -1,6 +1,15 @@
 /** Restores a backup: makes data directories from which a new cluster forms. */
-import { NitroError, OptionRules, checkObject, hex, replaceFile, systemRandom, utf8 } from '../../base/index.ts'
-import type { Crypto, Files, Random } from '../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  hex,
+  replaceFile,
+  systemClock,
+  systemRandom,
+  utf8,
+} from '../../base/index.ts'
+import type { Clock, Crypto, Files, Random } from '../../base/index.ts'
 import { holdsDrawKey, wallTimeIn } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import {
@@ -28,6 +37,9 @@ import {
 } from '../storage/index.ts'
 import type { EtcdSnapshotInfo } from '../storage/index.ts'
 import { withReadProgress } from './backups/read-progress.ts'
+import { minRevisionMax, restoredRevision } from './first-revision.ts'
+import type { KnownRevision } from './first-revision.ts'
+import { AppSecrets } from './trust/app-secrets.ts'
 import { BackupTrust, saveSecret, secretOf } from './trust/restoring.ts'
 
 const restoreRules = new OptionRules<RestoreOptions>({
@@ -38,10 +50,12 @@ const restoreRules = new OptionRules<RestoreOptions>({
   peers: 'object',
   keys: 'string',
   keyFile: 'string',
+  loseSecrets: 'boolean',
   minRevision: 'number',
   skipHashCheck: 'boolean',
   trial: 'boolean',
   onProgress: 'function',
+  clock: 'object',
   files: 'object',
   crypto: 'object',
   random: 'object',
@@ -61,14 +75,18 @@ export interface RestoreOptions {
   /** All members of the new cluster, including this member. Default: only this member. */
   readonly peers?: Readonly<Record<string, string>> | undefined
   /**
-   * The data directory of any member of the old cluster. With it, the certificate authority and all identities stay
-   * valid; without it, every certificate holder must be invited again. It is enough to pass it for one member of the
-   * new cluster.
+   * The data directory of any member of the old cluster. With it, the certificate authority, all identities and the secrets of
+   * apps stay valid; without it, every certificate holder must be invited again.
    */
   readonly keys?: string | undefined
   /**
-   * The new cluster continues at this revision at least; the same for all its members. Give a number above the revisions of
-   * any cluster that was restored from this backup before, or their fencing tokens are given out again.
+   * Restores a backup with secrets of apps although neither `keys` nor `keyFile` gives the cluster secret. They are lost, unless
+   * another member of the new cluster gets it.
+   */
+  readonly loseSecrets?: boolean | undefined
+  /**
+   * The new cluster continues at this revision at least. A single member never begins below the time in microseconds. Several `peers`
+   * need one number for all of them, which is at most a day behind that time: compute `Date.now() * 1000` once for each new cluster.
    */
   readonly minRevision?: number | undefined
   /** Accepts a database of etcd that has no checksum, such as the file `member/snap/db` of a stopped member. */
@@ -78,6 +96,7 @@ export interface RestoreOptions {
   /** Gets the share of the work that is done, from 0 to 1. */
   readonly onProgress?: ((share: number) => void) | undefined
   /** Ports, for tests. */
+  readonly clock?: Clock | undefined
   readonly files?: Files | undefined
   readonly crypto?: Crypto | undefined
   readonly random?: Random | undefined
@@ -87,7 +106,7 @@ export interface RestoreOptions {
 export interface RestoreResult {
   /** The cluster id, 64 hexadecimal digits; empty with several members or `discover`, where the founding decides it. */
   readonly clusterId: string
-  /** The revision of the backup. The new cluster continues at a revision that is at least 10^9 higher. */
+  /** The revision of the backup. The new cluster continues far above it. */
   readonly revision: number
   /** The number of stored records in the backup. */
   readonly records: number
@@ -115,8 +134,6 @@ export const restoredNames: readonly string[] = memberFileNames(({ madeBy }) => 
 )
 
 const incarnationBytes = 16
-/** Leaves room for 10^15 further revisions below the greatest safe integer. */
-export const minRevisionMax = 8e15
 /** What a new volume has, and what an interrupted restore and a refused start leave. */
 const ignoredNames: ReadonlySet<string> = new Set([
   'lost+found',
@@ -128,17 +145,17 @@ const ignoredNames: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the
+ * Makes a data directory out of a snapshot file. Run it for every member with the same file and `minRevision`, then start them with the
  * same `peers`. They form a new cluster, with new incarnations, a new cluster id, and revisions that were never used before.
- * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty, or a key is missing or wrong), `DiskFull`;
- * for a snapshot of etcd also `UnsupportedFormat` and `LimitExceeded`.
+ * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty, a key or `minRevision` is missing or wrong, or
+ * secrets of apps would be lost), `DiskFull`; for a snapshot of etcd also `UnsupportedFormat` and `LimitExceeded`.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreResult> {
   checkObject(options, 'what restoreSnapshot is given', "{ file: 'backup.snap', dataDir: 'data/n1', ... }")
   restoreRules.check(options, 'restoreSnapshot')
   const files = options.files ?? nodeFiles
   const crypto = options.crypto ?? nodeCrypto
-  const { file, dataDir, name = 'restored', listen, peers } = options
+  const { file, dataDir, name = 'restored', listen } = options
   checkNewMember(options)
   const { minRevision = 0 } = options
   if (!Number.isInteger(minRevision) || minRevision < 0 || minRevision > minRevisionMax)
@@ -160,7 +177,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
       dataDir,
       restoredNames.map((one) => `${dataDir}/${one}`),
     )
-  const alone = listen !== undefined && Object.keys(peers ?? {}).length <= 1
+  const alone = listen !== undefined && !hasPeers(options)
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   return { clusterId, ...seed }
 }
@@ -185,7 +202,16 @@ function checkNewMember({ name, listen, peers }: NewMember): void {
   }
 }
 
-/** `isOpen`: the directory is that of a running replica, which is no member yet. */
+function hasPeers({ peers = {} }: NewMember): boolean {
+  return Object.keys(peers).length > 1
+}
+
+function leastRevision(options: RestoreOptions, known: readonly KnownRevision[], ofFile = 0): number {
+  const { minRevision: given = 0, clock = systemClock } = options
+  return restoredRevision({ known, ofFile, given, isShared: hasPeers(options) }, clock.wallMs())
+}
+
+/** `isOpen`: the directory is that of a running replica, which is no member yet, and begins exactly where its merge has said. */
 export async function saveSeed(options: RestoreOptions, { files, crypto }: Ports, isOpen = false): Promise<Seed> {
   const { file, keyFile, dataDir, keys, random, trial = false } = options
   if (trial && keys !== undefined) throw new NitroError('InvalidArgument', 'give trial or keys, not both')
@@ -193,8 +219,10 @@ export async function saveSeed(options: RestoreOptions, { files, crypto }: Ports
   let hadDrawKey = false
   let lastWriteMs = 0
   const trust = new BackupTrust()
+  const appSecrets = new AppSecrets()
   const visit = (key: Uint8Array, value: Uint8Array): void => {
     trust.add(key, value)
+    appSecrets.add(key, value)
     lastWriteMs ||= wallTimeIn(key, value)
     hadDrawKey ||= holdsDrawKey(key, value)
   }
@@ -209,8 +237,11 @@ export async function saveSeed(options: RestoreOptions, { files, crypto }: Ports
   if (keys !== undefined) secret = await secretOf(trust, keys, files)
   else if (encryptedSecret && keyFile !== undefined && !trial)
     secret = await decryptSecret(files, encryptedSecret, keyFile)
+  if (secret === undefined && !trial && options.loseSecrets !== true)
+    appSecrets.checkNone(encryptedSecret !== undefined)
+  const known = lastWriteMs === 0 ? [] : [{ revision, timeMs: lastWriteMs }]
+  const least = isOpen ? minRevision : leastRevision(options, known, minRevision)
   await makeDataDirectory(files, dataDir)
-  const least = minRevision === undefined ? options.minRevision : Math.max(minRevision, options.minRevision ?? 0)
   await saveMinRevision(files, dataDir, least, { revision, lastWriteMs })
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
   if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
@@ -226,9 +257,10 @@ async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports)
   const { file, dataDir, keys, skipHashCheck, onProgress } = options
   if (keys !== undefined) throw new NitroError('InvalidArgument', 'keys: a snapshot of etcd needs no keys of a member')
   await checkEmpty(files, dataDir)
+  const least = leastRevision(options, [])
   return withEtcdSnapshot(file, { files, crypto, skipHashCheck, onProgress }, async ({ info, chunks }) => {
     await makeDataDirectory(files, dataDir)
-    await saveMinRevision(files, dataDir, options.minRevision)
+    await saveMinRevision(files, dataDir, least)
     const { revision, records } = await saveSnapshotFile(files, `${dataDir}/${seedName}`, chunks, crypto)
     onProgress?.(1)
     return { revision, records, inviteAnew: [], hadDrawKey: false, etcd: info }

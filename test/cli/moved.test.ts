@@ -44,7 +44,7 @@ afterAll(async () => {
 
 test('a restore without keys says what is lost, and which flags the server needs', async () => {
   const { err } = await restore('keyless', old.address)
-  expect(err).toMatch(/^Without --keys, the secrets of apps are lost, and these must be invited anew: .*ada/)
+  expect(err).toMatch(/^Without --keys, these must be invited anew: .*ada/)
   expect(err).toContain('Add --tls on and --services if the old servers had them.')
   expect(err).toContain('--backup-dir')
 })

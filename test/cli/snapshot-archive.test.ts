@@ -36,11 +36,11 @@ test('a folder in place of a backup leads to the merge', async () => {
     expect((await snapshot(...args, root)).err).toMatch(/hint: .*snapshot merge FOLDER FILE/)
 })
 
-test('a backup that is used without the changes beside it gives a warning', async () => {
+test('a backup without the changes beside it is not restored, and a revert from it warns', async () => {
   const [whole, start] = [await folderWith('whole'), await folderWith('start', /^backup|-0{8}\./)]
   const base = files[0][0]
   const restore = (folder: string) => snapshot('restore', join(folder, base), '--data-dir', `${folder}-data`)
-  expect(await restore(whole)).toMatchObject({ code: 0, err: expect.stringContaining('lacks the later changes') })
+  expect(await restore(whole)).toMatchObject({ code: 2, err: expect.stringContaining('lacks the later changes') })
   expect(await restore(start)).toMatchObject({ code: 0, err: expect.not.stringContaining('Warning') })
   expect((await snapshot('revert', '--all', '--from', join(whole, base))).err).toContain('lacks the later changes')
 })

@@ -4,6 +4,7 @@ import { signFuelOrder } from '../../execution/index.ts'
 import { Billing } from '../../execution/machine/billing.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { nodeCrypto, nodeKeys, saveSnapshotFile } from '../../src/storage/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { counterModule } from '../support/wasm.ts'
 import { key, operator } from './signed-members.ts'
 import { World } from './world.ts'
@@ -118,6 +119,7 @@ test('a backup with a deployed program goes from BFT to Raft and back', async ()
       await files.makeDirectory('backups')
       await saveSnapshotFile(files, 'backups/one', chunks, nodeCrypto)
       await restoreSnapshot({
+        ...withoutClock,
         file: 'backups/one',
         dataDir: 'data',
         name,

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { saveBackup } from '../../src/storage/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { World } from './world.ts'
 
 const hourMs = 3_600_000
@@ -115,7 +116,15 @@ describe.each([
       const files = world.disk(name)
       await files.makeDirectory('backups')
       await saveBackup(files, 'backups/1', before.admin.snapshot(), {})
-      await restoreSnapshot({ files, file: 'backups/1', dataDir: 'data', name, listen: `${name}:1`, peers })
+      await restoreSnapshot({
+        ...withoutClock,
+        files,
+        file: 'backups/1',
+        dataDir: 'data',
+        name,
+        listen: `${name}:1`,
+        peers,
+      })
       ahead[name].wallMs = hourMs
     }
     await Promise.all(nodes.map((node) => node.close()))

@@ -5,6 +5,7 @@ import type { Program } from '../../execution/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile, verifySnapshotFile } from '../../src/storage/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { counterModule } from '../support/wasm.ts'
 import { World } from './world.ts'
 
@@ -45,7 +46,7 @@ async function restore(names: readonly string[], prepare?: (old: Node) => Promis
     const files = world.disk(name)
     await files.makeDirectory('backups')
     await saveSnapshotFile(files, file, again())
-    await restoreSnapshot({ file, files, name, peers, dataDir: 'data', listen: `${name}:1` })
+    await restoreSnapshot({ ...withoutClock, file, files, name, peers, dataDir: 'data', listen: `${name}:1` })
   }
   return peers
 }

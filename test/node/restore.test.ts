@@ -3,6 +3,7 @@ import { isNitroError, silentLogger } from '../../base/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import type { Node, RestoreResult } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { World } from './world.ts'
 
@@ -44,6 +45,7 @@ async function backUp(keys: number, ...disks: string[]): Promise<{ revision: num
 
 const restore = (name: string, peers?: Record<string, string>, keys?: string): Promise<RestoreResult> =>
   restoreSnapshot({
+    ...withoutClock,
     file: 'backups/one',
     dataDir: 'data',
     name,
@@ -84,7 +86,15 @@ test.each([
 ])('with minRevision %i, the cluster continues after %i', async (minRevision, expected) => {
   await backUp(2, 'a')
   const files = world.disk('a')
-  await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name: 'a', listen: 'a:1', files, minRevision })
+  await restoreSnapshot({
+    ...withoutClock,
+    file: 'backups/one',
+    dataDir: 'data',
+    name: 'a',
+    listen: 'a:1',
+    files,
+    minRevision,
+  })
   const [node] = (await world.form('a')) as [Node]
   open.add(node)
   expect((await node.store.put('new', 'v')).revision).toBe(expected + 1)
@@ -96,6 +106,7 @@ test.each([-5, 5])('a restored cluster warns only if it is ahead of the clock (%
   world.time.wallMs = () => Date.UTC(2030, 0, 1) + world.time.monotonicMs()
   const minRevision = (Math.floor(world.time.wallMs()) + minutes * 60_000) * 1_000
   await restoreSnapshot({
+    ...withoutClock,
     file: 'backups/one',
     dataDir: 'data',
     name: 'a',
@@ -117,6 +128,7 @@ test('members that were restored with different minRevision do not form a cluste
   for (const [name, minRevision] of Object.entries({ a: 5e9, b: 6e9 })) {
     const files = world.disk(name)
     await restoreSnapshot({
+      ...withoutClock,
       file: 'backups/one',
       dataDir: 'data',
       name,
@@ -134,8 +146,18 @@ test('members that were restored with different minRevision do not form a cluste
 test('a restore with the wrong keys leaves nothing from which a member could start without them', async () => {
   await backUp(1, 'a')
   const files = world.disk('a')
-  const options = { file: 'backups/one', dataDir: 'data', name: 'a', listen: 'a:1', files, crypto: nodeCrypto }
-  await expect(restoreSnapshot({ ...options, keys: 'elsewhere' })).rejects.toThrow('elsewhere has no keys')
+  const options = {
+    ...withoutClock,
+    file: 'backups/one',
+    dataDir: 'data',
+    name: 'a',
+    listen: 'a:1',
+    files,
+    crypto: nodeCrypto,
+  }
+  await expect(restoreSnapshot({ ...withoutClock, ...options, keys: 'elsewhere' })).rejects.toThrow(
+    'elsewhere has no keys',
+  )
   expect(await files.list('data')).toEqual([])
 })
 

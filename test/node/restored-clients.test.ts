@@ -9,6 +9,7 @@ import { restoreSnapshot } from '../../src/node/index.ts'
 import type { NodeOptions } from '../../src/node/index.ts'
 import { nodeCrypto, saveSnapshotFile } from '../../src/storage/index.ts'
 import { decodeLeaderHint, frameKinds } from '../../src/wire/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { BftWorld, encrypted } from './trust/bft-world.ts'
 import type { Member } from './trust/bft-world.ts'
@@ -51,7 +52,16 @@ async function backedUp() {
         nodeCrypto,
       )
       const random = seededRandom(100 + at)
-      await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name, listen: `${name}:1`, peers, files, random })
+      await restoreSnapshot({
+        ...withoutClock,
+        file: 'backups/one',
+        dataDir: 'data',
+        name,
+        listen: `${name}:1`,
+        peers,
+        files,
+        random,
+      })
       restored.push(await world.open(name, { peers, ...options }))
     }
     await Promise.all(restored.map((node) => node.ready()))

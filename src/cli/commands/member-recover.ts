@@ -16,6 +16,7 @@ interface RecoverFlags {
   readonly name?: string
   readonly listen?: string
   readonly save?: string
+  readonly loseSecrets?: boolean
   readonly programs?: readonly string[]
   readonly callTimeoutMs?: number
   readonly acceptChangedResults?: boolean
@@ -48,6 +49,7 @@ export function recoverCommand(context: CliContext): Command {
     .option('--name <name>', 'name of that member (omit it with discover)')
     .addOption(new Option('--listen <host:port>', 'address of that member (omit it with discover)').argParser(endpoint))
     .option('--save <file>', 'write the recovered state as a backup', homePath)
+    .option('--lose-secrets', 'go on although no directory has the keys for the secrets of apps')
     .option('--programs <file.js,...>', 'the programs that the members ran', wordList)
     .option('--call-timeout-ms <ms>', 'skip a call that takes longer; 0 for never (default: 30000)', integer(0))
     .option('--accept-changed-results', 'go on even if a call may have another outcome than it had')
@@ -136,7 +138,7 @@ function nextSteps({ invocation }: CliContext, result: RecoverResult, flags: Rec
   if (dataDir === undefined) {
     const own = ['--name', 'NAME', '--data-dir', 'DIR', '--listen', 'HOST:PORT', '--peers', 'LIST']
     const restore = command('snapshot', 'restore', save as string, ...own, '--min-revision', String(result.minRevision))
-    const keysNote = keys === undefined ? '' : ` For one of them, add ${shellLine(['--keys', keys])}.`
+    const keysNote = keys === undefined ? '' : ` Add ${shellLine(['--keys', keys])}, or another old directory.`
     return [...steps, `Now restore each new member from the file.${keysNote}\n${restore}`]
   }
   if (name === undefined || listen === undefined)

@@ -25,7 +25,7 @@ import { ExitWith } from '../exit-codes.ts'
 import { withHint } from '../failure.ts'
 import { mergeFirstHint } from '../hints.ts'
 import { keyFileOption } from '../key-file.ts'
-import { warnOfLaterChanges } from '../later-changes.ts'
+import { refuseWithoutLaterChanges } from '../later-changes.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
@@ -48,6 +48,7 @@ interface RestoreFlags {
   readonly keys?: string
   readonly keyFile?: string
   readonly trial?: boolean
+  readonly loseSecrets?: boolean
   readonly minRevision?: number
   readonly skipHashCheck?: boolean
 }
@@ -186,12 +187,18 @@ function restoreCommand(context: CliContext): Command {
         'all members of the new cluster; restore each from the same file (default: only this node)',
       ).argParser(peerList),
     )
-    .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
+    .option('--keys <dir>', 'data directory of any old member: with it, identities and secrets stay valid', homePath)
     .addOption(keyFileOption())
     .option('--trial', 'leave the cluster secret out, so that no identity takes the copy for the original')
-    .option('--min-revision <n>', 'continue at this revision at least, if the file was restored before', integer(1))
+    .option('--lose-secrets', 'go on without the cluster secret, although apps have secrets that need it')
+    .option(
+      '--min-revision <n>',
+      'with --peers: one first revision for all, such as the time in microseconds',
+      integer(1),
+    )
     .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
+      await refuseWithoutLaterChanges(file)
       const { restoreSnapshot } = await import('../../node/index.ts')
       const { inviteAnew, hadDrawKey, hasUnusedSecret, isRotating, etcd, ...own } = await withPercentage(
         context,
@@ -206,9 +213,8 @@ function restoreCommand(context: CliContext): Command {
         const names = inviteAnew.map(escapeText).join(', ')
         const condition =
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
-        await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
+        await note(context, `${condition}, these must be invited anew: ${names}`)
       }
-      await warnOfLaterChanges(context, file)
       if (hasUnusedSecret) await note(context, unusedSecretNote)
       if (isRotating) await note(context, rotationNote)
       if (hadDrawKey) await note(context, drawsNote(context))
@@ -220,7 +226,7 @@ const rotationNote =
   'The backup was made during a rotation of the authority. If the old cluster finished it, identities work again after "trust rotate --finish --data-dir DIR".'
 
 const unusedSecretNote =
-  'The backup holds the cluster secret, still encrypted. To keep identities and secrets, restore it with --key-file.'
+  'The backup holds the cluster secret, still encrypted. To keep identities, restore it with --key-file.'
 
 /** Turns an error about a file into a message that names the path as the user typed it. */
 function explainFileError(file: string, missing = file): (error: unknown) => never {

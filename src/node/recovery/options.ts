@@ -15,6 +15,8 @@ export interface RecoverOptions {
   readonly listen?: string | undefined
   /** A backup file to write, from which several members can be restored. It must not exist. */
   readonly save?: string | undefined
+  /** Makes `dataDir` although no directory has keys for the cluster secret, so that the secrets of apps are lost. */
+  readonly loseSecrets?: boolean | undefined
   /** As the old members were opened with. */
   readonly programs?: readonly Program[] | undefined
   readonly limits?: Partial<MachineLimits> | undefined
@@ -61,6 +63,7 @@ const rules = new OptionRules<RecoverOptions>({
   name: 'string',
   listen: 'string',
   save: 'string',
+  loseSecrets: 'boolean',
   programs: 'object',
   limits: 'object',
   checkPrograms: 'boolean',

@@ -33,8 +33,9 @@ import {
   temporaryFolder,
 } from '../../storage/index.ts'
 import { guardOf } from '../containment/index.ts'
+import { minRevisionMax } from '../first-revision.ts'
 import { interrupterOf } from '../node-ports.ts'
-import { minRevisionMax, restoreSnapshot } from '../restore.ts'
+import { restoreSnapshot } from '../restore.ts'
 import { checkBackupPath, checkDirectories, checkOneCluster, distinctDirectories } from './directories.ts'
 import { checkRecoverOptions } from './options.ts'
 import type { RecoverOptions, RecoverResult, Survivor, UnusableDirectory } from './options.ts'
@@ -160,7 +161,7 @@ class Recovery {
 
   async finish(): Promise<RecoverResult> {
     const { best, scratch, survivors, unusable } = this
-    const { dataDir, name, listen, save } = this.options
+    const { dataDir, name, listen, save, loseSecrets } = this.options
     if (best === undefined) {
       const reasons = unusable.map(({ directory, reason }) => `${directory}: ${reason}`).join('; ')
       throw new NitroError('StateDamaged', `no directory has a usable state, so restore a backup. ${reasons}`)
@@ -176,7 +177,7 @@ class Recovery {
     this.best = undefined
     await nodeFiles.remove(best.copy)
     if (dataDir === undefined) return result
-    const restored = await restoreSnapshot({ file, dataDir, name, listen, keys, minRevision })
+    const restored = await restoreSnapshot({ file, dataDir, name, listen, keys, minRevision, loseSecrets })
     this.isComplete = true
     return { ...result, restored }
   }

@@ -1,6 +1,6 @@
 /**
- * The revision at which a restored cluster continues. It is far above that of its backup. If another cluster has been made
- * from the same data before, a file beside the seed names a higher one, so that neither cluster's revisions are used again.
+ * The revision at which a restored cluster continues. It is far above that of its backup. Another cluster may have been made
+ * from the same data before, so a file beside the seed names a revision that follows the clock.
  *
  * Revisions that began from the time in microseconds stay behind the clock, so the time is above all of them. The usual gap would take
  * such a cluster ahead of the clock, where the next recovery could not pass it. So it continues exactly at the time.
@@ -60,7 +60,7 @@ export function recoveryRevision(backup: BackupEnd, wallMs: number): number {
   return Math.max(nowMs * 1000, backup.revision + revisionGap + (nowMs - backup.lastWriteMs) * 500)
 }
 
-/** A restore reads no clock, so its gap can pass the time. Nothing in older data tells a later recovery of that, so the operator must know. */
+/** The gap of a restore can pass the time. Nothing in older data tells a later recovery of that, so the operator must know. */
 export function warnIfAheadOfClock(logger: Logger, revision: number, wallMs: number): void {
   if (!isAheadOfClock({ revision, lastWriteMs: wallMs })) return
   const minutes = Math.ceil((revision / 1000 - wallMs) / 60_000)

@@ -72,7 +72,9 @@ export function bootstrapStep(
   const other = [...heard.values()].find((facts) => facts.peers !== mine.peers)
   if (other !== undefined) {
     const why = `${other.name} was started with peers ${other.peers || '(none)'}, this node with ${mine.peers}`
-    const advice = why.includes(' restored from ') ? '; restore every member from the same file' : ''
+    const advice = why.includes(' restored from ')
+      ? '; restore every member from the same file, with the same --min-revision'
+      : ''
     return { kind: 'wait', missing: [], why: why + advice }
   }
   if (mine.stage === 'new') {

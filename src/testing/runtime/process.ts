@@ -28,7 +28,7 @@ export interface Life {
 
 /** The minimum of any nonzero timer delay. Without it, a rounding error could stop time from advancing. */
 const timerMsMin = 0.001
-const wallStartMs = 1_750_000_000_000
+export const wallStartMs = 1_750_000_000_000
 
 /** A process. It can have several lives, one after the other. */
 export class VirtualProcess {

@@ -11,6 +11,7 @@ import { labelOf } from '../checkers/streams/facts.ts'
 import type { StreamLog } from '../checkers/streams/log.ts'
 import { cluster } from '../cluster/cluster.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { wallStartMs } from '../runtime/process.ts'
 import { RestoredAccess } from './workloads/access/restored.ts'
 import type { AccessWorkload } from './workloads/access/workload.ts'
 import type { DrawWorkload } from './workloads/draws/workload.ts'
@@ -53,6 +54,7 @@ export async function checkRestored(
     tls: run.tls,
   })
   const peers = Object.fromEntries(world.names.map((name) => [name, addressOf(name)]))
+  const clock = { wallMs: () => wallStartMs, monotonicMs: () => 0 }
   let revision = 0
   for (const name of world.names) {
     await world.prepare(name, async (files) => {
@@ -64,6 +66,8 @@ export async function checkRestored(
         name,
         listen: addressOf(name),
         peers,
+        minRevision: wallStartMs * 1000,
+        clock,
         files,
         random: world.random.split(`incarnation of ${name}`),
       })

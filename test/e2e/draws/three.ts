@@ -6,6 +6,7 @@ import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from '
 import { join } from 'node:path'
 import { Cluster, expect, isBft, nitrostate, until } from '../harness/index.ts'
 import type { Report, ScenarioContext } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 import { waitForHolders, expectUnavailable, commandOutput, firstKey, sameOnAll, runCommand } from './assertions.ts'
 import type { PrintedDraw } from './assertions.ts'
 import { checkVerification } from './verifying.ts'
@@ -136,10 +137,11 @@ async function restored(report: Report, directory: string, backup: string, first
     await report.check('a restored backup has no shares, and gives the same value on every member', async () => {
       const verified = await nitrostate(['snapshot', 'verify', backup])
       expect(verified.code === 0, verified.err)
+      const shared = firstRevisionFlags()
       for (const name of cluster.founders) {
         const { address, dataDir } = cluster.at(name)
         const place = ['--name', name, '--data-dir', dataDir, '--listen', address, '--peers', cluster.peers]
-        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...place])
+        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...place, ...shared])
         expect(code === 0 && !readdirSync(cluster.at(name).dataDir).includes('shares'), err)
       }
       await cluster.startWhole(founders)

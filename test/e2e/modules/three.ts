@@ -8,6 +8,7 @@ import { run } from '../../compat/builds.ts'
 import { commandOutput, runCommand } from '../draws/assertions.ts'
 import { expect, isBft, nitrostate, root, until } from '../harness/index.ts'
 import type { Cluster, Report, ScenarioContext } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 import { expectCountOnAll, founders, metric, withCluster } from './setup.ts'
 
 const add = `#include "nitro.h"
@@ -67,9 +68,10 @@ export async function three({ report, directory }: ScenarioContext): Promise<voi
   })
   await withCluster({ directory: join(directory, 'restored') }, async (cluster) => {
     await report.check('a backup restores both modules', async () => {
+      const shared = firstRevisionFlags()
       // The options after name, directory, address and peers are only for a server.
       const restore = (name: string) =>
-        nitrostate(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8)])
+        nitrostate(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8), ...shared])
       for (const { code, err } of await Promise.all(cluster.founders.map(restore))) expect(code === 0, err)
       await cluster.startWhole(founders)
       await expectCountOnAll(cluster, 2)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 import { Machine } from '../trust/machine.ts'
 
 const founders = ['n1', 'n2', 'n3', 'n4']
@@ -110,8 +111,9 @@ export async function keys(report: Report, directory: string): Promise<void> {
       await server.ok(`snapshot save ${backup} ${owner()}`)
       await cluster.close()
       cluster = await make('restored')
+      const shared = firstRevisionFlags()
       for (const name of founders)
-        await server.ok(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8)])
+        await server.ok(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8), ...shared])
       await startAll(cluster)
       const { admin: restored, trust } = await cluster.only('n1')
       const moved = `--endpoints ${cluster.endpoints().join()}`

@@ -3,8 +3,10 @@ import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { nodeFiles, verifyBackup } from '../../../src/storage/index.ts'
 import { Cluster, TestProcess, expect, freePorts, nitrostate, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 
 const names = ['n1', 'n2', 'n3']
 
@@ -110,6 +112,9 @@ export async function archive(report: Report, directory: string, isShort: boolea
         cluster = await make(round)
         rmSync(at('backups'), { recursive: true })
         await merge()
+        // The merged file may demand a revision that is ahead of the clock.
+        const { minRevision = 0 } = await verifyBackup(nodeFiles, at('merged'), { keyFile: key[1] })
+        const shared = firstRevisionFlags(minRevision)
         for (const name of names) {
           const { dataDir, address } = cluster.at(name)
           await ok(
@@ -125,6 +130,7 @@ export async function archive(report: Report, directory: string, isShort: boolea
             address,
             '--peers',
             cluster.peers,
+            ...shared,
           )
         }
         await cluster.startWhole(names)

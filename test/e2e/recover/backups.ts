@@ -11,6 +11,7 @@ import { connect, ownerOf } from '../../../src/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { Cluster, expect, nitrostate, sleep, until } from '../harness/index.ts'
 import type { CliRun, Report } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 
 const password = 'correct horse battery staple'
 const names = ['n1', 'n2', 'n3']
@@ -61,10 +62,11 @@ export async function backups(report: Report, directory: string, isShort: boolea
       const last = (await old.status(old.running[0] as string))?.backup?.last
       return last !== undefined && last.timeMs > timeMs && last
     })
+  const shared = firstRevisionFlags()
   const restore = (name: string, from: string, ...more: string[]): string[] => {
     const { dataDir, address } = restored.at(name)
     const member = ['--name', name, '--data-dir', dataDir, '--listen', address, '--peers', restored.peers]
-    return ['snapshot', 'restore', from, ...member, ...more]
+    return ['snapshot', 'restore', from, ...member, ...shared, ...more]
   }
   try {
     await old.startWhole(names)

@@ -6,6 +6,7 @@ import { connect } from '../../../src/client/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { firstRevisionFlags } from '../harness/restoring.ts'
 
 const names = ['n1', 'n2', 'n3']
 
@@ -43,7 +44,8 @@ export async function clients(report: Report, directory: string): Promise<void> 
     opened.push(own.client)
     await Promise.all(names.map((name) => cluster.server(name).kill()))
     for (const name of names) cluster.wipe(name)
-    await Promise.all(names.map((name) => run(['snapshot', 'restore', backup, ...cluster.command(name)])))
+    const revision = firstRevisionFlags()
+    await Promise.all(names.map((name) => run(['snapshot', 'restore', backup, ...revision, ...cluster.command(name)])))
     cluster.start('n1')
     await cluster.server('n1').wrote(/waiting to form the cluster/)
     // Meanwhile the clients find a node that belongs to no cluster yet.

@@ -1,7 +1,7 @@
 /** Fencing tokens across clusters that are lost before their first backup, while each start has an earlier clock. */
 import { describe, expect, test } from 'vitest'
 import { replaceFile } from '../../../base/index.ts'
-import { revisionAbove } from '../../../src/node/backups/archive/founding.ts'
+import { revisionAbove } from '../../../src/node/first-revision.ts'
 import { mergeArchive } from '../../../src/node/backups/archive/index.ts'
 import { Bucket } from '../../sim/replicas/archive.ts'
 import { Replicas } from './world.ts'

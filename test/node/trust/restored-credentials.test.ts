@@ -4,6 +4,7 @@ import { replaceFile, utf8 } from '../../../base/index.ts'
 import { Identity } from '../../../src/client/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { generateBackupKey, saveBackup } from '../../../src/storage/index.ts'
+import { withoutClock } from '../../support/restoring.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { BftWorld, certificates, encrypted } from './bft-world.ts'
 
@@ -74,7 +75,7 @@ class Restores extends BftWorld {
     const peers = this.peersOf(cluster)
     for (const [name, listen] of Object.entries(peers)) {
       const ports = { files: this.disk(), random: seededRandom(100 + this.restores++) }
-      await restoreSnapshot({ ...backup, ...ports, dataDir: name, name, listen, peers })
+      await restoreSnapshot({ ...withoutClock, ...backup, ...ports, dataDir: name, name, listen, peers })
     }
     return this.start(cluster, optionsOf)
   }

@@ -4,6 +4,7 @@ import protobuf from 'protobufjs/light.js'
 import { replaceFile } from '../../../base/index.ts'
 import { restoreSnapshot } from '../../../src/node/index.ts'
 import { fnv1a } from '../../../src/storage/etcd/bolt.ts'
+import { withoutClock } from '../../support/restoring.ts'
 
 export const pageBytes = 512
 const capacity = 3
@@ -83,6 +84,7 @@ export async function restore(files, bytes, options = {}) {
   await files.makeDirectory('backups')
   await replaceFile(files, 'backups', 'etcd.db', bytes)
   return restoreSnapshot({
+    ...withoutClock,
     file: 'backups/etcd.db',
     dataDir: 'data',
     name: 'node',

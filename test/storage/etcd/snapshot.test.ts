@@ -104,14 +104,14 @@ describe('a refusal', () => {
     )
   })
 
-  test('by a full disk leaves nothing behind', async () => {
+  test('by a full disk leaves only the file that keeps a node from starting empty', async () => {
     const files = new MemoryFiles()
     const rename = files.rename.bind(files)
     vi.spyOn(files, 'rename').mockImplementation((from, to) =>
       to === 'data/seed' ? Promise.reject(new NitroError('DiskFull', '')) : rename(from, to),
     )
     await expect(restore(files, sound)).rejects.toMatchObject({ code: 'DiskFull' })
-    expect(await files.list('data')).toEqual([])
+    expect(await files.list('data')).toEqual(['seed-revision'])
   })
 })
 

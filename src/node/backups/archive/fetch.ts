@@ -2,13 +2,14 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { ArchiveOutcome, ArchiveRequest, FoundingArchive, ReplicaPorts } from '../../../replica/index.ts'
 import { publicKeysOf } from '../../../storage/index.ts'
+import { revisionAbove } from '../../first-revision.ts'
 import { saveSeed } from '../../restore.ts'
 import { timeText } from '../names.ts'
 import { Confirmation } from './confirmation.ts'
 import { Download } from './download.ts'
 import type { FetchPlan } from './download.ts'
 import { hasOnlyUnfinishedBackups } from './first-backup.ts'
-import { foundingsIn, recordFounding, revisionAbove } from './founding.ts'
+import { foundingsIn, recordFounding } from './founding.ts'
 import { merge } from './merge.ts'
 
 /** Checks the key at every start, since a mistake would otherwise show only after a loss. Throws `InvalidArgument`. */

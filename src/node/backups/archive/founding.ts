@@ -6,24 +6,17 @@
  * chain. A record that is cut, arrives late or is followed by no cluster can therefore only raise later revisions.
  */
 import { NitroError, hex, messageOf, replaceFile, utf8 } from '../../../../base/index.ts'
-import { revisionGap } from '../../../replica/index.ts'
 import type { ReplicaPorts } from '../../../replica/index.ts'
 import { inTime } from '../../../waiting/index.ts'
-import { minRevisionMax } from '../../restore.ts'
-import type { Point } from '../changes-file.ts'
+import { boundedTime } from '../../first-revision.ts'
+import type { KnownRevision } from '../../first-revision.ts'
 import { runShellCommand } from '../command.ts'
 import { ship } from '../maker.ts'
 import type { BackupPlan } from '../options.ts'
 
-/** A revision that a cluster may have reached, and the time by its clock. */
-export type KnownRevision = Pick<Point, 'revision' | 'timeMs'>
-
 /** It also matches the temporary names that an interrupted upload leaves. */
 const recordPattern = /^\.?founding-(\d{1,16})-(\d{1,16})-[\da-f]{8}\.txt/
 const shipMs = 60_000
-/** These bounds, about 220 years and one year, keep a wrong clock from using up the revisions. */
-const clockMsMax = 7e12
-const elapsedMsMax = 3e10
 
 /** Leaves out the names of all other files. */
 export function foundingsIn(names: readonly string[]): KnownRevision[] {
@@ -33,18 +26,6 @@ export function foundingsIn(names: readonly string[]): KnownRevision[] {
   })
 }
 
-/**
- * The first revision of a new cluster. The gap covers the writes that were not shipped. The clock can only add to it, which takes
- * a restore by hand above an earlier one. It adds at half its speed, so that it catches up with revisions that are ahead of it.
- */
-export function revisionAbove(known: readonly KnownRevision[], wallMs: number): number {
-  const nowMs = clamp(wallMs, clockMsMax)
-  let least = nowMs * 1000
-  for (const { revision, timeMs } of known)
-    least = Math.max(least, revision + revisionGap + clamp(nowMs - timeMs, elapsedMsMax) * 500)
-  return Math.min(least, minRevisionMax)
-}
-
 /** Returns the name of the record. It stays in `dir`, which is the archive of replicas that ship nothing. Throws `Unavailable`. */
 export async function recordFounding(
   revision: number,
@@ -52,7 +33,7 @@ export async function recordFounding(
   { clock, files, logger, random, scheduler }: ReplicaPorts,
   signal: AbortSignal,
 ): Promise<string> {
-  const name = `founding-${revision}-${clamp(clock.wallMs(), clockMsMax)}-${hex(random.bytes(4))}.txt`
+  const name = `founding-${revision}-${boundedTime(clock.wallMs())}-${hex(random.bytes(4))}.txt`
   const path = `${plan.dir}/${name}`
   const failed = new AbortController()
   const save = async (): Promise<void> => {
@@ -71,8 +52,4 @@ export async function recordFounding(
     const message = `${path} keeps fencing tokens rising, and must be saved and shipped first: ${messageOf(error)}`
     throw new NitroError('Unavailable', message)
   }
-}
-
-function clamp(ms: number, max: number): number {
-  return Math.min(Math.max(Math.floor(ms), 0), max)
 }

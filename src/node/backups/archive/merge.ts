@@ -20,6 +20,8 @@ import {
   publicKeysOf,
   saveBackup,
 } from '../../../storage/index.ts'
+import { revisionAbove } from '../../first-revision.ts'
+import type { KnownRevision } from '../../first-revision.ts'
 import { endOf } from '../changes-file.ts'
 import type { Point } from '../changes-file.ts'
 import { withReadProgress } from '../read-progress.ts'
@@ -27,8 +29,7 @@ import { Archive, invalid } from './archive.ts'
 import type { ArchiveSource, StoredChain } from './archive.ts'
 import { chooseChain, compareToTarget, pointText, wayOut } from './choice.ts'
 import type { Target, UsableChain } from './choice.ts'
-import { foundingsIn, revisionAbove } from './founding.ts'
-import type { KnownRevision } from './founding.ts'
+import { foundingsIn } from './founding.ts'
 import { Overlay } from './overlay.ts'
 
 export interface MergeOptions extends ArchiveSource, Target {
