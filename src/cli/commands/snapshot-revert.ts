@@ -60,7 +60,7 @@ export function revertCommand(context: CliContext): Command {
     .addOption(
       new Option('--delete-new', 'also delete the keys that were created since').conflicts(['keepNew', 'onlyMissing']),
     )
-    .addOption(new Option('--keep-new', 'keep the keys that were created since (the default)').hideHelp())
+    .option('--keep-new', 'keep those keys, which is the default')
     .option('--only-missing', 'only create the keys that are missing; change and delete none')
     .addOption(
       oneOf(

@@ -109,7 +109,8 @@ async function fromBackup(scene: Scene, withRefusals: boolean): Promise<void> {
   await client.store.deleteRange({ prefix }, { atomic: false })
   const mistaken = new Map([`${prefix}1`, `${prefix}new`].map((key) => [key, 'wrong']))
   for (const [key, value] of mistaken) await client.store.put(key, value)
-  const from = (backup: string, key: string): string[] => revertWords(scene, '--from', backup, '--key-file', key)
+  const from = (backup: string, key: string): string[] =>
+    revertWords(scene, '--from', backup, '--key-file', key, '--delete-new')
   if (withRefusals) {
     await report.check('a wrong key is refused, and changes nothing', async () => {
       const line = await expectRefusal(run(scene, from(file, wrongKey)), 'InvalidArgument', /wrong\.key/)

@@ -55,7 +55,7 @@ test('every request that waits for a flag while a member is away names the flag 
   await cluster.nodes[0].close()
   await cluster.world.pass(5_000)
   const limit = { timeoutMs: 1_000 }
-  const flagOf = (request) => request.then(String, (error) => `${error.code} ${/flag \d+/.exec(error.message)}`)
+  const flagOf = (request) => request.then(String, (error) => `${error.code} ${/flag \d+/.exec(error.message)?.[0]}`)
   const outcomes = [
     queue.add(1, { priority: 1, key: 'a', ...limit }),
     queue.add(2, { key: 'a', ...limit }),
