@@ -129,7 +129,7 @@ function store(clients: readonly Client[], client: number): Client['store'] {
   return (clients[client % clients.length] as Client).store
 }
 
-/** Connects, and afterwards deletes the keys of the run. A first Ctrl-C ends the load early, and a second one the process. */
+/** Connects, and afterwards deletes the keys of the run. Signals only end the load, since one Ctrl-C under npx arrives twice. */
 async function withRun(
   context: CliContext,
   command: Command,
@@ -146,10 +146,7 @@ async function withRun(
     const wanted = Math.min(options.conns, options.clients)
     for (let at = 0; at < wanted; at++) clients.push(await openClient(context, shared, shared.endpoints))
     const interrupt = new AbortController()
-    const unlisten = context.onInterrupt(() => {
-      unlisten()
-      interrupt.abort()
-    })
+    const unlisten = context.onInterrupt(() => interrupt.abort())
     try {
       await work({ context, options, clients, prefix: keys.prefix, key, timeoutMs, output, signal: interrupt.signal })
     } finally {
