@@ -5,6 +5,7 @@ import { encodeSignatureRule } from '../../execution/index.ts'
 import { restoreSnapshot } from '../../src/node/index.ts'
 import { changeText, withSignatures } from '../../src/proofs/signed-change.ts'
 import { nodeCrypto, nodeKeys, saveSnapshotFile } from '../../src/storage/index.ts'
+import { withoutClock } from '../support/restoring.ts'
 import { call } from '../execution/harness.ts'
 import { key } from './signed-members.ts'
 import { BftWorld, encrypted } from './trust/bft-world.ts'
@@ -32,7 +33,15 @@ async function restored(world, names, options) {
     const files = world.disk(name)
     await files.makeDirectory('backups')
     await saveSnapshotFile(files, 'backups/one', chunks, nodeCrypto)
-    await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name, listen: `${name}:1`, peers, files })
+    await restoreSnapshot({
+      ...withoutClock,
+      file: 'backups/one',
+      dataDir: 'data',
+      name,
+      listen: `${name}:1`,
+      peers,
+      files,
+    })
   }
   world.usual = options
   return world.form(...names)
