@@ -13,6 +13,7 @@ import {
 import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
+import { checkNoUnusedData } from '../replica/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import {
   MemoryFiles,
@@ -159,6 +160,21 @@ export async function checkFounding(
 ): Promise<void> {
   await checkSharedSecret(options, encryption, files)
   await checkOutsideReleases(options, files)
+  await checkNotBesideData(options, files)
+}
+
+/** A replica with `discover` makes this check later, when it knows that it has no cluster to join. */
+async function checkNotBesideData(
+  { dataDir, discover, invite, join = [], name = 'node' }: NodeOptions,
+  files: ReplicaPorts['files'],
+): Promise<void> {
+  if (dataDir === undefined || discover !== undefined || invite !== undefined || join.length > 0) return
+  // The other founders may have formed the cluster with a list that this node has stored.
+  const isBound = await readIdentity(files, dataDir).then(
+    (identity) => identity?.stage === 'member' || (identity?.bootstrap?.length ?? 0) > 1,
+    () => true,
+  )
+  if (!isBound) await checkNoUnusedData(files, dataDir, name)
 }
 
 /** Members that bootstrap a cluster together over TLS must share a secret, or an attacker could pose as one of them. */

@@ -39,7 +39,7 @@ import {
 import type { Configuration, Founder } from '../members/configuration.ts'
 import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
-import { checkEmptyStart, checkNotMoving } from './layouts.ts'
+import { checkNotMoving } from './layouts.ts'
 import type { MemberData } from './member-data.ts'
 import { memberFileNames } from './member-files.ts'
 import { MemberKeys } from './member-keys.ts'
@@ -138,7 +138,6 @@ export class DataDirectory {
         { details: { name } },
       )
     }
-    await checkEmptyStart(ports, options, entries)
     const incarnation = random.bytes(incarnationBytes)
     const identity: Identity = {
       // Replicas share their options, and a name has at most 63 characters.

@@ -19,6 +19,8 @@ export interface Obstacle {
   readonly why: string
   /** Set if the directory does not make a cluster of replicas by itself. */
   readonly needs?: 'other members' | 'recovery'
+  /** Set if the replicas have the data of the archive instead, so that they do not start empty. */
+  readonly prefersArchive?: boolean
 }
 
 const leftNames: readonly string[] = ['lock', 'reserve', 'set-aside']
@@ -40,9 +42,10 @@ export async function obstacleIn(ports: ReplicaPorts, root: string, archived?: O
       return { why: `it is one of ${table.members.length} members of a cluster`, needs: 'other members' }
     if ((await files.list(root)).includes(trialName)) return { why: 'it is a trial restore' }
     if (archived === undefined) return undefined
-    if (archived.clusterId !== hex(table.clusterId)) return { why: 'the archive belongs to another cluster' }
+    if (archived.clusterId !== hex(table.clusterId))
+      return { why: 'the archive belongs to another cluster', prefersArchive: true }
     const isBehind = (await lastIndexOfLog(files, root, crypto, identity.incarnation)) < archived.index
-    return isBehind ? { why: 'the archive has later writes' } : undefined
+    return isBehind ? { why: 'the archive has later writes', prefersArchive: true } : undefined
   } catch (error) {
     if (!isNitroError(error)) throw error
     return { why: `it cannot be read (${messageOf(error)})`, needs: 'recovery' }

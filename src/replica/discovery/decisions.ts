@@ -137,6 +137,11 @@ function clusterConflict(survey: Survey): string | undefined {
   return `discover leads to ${ids.size} clusters: ${clusters.join('; ')}. ${choosingAdvice}`
 }
 
+/** Whether no replica of a survey is a member of a cluster. */
+export function areEmpty(survey: Survey): boolean {
+  return replicasOf(survey).every(({ clusterId }) => clusterId === '')
+}
+
 /** Whether every discovered address has answered, and enough replicas for a new cluster are there. */
 export function isComplete(survey: Survey, options: DiscoveryOptions): boolean {
   return survey.failures.length === 0 && tooFew(candidatesOf(survey, options), options) === undefined

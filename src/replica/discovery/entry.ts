@@ -1,13 +1,14 @@
 /** Makes an empty replica a member: it surveys the others until it can join their cluster, or found one with them. */
-import { Backoff, hex, isNitroError, messageOf } from '../../../base/index.ts'
+import { Backoff, NitroError, hex, isNitroError, messageOf } from '../../../base/index.ts'
 import type { MemberData } from '../data/member-data.ts'
+import { unusedDataOfReplica } from '../data/unused-data.ts'
 import { membersIn } from '../members/configuration.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { Admission } from '../members/formation.ts'
 import { isOnOneMachine } from '../ports/discovery-options.ts'
 import { localSurveyMs, resetAfterMs } from './context.ts'
 import type { DiscoveryContext } from './context.ts'
-import { entryStep, isComplete, settleMs } from './decisions.ts'
+import { areEmpty, entryStep, fetchedSeedPrefix, isComplete, settleMs } from './decisions.ts'
 import type { Restorer } from './restorer.ts'
 import { Streak } from './streak.ts'
 import { replicasOf } from './survey.ts'
@@ -65,19 +66,33 @@ export class Entry {
     const seen = replicasOf(survey).map(({ incarnation }) => hex(incarnation))
     const seenMs = this.sameReplicas.observe(survey.failures.length === 0 && seen.join())
     let step = entryStep(survey, options, this.isSettled(seenMs, listenedMs), ports.clock.wallMs())
+    // No replica forms before all have stored the list, so this never finds the data of a fellow founder.
+    const unused = step.kind === 'intend' ? await this.unusedData(survey) : undefined
+    if (unused !== undefined) throw new NitroError('InvalidArgument', unused)
     if (this.restorer !== undefined) step = await this.restorer.review(survey, step)
-    if (step.kind === 'wait') return step.why
+    if (step.kind === 'wait') return this.withUnusedData(survey, step.why)
     if (step.kind === 'join') return this.join(step.address)
-    const outcome = await this.takeover?.attempt(survey, seenMs, this.restorer?.point)
+    const outcome = await this.takeover?.attempt(survey, this.restorer?.point)
     if (outcome?.kind === 'taken') return outcome.data
     if (outcome?.kind === 'waiting') return outcome.why
-    if (outcome?.kind === 'failed') {
-      await this.restorer?.giveUp('the seed was discarded for a takeover')
-      return 'beginning anew, after a takeover has failed'
-    }
     this.restorer?.report()
     await onDisk(() => dataDirectory.saveIntent(step.founders))
     return step.kind === 'form' ? this.form(step.founders) : 'agreeing on the founding list'
+  }
+
+  /** Says which data keeps this replica from founding a cluster. To restore a backup or to set `reset` is to ask for a new one. */
+  private async unusedData(survey: Survey): Promise<string | undefined> {
+    const { dataDirectory, options, ports } = this.context
+    const { seed } = survey.self
+    const isRestored = seed !== '' && !seed.startsWith(fetchedSeedPrefix)
+    if (isRestored || options.onQuorumLoss === 'reset' || !areEmpty(survey)) return undefined
+    return unusedDataOfReplica(ports, dataDirectory.options)
+  }
+
+  /** The first replica that refuses to found stops, and the others then wait for it. */
+  private async withUnusedData(survey: Survey, why: string): Promise<string> {
+    const unused = survey.failures.length > 0 ? await this.unusedData(survey) : undefined
+    return unused === undefined ? why : `${why}. ${unused}`
   }
 
   /**

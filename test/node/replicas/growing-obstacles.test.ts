@@ -4,20 +4,14 @@ import { NitroError } from '../../../base/index.ts'
 import { Bucket } from '../../sim/replicas/archive.ts'
 import { Machine, afterSingle, alone, restored } from './growing.ts'
 
-describe('workers start empty, with advice that works, beside', () => {
+describe('workers found no cluster, and give advice that works, beside', () => {
   async function expectAdvice(world: Machine, reason: string, ...others: string[]) {
-    expect(await world.served()).toBeUndefined()
-    expect(world.warning).toContain(reason)
+    expect(await world.refusal()).toMatch(new RegExp(`^InvalidArgument: .*${reason}`))
+    await world.pass(10_000)
+    expect(world.lines.join()).not.toContain('cluster formed {"members":["w')
     await world.followAdvice(...others)
     expect(await world.served()).toBe('old')
   }
-
-  test('a node that goes on running', async () => {
-    const world = new Machine()
-    await world.single()
-    await world.startWorkers()
-    await expectAdvice(world, 'it is still running')
-  })
 
   test('a trial restore', async () => {
     const world = await restored({ trial: true })
@@ -47,15 +41,28 @@ describe('workers start empty, with advice that works, beside', () => {
     await world.startWorkers()
     await expectAdvice(world, 'its files cannot be moved')
   })
+})
 
-  test('a node whose addresses another cluster has', async () => {
-    const world = await afterSingle()
-    await world.startWorkers({ dataDir: 'elsewhere' })
-    await world.served()
-    await world.kill('w7413')
-    await world.process('w7413')
-    await expectAdvice(world, 'the replicas have a cluster already')
-  })
+test('workers wait for as long as the node goes on running', async () => {
+  const world = new Machine()
+  await world.single()
+  await world.startWorkers()
+  await world.pass(60_000)
+  await expect(world.at('w7411').ready({ timeoutMs: 1 })).rejects.toThrow('waiting for')
+  await world.kill('single')
+  expect(await world.served()).toBe('old')
+})
+
+test('a worker beside a node joins the cluster that has its addresses, and says how to get the node instead', async () => {
+  const world = await afterSingle()
+  await world.startWorkers({ dataDir: 'elsewhere' })
+  await world.served()
+  await world.kill('w7413')
+  await world.process('w7413')
+  expect(await world.served()).toBeUndefined()
+  expect(world.warning).toContain('the replicas have a cluster already')
+  await world.followAdvice()
+  expect(await world.served()).toBe('old')
 })
 
 test('a single node that starts beside an unfinished move is told how to finish it', async () => {

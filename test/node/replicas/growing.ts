@@ -49,6 +49,12 @@ export class Machine extends Replicas {
     return values[0]
   }
 
+  /** The error with which the first worker stops. */
+  async refusal() {
+    const reason = await Promise.race(this.workers.map((name) => this.at(name).stopped))
+    return `${reason?.code}: ${reason?.message}`
+  }
+
   get warning() {
     return this.lines.find((line) => line.includes('do not take over')) ?? ''
   }
