@@ -1,6 +1,6 @@
 /** The public `openNode`, which chooses the thread that a node runs on. */
 import type { Program } from '../../execution/index.ts'
-import { loadOnDemand, untraced } from '../../base/index.ts'
+import { NitroError, loadOnDemand, untraced } from '../../base/index.ts'
 import type { BasicLogger } from '../../base/index.ts'
 import { openLocalNode } from './node.ts'
 import type { Node } from './node.ts'
@@ -28,6 +28,11 @@ export function openNode(
 ): Promise<Node> {
   // The logger gets its `child` where the ports are made.
   const options = given && copyOptions(given as NodeOptions | ThreadNodeOptions)
+  // An unset variable must not turn a durable node into one that forgets everything.
+  if (options && 'dataDir' in Object(options) && (options.dataDir ?? '') === '') {
+    const message = `dataDir is ${options.dataDir === '' ? 'empty' : options.dataDir}: give a directory, or leave the option out for a node in memory`
+    return Promise.reject(new NitroError('InvalidArgument', message, { details: { option: 'dataDir' } }))
+  }
   if (options?.thread !== true) return untraced(() => openLocalNode(options))
   return loadOnDemand('threads', () => import('./thread/thread-node.ts')).then(({ openThreadNode }) =>
     untraced(() => openThreadNode(options)),

@@ -31,6 +31,7 @@ export async function openDevDirectory(path: string | undefined, shape: Shape): 
     const temporary = await mkdtemp(join(tmpdir(), 'nitrostate-dev-'))
     return { path: temporary, temporary: true, release: () => rm(temporary, { recursive: true, force: true }) }
   }
+  if (path === '') throw new NitroError('InvalidArgument', '--data-dir is empty')
   const absolute = resolve(path)
   try {
     await nodeFiles.makeDirectory(absolute)

@@ -22,10 +22,15 @@ test.each([
   ['must have a private key', { encryptTo }, {}],
   ['a private key for encryptTo', { encryptTo, keyFile: 'keys/other' }, {}],
   ['with discover', {}, { discover: undefined, joinSecret: undefined }],
-  ['and dataDir', {}, { dataDir: undefined }],
 ])('a start whose archive could not be restored is refused: %s', async (message, changes, options) => {
   const backup = { dir: 'b', continuousMs: 1_000, fetchCommand: 'cp -R archive/. "$1"', ...changes }
   const ports = { files, resolve: async () => [] }
   const replica = { discover: 'dns:peers:1', joinSecret, listen: '127.0.0.1:0', dataDir: 'data', ports }
   await expect(openNode({ ...replica, backup, ...options })).rejects.toThrow(message)
+})
+
+test('a replica in memory cannot fetch the archive', async () => {
+  const backup = { dir: 'b', continuousMs: 1_000, fetchCommand: 'cp -R archive/. "$1"' }
+  const replica = { discover: 'dns:peers:1', joinSecret, listen: '127.0.0.1:0', ports: { files } }
+  await expect(openNode({ ...replica, backup })).rejects.toThrow('and dataDir')
 })
