@@ -85,7 +85,7 @@ export interface ConnectOptions<
   readonly token?: string | (() => string | Promise<string>) | undefined
   /**
    * Act as the owner of the cluster instead of as a user. Anyone who can read a member's data directory can get this
-   * proof from `ownerOf(dataDir)`. It is valid only on that member's machine.
+   * proof from `ownerOf(dataDir)`. It is valid only on that member's machine. Scripts need only `connect({ dataDir })`.
    */
   readonly owner?: OwnerProof | undefined
   /**
@@ -229,7 +229,11 @@ const connectRules = new OptionRules<AnyConnectOptions>(
     ports: 'object',
   },
   {
-    unsupported: [...misplacedVerifyOptions, { names: ['verified'], type: 'boolean', advice: 'did you mean verify?' }],
+    unsupported: [
+      ...misplacedVerifyOptions,
+      { names: ['verified'], type: 'boolean', advice: 'did you mean verify?' },
+      { names: ['dataDir'], advice: "only the connect of 'nitrostate' in Node reads a data directory" },
+    ],
   },
 )
 

@@ -25,6 +25,8 @@ export interface OwnerProof {
 export interface RoutedProof extends OwnerProof {
   /** Leads to the socket of a member that has no port. */
   readonly route?: Route | undefined
+  /** With the directories of several members: the proof of the member that has this name. */
+  readonly proofFor?: ((member: string) => OwnerProof) | undefined
 }
 
 /** The values that an owner signs. */

@@ -1,7 +1,7 @@
 /**
  * Runs a new user's first programs as they are written, but on free ports: `npm run e2e -- tutorial [PART...]`.
  *
- *   readme   the README's first program, its three replicas, and the first program grown to three
+ *   readme   the README's first program, its three replicas, a script beside them, and the first program grown to three, in one folder
  *   shop     each step of the tutorial, with the output that it shows; needs Node 24 and `curl`
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { tutorialPage, tutorialSteps } from '../support/tutorial.ts'
 import type { TutorialStep } from '../support/tutorial.ts'
 import { Section } from './day/manual.ts'
-import { output } from './deploy/processes.ts'
+import { runToExit } from './deploy/processes.ts'
 import { TestProcess, chosenParts, expect, freePorts, main, root, until } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 
@@ -40,7 +40,10 @@ class ReaderProject {
   }
 
   async type(line: string, shown: string): Promise<void> {
-    const printed = await output({ words: ['sh', '-c', this.withFreePorts(line)], cwd: this.cwd })
+    const { code, out, err } = await runToExit({ words: ['sh', '-c', this.withFreePorts(line)], cwd: this.cwd })
+    // curl writes its progress to standard error.
+    expect(code === 0 && (err === '' || line.includes('curl')), `${line} has ended with ${code}:\n${err}`)
+    const printed = out.trim()
     expect(printed === shown, `${line} prints\n${printed}\ninstead of\n${shown}`)
   }
 
@@ -87,6 +90,11 @@ async function readme(report: Report, project: ReaderProject): Promise<void> {
     await (await project.printerOf('tick 1\n')).kill()
     const next = await project.printerOf('tick ')
     expect(!next.out.includes('tick 1\n'), `the count has begun again:\n${next.out}`)
+  })
+  await report.check("the guide's script writes to the replicas that are left", async () => {
+    const script = new Section(root, 'docs/coding/embedding.md#Scripts beside replicas').program('connect(').text
+    project.save('script.mjs', script.replace("'data'", "'data/ticks'"))
+    await project.type('node script.mjs', '')
   })
   await report.check('with two more options, three copies of the first program go on with its count', async () => {
     await project.interrupt()

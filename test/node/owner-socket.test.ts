@@ -65,7 +65,10 @@ test('the shared directory of replicas leads to one that runs, but never to one 
   await node.store.put('a', 'found')
   expect((await run('get a')).out).toContain('found')
   await found(join(dataDir, '7413'))
-  expect(await run('get a')).toMatchObject({ code: 2, err: expect.stringContaining(`${stopped} is one`) })
+  expect(await run('get a')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`several clusters: give one of ${stopped}`),
+  })
 })
 
 test.each([{ thread: true }, { tls: 'on' }])('a node with %o is reached too', async (options) => {

@@ -8,21 +8,30 @@ import type { Program } from '../../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../index.ts'
 import type { Client, ConnectOptions } from '../index.ts'
 import { decodeInvite, deviceKeysIn, identityPath, nodeCertificates, readIdentityFile } from '../../identity/index.ts'
+import { connectToDirectory } from './data-directory.ts'
 import { openIdentity } from './open-identity.ts'
 
 /** The options that decide which cluster is reached, and as whom. The client checks the others. */
-const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' | 'invite' | 'trust'>>({
+const entryRules = new OptionRules<Pick<EntryOptions, 'dataDir' | 'endpoints' | 'identity' | 'invite' | 'trust'>>({
+  dataDir: 'string',
   endpoints: 'any',
   identity: 'any',
   invite: 'string',
   trust: 'string',
 })
 
-/** Options of `connect` with an identity or an invite. Both contain endpoints, so `endpoints` is optional. */
+/** Options of `connect` with a data directory, an identity or an invite. Each of them names endpoints, so `endpoints` is optional. */
 export interface EntryOptions<
   List extends readonly Program[] = readonly Program[],
   Log extends BasicLogger = Logger,
 > extends Omit<ConnectOptions<List, Log>, 'endpoints' | 'identity' | 'encryption'> {
+  /**
+   * The `dataDir` of a node, or of replicas, on this machine. The client connects to one that runs, even if it has no port, and has full
+   * access as the cluster's owner. The process must be able to read the directory. Endpoints and other logins cannot be given with it.
+   *
+   * If no node runs there, `connect` throws `Unavailable` at once, unless `connectTimeoutMs` gives it time to wait.
+   */
+  readonly dataDir?: string | undefined
   /**
    * Default: the identity's endpoints. If neither `identity` nor `invite` is passed, NITROSTATE_ENDPOINTS takes
    * precedence over them.
@@ -43,7 +52,7 @@ export interface EntryOptions<
 }
 
 /**
- * Connects to a cluster through any of its nodes. Without endpoints and without options it uses NITROSTATE_IDENTITY or NITROSTATE_INVITE,
+ * Connects to a cluster through any of its nodes, or with `dataDir` through one on this machine. Without endpoints and without options it uses NITROSTATE_IDENTITY or NITROSTATE_INVITE,
  * and NITROSTATE_ENDPOINTS.
  * Throws `Unavailable`, which names each endpoint and its error, when no endpoint answered in time; the refusal itself when every
  * endpoint refused for good (`WrongCluster`, `UnsupportedVersion`, `EncryptionRequired`, `CertificateRevoked` ...); `InviteInvalid`;
@@ -56,6 +65,7 @@ export async function connect<const List extends readonly Program[] = readonly [
   if (options) checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
   if (Array.isArray(options)) checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   entryRules.check(options, 'connect')
+  if (options && 'dataDir' in options) return connectToDirectory(options)
   const { identity: given, invite, trust, ...rest } = Object(options) as EntryOptions<List>
   if (rest.device !== undefined && given === undefined) {
     const device = typeof rest.device === 'string' && rest.device !== '' ? deviceKeysIn(rest.device) : rest.device
@@ -92,7 +102,7 @@ function endpointsOfEnvironment(): readonly string[] | undefined {
 function noEndpointsError(): NitroError {
   const message =
     `after "nitrostate login", export NITROSTATE_IDENTITY=${identityPath(process.env) ?? 'FILE'}; ` +
-    "or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
+    "or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }, or the dataDir of a node on this machine"
   return new NitroError('InvalidArgument', message)
 }
 

@@ -7,7 +7,7 @@ import type { Timer } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/codec.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import { decodeReply, ownerMessage } from '../../wire/index.ts'
-import type { CallParams, CallValue, OwnerProof } from '../../wire/index.ts'
+import type { CallParams, CallValue, OwnerProof, RoutedProof } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'
 import { DeviceLogin } from './device.ts'
 import type { DeviceCredentials } from './device.ts'
@@ -241,7 +241,8 @@ export class ClientLogin {
     if ('owner' in this.credentials) await this.on(connection)
   }
 
-  private async prove(connection: Connection, owner: OwnerProof): Promise<void> {
+  private async prove(connection: Connection, given: RoutedProof): Promise<void> {
+    const owner = given.proofFor?.(connection.session.remote.name) ?? given
     if (connection.session.remote.capabilities?.includes(capabilities.ownerLogin) !== true) {
       throw new NitroError(
         'PermissionDenied',

@@ -1,0 +1,39 @@
+/** Implements `connect({ dataDir })`, which logs in as the owner at a node that runs in a data directory. */
+import { NitroError, isNitroError, loadOnDemand } from '../../../base/index.ts'
+import type { BasicLogger } from '../../../base/index.ts'
+import type { Program } from '../../../execution/index.ts'
+import { connect } from '../index.ts'
+import type { Client, ConnectOptions } from '../index.ts'
+
+/** The options that choose another cluster or another login, or that need the endpoints of all members. */
+const excluded = 'endpoints identity invite trust encryption user password token owner device as agree verify'.split(
+  ' ',
+)
+
+export async function connectToDirectory<List extends readonly Program[]>(
+  options: Omit<ConnectOptions<List, BasicLogger>, 'endpoints' | 'identity'> & {
+    readonly dataDir?: string | undefined
+  },
+): Promise<Client<List>> {
+  const { dataDir, ...rest } = options
+  const other = excluded.find((name) => (Reflect.get(options, name) ?? false) !== false)
+  if (other !== undefined) {
+    const message = `dataDir and ${other} exclude each other: with dataDir, the client is the owner at a node of that directory`
+    throw new NitroError('InvalidArgument', message)
+  }
+  const { ownersIn } = await loadOnDemand('data directories', () => import('../../node/index.ts'))
+  const { login } = await ownersIn(dataDir)
+  const failFast = rest.failFast ?? rest.connectTimeoutMs === undefined
+  try {
+    return await connect<List>({ ...rest, ...login, failFast })
+  } catch (error) {
+    if (!isNitroError(error, 'Unavailable')) throw error
+    const message = `no node of ${dataDir} answers: start its application or server (${error.message})`
+    throw new NitroError('Unavailable', message, {
+      executed: 'no',
+      retryable: true,
+      details: error.details,
+      cause: error,
+    })
+  }
+}
