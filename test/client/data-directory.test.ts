@@ -107,7 +107,7 @@ describe('connect with dataDir', () => {
     await expect(connectAlone({ dataDir })).rejects.toThrow("only the connect of 'nitrostate' in Node")
   })
 
-  test('goes on when its replica is replaced, and when the others then stop in turn', { timeout: 60_000 }, async () => {
+  test('goes on when its replica is replaced, and when the others then stop', { timeout: 60_000 }, async () => {
     const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
     const open = () => readyNode({ discover, joinSecret: 'a secret of more than thirty-two characters' })
     const nodes = await Promise.all(discover.map(open))
@@ -119,7 +119,7 @@ describe('connect with dataDir', () => {
       expect((await client.store.add('count', 1)).value).toBe(1)
       fs.rmSync(join(dataDir, replaced.split(':')[1]), { recursive: true })
       nodes[at] = await open()
-      await Promise.all(nodes.map((node, index) => index !== at && node.close({ transfer: false })))
+      await Promise.all(nodes.toSpliced(at, 1).map((node) => node.close({ transfer: false })))
       expect((await client.admin.status()).name).toBe(nodes[at].status().name)
     } finally {
       await Promise.all(nodes.map((node) => node.close({ transfer: false })))
