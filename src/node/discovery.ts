@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { NitroError, flagNumbers, isNitroError } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
-import { resolveDiscovery } from '../replica/index.ts'
+import { connectCall, resolveDiscovery } from '../replica/index.ts'
 import type { DiscoveryOptions, ReplicaPorts } from '../replica/index.ts'
 import { pause } from '../waiting/index.ts'
 import type { NodeListener } from './listener.ts'
@@ -56,7 +56,10 @@ export async function listenOnFree(
   listener: NodeListener,
   list: readonly string[],
   { logger, scheduler }: ReplicaPorts,
+  dataDir: string | undefined,
 ): Promise<string> {
+  const forScripts = dataDir === undefined ? '' : `. A script reaches running replicas with ${connectCall(dataDir)}`
+  const waiting = `waiting for a free port: discover needs one for each worker${forScripts}`
   for (let round = 0; ; round++) {
     for (const address of list) {
       try {
@@ -66,7 +69,7 @@ export async function listenOnFree(
         if (!isNitroError(error, 'AddressInUse')) throw error
       }
     }
-    if (round === 0) logger.warn({ addresses: list }, 'waiting for a free port: discover needs one for each worker')
+    if (round === 0) logger.warn({ addresses: list }, waiting)
     await pause(scheduler, bindPauseMs)
   }
 }

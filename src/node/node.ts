@@ -177,8 +177,6 @@ export async function openLocalNode<const List extends readonly Program[] = read
 ): Promise<RunningNode<List>> {
   // Checked before anything is opened: a later error would leave a running replica that nobody can close.
   const resolved = checkOptions(options)
-  if (options.dataDir === '')
-    throw new NitroError('InvalidArgument', 'dataDir is empty; leave it out for a node in memory')
   const discovery = discoveryOf(options)
   const invitation = options.invite === undefined ? undefined : decodeInvite(options.invite)
   const operator = operatorOf(options)
@@ -208,7 +206,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
   if (options.listen !== undefined) await nodeListener.open(options.listen)
   try {
     if (options.listen === undefined && discovery !== undefined) {
-      advertise = await listenOnFree(nodeListener, discovery.list, ports)
+      advertise = await listenOnFree(nodeListener, discovery.list, ports, dataDir)
       const listed = discovery.list.map((address) => parseAddress(address).port)
       if (dataDir !== undefined) worker = await workerLayout(ports, dataDir, parseAddress(advertise).port, listed)
       dataDir = worker?.own

@@ -34,6 +34,9 @@ export interface NodeOptions<
   /**
    * The directory for log and state. Default: none; everything is in memory and lost when the process ends.
    *
+   * If the option is present, it must not be undefined or empty. A node refuses to found a cluster here if a folder in this directory,
+   * or the directory above it, holds the data of another node.
+   *
    * Once the directory belongs to a member, `join` and `invite` are ignored.
    */
   readonly dataDir?: string | undefined

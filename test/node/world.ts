@@ -112,7 +112,9 @@ export class World {
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }
     const sizes = { logSegmentBytes: 1 << 20 }
-    return openNode({ name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options })
+    const { dataDir, ...all } = { name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options }
+    // A test passes `dataDir: undefined` for a node in memory.
+    return openNode(dataDir === undefined ? all : { ...all, dataDir })
   }
 
   /** Opens nodes that form a cluster, and waits until all are ready. */

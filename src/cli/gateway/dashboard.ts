@@ -1,14 +1,13 @@
 /** Implements `nitrostate gateway dashboard`: as the cluster's owner, it invites a gateway on loopback and the user's browser. */
 import { resolve } from 'node:path'
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { ownerOf } from '../../node/index.ts'
+import { ownersIn } from '../../node/index.ts'
 import { startGateway } from '../../platform/gateway/http/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import type { RoutedProof } from '../../wire/index.ts'
 import { note } from '../context.ts'
 import type { CliContext } from '../context.ts'
-import { replicaFolders } from '../directory-owner.ts'
 import { withHint } from '../failure.ts'
 import type { ConnectFlags } from '../runner/connect.ts'
 import { dashboardOf } from './http.ts'
@@ -71,23 +70,15 @@ export async function runDashboard(context: CliContext, { dataDir, port, readOnl
   })
 }
 
-/** Replicas without `listen` keep their data in `dataDir/PORT`. Any of them that runs will do. */
-async function connectAsOwner(context: CliContext, dataDir: string): Promise<OwnerLogin> {
-  let failure: unknown
-  for (const directory of [dataDir, ...(await replicaFolders(dataDir))]) {
-    try {
-      const owner = await ownerOf(directory)
-      if (owner.address === undefined)
-        throw new NitroError('Unavailable', `${directory} does not record its node's address`)
-      const client = await context.connect({ endpoints: [owner.address], owner, connectTimeoutMs })
-      return { client, directory, owner }
-    } catch (error) {
-      failure = isNitroError(error, 'Unavailable')
-        ? withHint(error, `no node of ${dataDir} answers: start its application or server`)
-        : error
-    }
+async function connectAsOwner(context: CliContext, directory: string): Promise<OwnerLogin> {
+  const owners = await ownersIn(directory)
+  try {
+    const client = await context.connect({ ...owners.login, connectTimeoutMs })
+    return { client, directory, owner: owners.reached() }
+  } catch (error) {
+    if (!isNitroError(error, 'Unavailable')) throw error
+    throw withHint(error, `no node of ${directory} answers: start its application or server`)
   }
-  throw failure
 }
 
 async function accessBy({ admin, auth, trust, endpoint }: Client, { route }: RoutedProof): Promise<Access> {

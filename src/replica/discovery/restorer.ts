@@ -89,7 +89,7 @@ export class Restorer {
   }
 
   /** Discards the seed, so that a later founding fetches the archive again. */
-  async giveUp(why: string): Promise<EntryStep> {
+  private async giveUp(why: string): Promise<EntryStep> {
     await this.stop()
     await this.context.onDisk(() => this.discard())
     this.stage = 'idle'

@@ -51,7 +51,7 @@ describe('a restored backup', () => {
 
   it('never replaces the data that workers have', async () => {
     const world = await restored(workers)
-    await useOnce(world, 'data/7412')
+    await world.disk('a').rename('old', 'data/7412')
     await worker(world, 'x')
     expect(world.lines.join()).toContain('the backup that was restored into data is not used')
     expect(await world.disk('a').list('data')).toContain('seed')
@@ -68,30 +68,27 @@ describe('a restored backup', () => {
 })
 
 describe('a node that would start empty', () => {
-  it.each(['single node', 'worker'])('warns as a %s beside a backup in a folder that it does not use', async (kind) => {
+  const refusal = async (world: Replicas) =>
+    (await Promise.race([...world.nodes.values()].map((node) => node.stopped)))?.message
+
+  it('refuses beside a backup in a folder that it does not use', async () => {
     const world = await restored(workers, 'data/n1')
-    await (kind === 'single node' ? world.start('a', alone) : worker(world, 'x'))
-    expect(world.lines.join()).toContain('data/n1 holds some')
+    await expect(world.start('a', alone)).rejects.toThrow('data/n1 holds some')
+    for (const name of ['x', 'y']) await worker(world, name)
+    expect(await refusal(world)).toContain('data/n1 holds some')
     expect(await world.disk('a').list('data/n1')).toContain('seed')
   })
 
-  it('warns as a replica with listen below the directory of a single node', async () => {
-    const world = new Replicas()
+  it('refuses as a replica with listen below the directory of a single node', async () => {
+    const world = new Replicas({ discover: ['a:1', 'b:1', 'c:1'] })
     await useOnce(world, 'data')
-    await world.start('a', { dataDir: 'data/a' })
-    expect(world.lines.join()).toContain('data holds some. To use it, stop all replicas, give that')
+    for (const name of ['a', 'b', 'c']) await world.start(name, { dataDir: 'data/a' })
+    expect(await refusal(world)).toContain('data holds some. To use it, stop all replicas, give that')
   })
 
   it('refuses as a worker beside an unfinished recovery, and frees its port', async () => {
     const world = new Replicas(workers)
     await world.disk('a').makeDirectory('data/recovery.tmp')
     for (const name of ['x', 'y', 'z']) await expect(worker(world, name)).rejects.toThrow('has not finished')
-  })
-
-  it.each(['single node', 'worker of another list'])('warns as a %s beside the folder of a worker', async (kind) => {
-    const world = new Replicas(workers)
-    await useOnce(world, 'data/7500')
-    await (kind === 'single node' ? world.start('a', alone) : worker(world, 'x'))
-    expect(world.lines.join()).toContain('data/7500 holds some')
   })
 })
