@@ -9,6 +9,8 @@ import type { NodeListener } from './listener.ts'
 import type { NodeOptions } from './options.ts'
 
 const bindPauseMs = 250
+/** In an ordinary reload, a process manager frees the port of the old worker within this time. */
+const ordinaryWaitMs = 20_000
 
 /** Returns the options of discovery; undefined without `discover`. Throws `InvalidArgument`. */
 export function discoveryOf(options: NodeOptions): DiscoveryOptions | undefined {
@@ -69,7 +71,8 @@ export async function listenOnFree(
         if (!isNitroError(error, 'AddressInUse')) throw error
       }
     }
-    if (round === 0) logger.warn({ addresses: list }, waiting)
+    if (round === 0) logger.info({ addresses: list }, waiting)
+    if (round * bindPauseMs === ordinaryWaitMs) logger.warn({ addresses: list }, waiting)
     await pause(scheduler, bindPauseMs)
   }
 }
