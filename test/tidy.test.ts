@@ -62,7 +62,7 @@ const matchesMessages = [
   'src/platform/service/nats/dial.ts',
   'src/platform/service/records/postgres/errors.ts',
   'src/platform/service/records/postgres/failover.ts',
-  'src/server/input-text.ts',
+  'src/server/parse-json.ts',
   'src/storage/adapters/level.ts',
   'src/store/collections/format.ts',
   // This looks only for characters to escape.
@@ -121,6 +121,25 @@ describe('code', () => {
       String.raw`${delay} \*= 2\b|Math\.min\(.*(?:\b2 \* ${delay}|${delay} \* 2\b|Ms\S* \* 2 \*\*)`,
     )
     expect(findings(others, doubled, 'use Backoff or backoffMs of base/backoff.ts')).toEqual([])
+  })
+
+  test('the bytes of files and bodies become text in one place', () => {
+    const advice = 'use decodeInput of src/text, or text and strictText of base for stored UTF-8'
+    const others = product.filter(({ path }) => path !== 'src/text/decoder.ts' && !path.startsWith('src/testing/'))
+    const marks =
+      /getBOMEncoding|[(,=?:] ?'(?:utf-?16|ucs-?2)|\bswap16\b|0xfeff\b|0xef\b.*0xbb\b|0xff\b.*0xfe\b|\/\^\\ufeff/i
+    expect(findings(others, marks, advice)).toEqual([])
+    // These decode what is stored or sent as UTF-8.
+    expect(
+      others.filter(({ text }) => /\bnew (?:Text|String)Decoder\(/.test(text)).map(({ path }) => path),
+      advice,
+    ).toEqual([
+      'base/bytes.ts',
+      'src/platform/gateway/yjs/hocuspocus-messages.ts',
+      'src/platform/runner/state/values.ts',
+      'src/store/collections/format.ts',
+      'src/sync/names.ts',
+    ])
   })
 
   test('only the command line prints', () => {

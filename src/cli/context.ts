@@ -2,10 +2,10 @@
  * `CliContext`, through which CLI commands reach the outside world: standard streams, environment, time and
  * connections. Tests provide a fake one.
  */
-import { decodeInput } from '../../base/index.ts'
 import type { Clock, Random, Scheduler } from '../../base/index.ts'
 import type { Transport } from '../../net/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
+import { decodeInput } from '../text/index.ts'
 import type { ChildRun } from './child.ts'
 import type { Obstacle } from './runnable.ts'
 

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../base/index.ts'
 import { identityPath, writePrivateFile } from '../identity/index.ts'
+import { decodeInput } from '../text/index.ts'
 import type { CliContext } from './context.ts'
 
 /** The built-in environment. Its identity, if it has one, is the file that `login` writes by default. */
@@ -47,7 +48,7 @@ export async function readEnvironments(context: Variables): Promise<Environments
   if (identityPath(context.environment) === undefined) return none
   const path = environmentsPath(context)
   try {
-    const { use, added } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>
+    const { use, added } = JSON.parse(await decodeInput(await readFile(path), 'the file')) as Record<string, unknown>
     if (typeof use === 'string' && Array.isArray(added) && added.every(isEnvironment)) return { use, added }
     throw new Error('it is no list of environments')
   } catch (error) {

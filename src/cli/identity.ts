@@ -2,12 +2,12 @@
  * Finds and loads the credentials of CLI commands: the identity file (from `--identity`, the environment or the default
  * path), its stored token, and invites.
  */
-import { readFile } from 'node:fs/promises'
-import { NitroError, decodeInput, messageOf } from '../../base/index.ts'
+import { NitroError } from '../../base/index.ts'
 import { openIdentity } from '../client/environment/index.ts'
 import type { Identity } from '../client/index.ts'
 import { identityPath, readIdentityFile, readTokenFile, tokenEndMs } from '../identity/index.ts'
-import { homePath } from '../server/index.ts'
+import { homePath, readInvite } from '../server/index.ts'
+import { secretIn } from '../text/index.ts'
 import type { CliContext } from './context.ts'
 import { readText } from './context.ts'
 import { environmentInUse, type Environment } from './environments.ts'
@@ -58,14 +58,5 @@ export async function identityOf(context: CliContext, given: string | undefined)
 
 /** Reads an invite argument: the text itself, `@FILE`, or `-` for standard input. */
 export async function inviteText(context: CliContext, given: string): Promise<string> {
-  if (given === '-') return readText(context.stdin)
-  if (!given.startsWith('@')) return given
-  const path = homePath(given.slice(1))
-  let bytes: Uint8Array
-  try {
-    bytes = await readFile(path)
-  } catch (error) {
-    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}`, { cause: error })
-  }
-  return decodeInput(bytes, path)
+  return given === '-' ? secretIn(await readText(context.stdin), 'invite', 'standard input') : readInvite(given)
 }

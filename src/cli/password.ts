@@ -1,6 +1,6 @@
 /** Reads a password for the CLI: from a terminal without echo, or from the first line of standard input in scripts. */
 import { NitroError } from '../../base/index.ts'
-import { decodeChunks } from '../server/index.ts'
+import { decodeChunks, secretIn } from '../text/index.ts'
 import type { CliContext, InputStream } from './context.ts'
 import { ExitWith } from './exit-codes.ts'
 
@@ -9,8 +9,10 @@ const interrupted = 130
 
 /** Reads a password. Throws `InvalidArgument` for an empty password, and `ExitWith` after Ctrl-C. */
 export async function readPassword(context: CliContext): Promise<string> {
-  const password = context.stdin.isTerminal ? await promptPassword(context) : await firstLine(context.stdin)
-  if (password !== '') return password
+  const { isTerminal } = context.stdin
+  const line = isTerminal ? await promptPassword(context) : await firstLine(context.stdin)
+  if (isTerminal && line !== '') return line
+  if (line.trim() !== '') return secretIn(line, 'password', 'standard input')
   throw new NitroError('InvalidArgument', 'no password: type one, or make it the first line of standard input')
 }
 
@@ -43,10 +45,9 @@ async function promptPassword({ stdin, stderr }: CliContext): Promise<string> {
 
 /** Reads a line in raw mode. Handles the editing keys that the terminal would otherwise handle itself. */
 async function readRawLine(keys: AsyncIterable<Uint8Array>): Promise<string> {
-  const decoder = new TextDecoder()
   let line: string[] = []
-  for await (const chunk of keys) {
-    for (const key of decoder.decode(chunk, { stream: true })) {
+  for await (const typed of decodeChunks(keys, 'the typed password')) {
+    for (const key of typed) {
       if (key === '\r' || key === '\n' || key === '\u0004') return line.join('')
       if (key === '\u0003') throw new ExitWith(interrupted)
       if (key === '\u007f' || key === '\b') line.pop()

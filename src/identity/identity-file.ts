@@ -8,6 +8,7 @@ import { chmod, chown, mkdir, readFile, realpath, rename, rm, stat, writeFile } 
 import { dirname, join } from 'node:path'
 import { Fields, NitroError, fromHex, hex, messageOf, signingSecretBytes } from '../../base/index.ts'
 import type { IdentityKey } from '../../base/index.ts'
+import { decodeInput } from '../text/index.ts'
 import { signingKeyOf } from './signing-key.ts'
 
 /** What is in a file. Bytes are DER. */
@@ -44,9 +45,7 @@ export function identityPath(environment: Readonly<Record<string, string | undef
 export async function readIdentityFile(path: string): Promise<IdentityFile | undefined> {
   let text: string
   try {
-    const bytes = await readFile(path)
-    // A decoder drops the byte-order mark that some editors add. Windows' shells write UTF-16.
-    text = new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes)
+    text = await decodeInput(await readFile(path), 'the file')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new NitroError('InvalidArgument', `cannot read the identity file ${path}: ${messageOf(error)}`, {

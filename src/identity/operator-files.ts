@@ -1,11 +1,12 @@
 /**
- * Parses and validates the TLS certificates and keys that an operator supplies as PEM files. It tolerates CRLF, a byte
- * order mark, text between blocks, certificates in any order, and the key in either file.
+ * Parses and validates the TLS certificates and keys that an operator supplies as PEM files. It tolerates CRLF,
+ * text between blocks, certificates in any order, and the key in either file.
  */
 import { X509Certificate, createHash, createPrivateKey } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 import { NitroError, messageOf } from '../../base/index.ts'
+import { normalizePem } from '../text/index.ts'
 
 /** A private key and its matching certificate chain, in PEM. */
 export interface OperatorPair {
@@ -31,13 +32,12 @@ interface Block {
 
 const blocks = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g
 const isEncrypted = /^-----BEGIN ENCRYPTED|^Proc-Type:.*ENCRYPTED/m
-const utf16 = [0xff, 0xfe] as const
 
 /**
  * Finds a key and its certificate in the contents of one or more files. Throws `CertificateInvalid` with the reason if
  * no pair is valid at `nowMs`.
  */
-export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: number): Promise<OperatorPair> {
+export async function readOperatorPair(contents: readonly string[], nowMs: number): Promise<OperatorPair> {
   const found = contents.flatMap(blocksOf)
   const certificates = certificatesOf(found)
   const keys = keysOf(found)
@@ -77,12 +77,12 @@ function namesOf({ subjectAltName = '', subject = '' }: Partial<X509Certificate>
 }
 
 /** Whether a file ends within a PEM block, as it does while it is being written. */
-export function isCutOff(content: Uint8Array): boolean {
-  return textOf(content).replaceAll(blocks, '').includes('-----BEGIN')
+export function isCutOff(content: string): boolean {
+  return content.replaceAll(blocks, '').includes('-----BEGIN')
 }
 
 /** The certificates of authorities in files, PEM. Throws `CertificateInvalid`. */
-export function readOperatorAuthorities(contents: readonly Uint8Array[]): readonly string[] {
+export function readOperatorAuthorities(contents: readonly string[]): readonly string[] {
   const authorities = certificatesOf(contents.flatMap(blocksOf))
   if (authorities.length === 0) throw invalid('there is no certificate in PEM form')
   for (const one of authorities) {
@@ -107,16 +107,8 @@ export function ticketKeysFor(keys: Uint8Array, authorities: readonly string[]):
   return createHash('sha512').update(keys).update(authorities.join('')).digest().subarray(0, keys.length)
 }
 
-function textOf(content: Uint8Array): string {
-  const isWide = utf16.every((byte, at) => content[at] === byte)
-  return new TextDecoder(isWide ? 'utf-16le' : 'utf-8').decode(content)
-}
-
-function blocksOf(content: Uint8Array): readonly Block[] {
-  const lines = textOf(content)
-    .split(/\r\n|\r|\n/)
-    .map((line) => line.trim())
-  return [...lines.join('\n').matchAll(blocks)].map(([whole, label = '']) => ({ label, text: `${whole}\n` }))
+function blocksOf(content: string): readonly Block[] {
+  return [...normalizePem(content).matchAll(blocks)].map(([whole, label = '']) => ({ label, text: `${whole}\n` }))
 }
 
 function certificatesOf(found: readonly Block[]): readonly X509Certificate[] {

@@ -4,7 +4,8 @@
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
-import { NitroError, decodeInput, hex, messageOf } from '../../base/index.ts'
+import { NitroError, hex, messageOf } from '../../base/index.ts'
+import { decodeInput, normalizePem } from '../text/index.ts'
 
 const publicBytes = 32
 const ownerOnly = 0o600
@@ -30,7 +31,7 @@ export async function makeOperatorKey(path: string): Promise<OperatorKey> {
 /** Reads the file of a key. Throws `InvalidArgument`. */
 export async function readOperatorKey(path: string): Promise<OperatorKey> {
   try {
-    return keyIn(decodeInput(await readFile(path), 'the file'), path)
+    return keyIn(await decodeInput(await readFile(path), 'the file'), path)
   } catch (error) {
     const message = `cannot read the operator's key from ${path}: ${messageOf(error)}`
     throw new NitroError('InvalidArgument', message, { cause: error })
@@ -40,7 +41,7 @@ export async function readOperatorKey(path: string): Promise<OperatorKey> {
 function keyIn(text: string, path: string): OperatorKey {
   if (!text.includes('PRIVATE KEY')) throw new NitroError('InvalidArgument', 'it holds no private key')
   if (!text.includes('-----END')) throw new NitroError('InvalidArgument', 'the end of the key is missing')
-  const key = createPrivateKey(text)
+  const key = createPrivateKey(normalizePem(text))
   if (key.asymmetricKeyType !== 'ed25519') throw new NitroError('InvalidArgument', `${path} holds no Ed25519 key`)
   const der = createPublicKey(key).export({ format: 'der', type: 'spki' })
   return { publicKey: hex(der.subarray(-publicBytes)), sign: (message) => sign(null, message, key) }

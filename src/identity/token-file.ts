@@ -4,6 +4,7 @@
  */
 import { readFile, rm } from 'node:fs/promises'
 import { NitroError, messageOf } from '../../base/index.ts'
+import { decodeInput, secretIn } from '../text/index.ts'
 import { writePrivateFile } from './identity-file.ts'
 
 /** Where the token is that belongs to an identity file. */
@@ -15,7 +16,7 @@ function pathOf(identity: string): string {
 export async function readTokenFile(identity: string): Promise<string | undefined> {
   const path = pathOf(identity)
   try {
-    return (await readFile(path, 'utf8')).trim()
+    return secretIn(await decodeInput(await readFile(path), 'the file'), 'token', 'the file')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}`, { cause: error })

@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { NitroError, decodeInput, messageOf } from '../../base/index.ts'
-import { parseJson } from './input-text.ts'
+import { NitroError, messageOf } from '../../base/index.ts'
+import { decodeInput } from '../text/index.ts'
+import { parseJson } from './parse-json.ts'
 
 /** Reads and parses the file at `path`. Throws `InvalidArgument` if it can't be read, is not text or not JSON. */
 export async function readConfigFile(path: string): Promise<{ readonly path: string; readonly content: unknown }> {
@@ -17,7 +18,8 @@ export async function readConfigFile(path: string): Promise<{ readonly path: str
     })
   }
   const what = `the configuration file ${path}`
-  return { path, content: parseJson(decodeInput(bytes, what), what) }
+  const { parseJsonSettings } = await import('../text/json-settings.ts')
+  return { path, content: parseJsonSettings(await decodeInput(bytes, what), (json) => parseJson(json, what)) }
 }
 
 /** Expands a leading `~` as a shell does. Shells don't expand it in files, nor after `=`. */

@@ -3,7 +3,8 @@
  * CLI command loads this file. The parts that need pino, prom-client and the etcd gateway are exported by `daemon.ts`.
  */
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
-export { decodeChunks, parseJson } from './input-text.ts'
+export { parseJson } from './parse-json.ts'
+export { readInvite } from './secret-file.ts'
 export { processHost, type ServerHost } from './host.ts'
 export { asTyped, namesCommand, withoutNames } from './invocation.ts'
 export { resolveServerOptions, type ServerOptions, type ServerOptionSources } from './options.ts'

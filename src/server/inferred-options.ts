@@ -6,14 +6,15 @@
 import { readFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { hostname } from 'node:os'
-import { NitroError, decodeInput, equalBytes, messageOf } from '../../base/index.ts'
+import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../net/index.ts'
 import { decodeInvite } from '../identity/index.ts'
 import { readMembership } from '../replica/index.ts'
 import { nodeFiles, readIdentity } from '../storage/index.ts'
-import { homePath } from './config-file.ts'
+import { decodeInput } from '../text/index.ts'
 import { joinSecretVariable, parseJoinSecrets } from './join-secret.ts'
 import type { ServerOptions } from './options.ts'
+import { readInvite, readSecretFile } from './secret-file.ts'
 
 const defaultPort = 7401
 const dialMs = 3_000
@@ -26,9 +27,9 @@ export async function inferOptions(options: ServerOptions): Promise<ServerOption
     const { joinSecret } = options
     return joinSecret === undefined ? options : { ...options, joinSecrets: await readJoinSecrets(joinSecret) }
   }
-  const invite = await textOf(options.invite, 'the invite')
+  const invite = options.invite === undefined ? undefined : await readInvite(options.invite)
   const secretFile = options.foundingSecret
-  const foundingSecret = secretFile === undefined ? undefined : await textOf(`@${secretFile}`, 'the founding secret')
+  const foundingSecret = secretFile === undefined ? undefined : await readSecretFile(secretFile, 'founding secret')
   const settled = { ...options, invite, foundingSecret }
   const known = await readIdentity(nodeFiles, dataDir).catch(() => undefined)
   const name = unchosen.name ? (known?.name ?? (invite === undefined ? options.name : hostName())) : options.name
@@ -62,18 +63,6 @@ function canListen(address: string): Promise<boolean> {
   })
 }
 
-async function textOf(given: string | undefined, what: string): Promise<string | undefined> {
-  if (given?.startsWith('@') !== true) return given
-  const path = homePath(given.slice(1))
-  let bytes: Uint8Array
-  try {
-    bytes = await readFile(path)
-  } catch (error) {
-    throw new NitroError('InvalidArgument', `cannot read ${what} from ${path}: ${messageOf(error)}`, { cause: error })
-  }
-  return decodeInput(bytes, path).trim()
-}
-
 async function readJoinSecrets(path: string): Promise<readonly string[]> {
   const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
     // Neither the path nor the system's message is passed on, because a secret may have been given in place of the path.
@@ -83,7 +72,7 @@ async function readJoinSecrets(path: string): Promise<readonly string[]> {
         `That setting takes a path; the secret itself goes into ${joinSecretVariable}`,
     )
   })
-  return parseJoinSecrets(decodeInput(bytes, path), path)
+  return parseJoinSecrets(await decodeInput(bytes, path), path)
 }
 
 /** The first part of the host's name, with the characters that a member's name may have. */

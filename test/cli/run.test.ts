@@ -67,7 +67,7 @@ test.each([
   ['{ "instanses": 2 }', /unknown key "instanses"; known are name, kind/],
   ['{ "memory": 512 }', /"memory" of nitrostate.json is wrong.*512M/],
   ['{ "command": "a && b" }', /"command" .* no shell reads it/],
-  ['{\n"kind": "app",\n}', /is not JSON, line 3/],
+  ['{\n"kind": "app"\n"name": "a"}', /is not JSON, line 3/],
   ['[]', /no JSON object/],
 ])('nitrostate.json with %s is a mistake that is named', async (text, why) => {
   const { code, err } = await cli('run', folderWith({ 'nitrostate.json': text }))

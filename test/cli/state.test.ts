@@ -203,15 +203,22 @@ describe('txn', () => {
     const text = 'if\n  missing Größe\nthen\n  put Größe "日本" prev\n'
     const json = '{"if":[{"test":"missing","key":"Größe"}],"then":[{"op":"put","key":"Größe","value":"日本"}]}'
     const shouted = 'IF\n  Missing Größe\nThen\n  PUT Größe "日本" PREV\n'
-    const forms = [text, json, shouted, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r')]
+    const forms = [
+      text,
+      json,
+      `// Größe\n${json.replace(/}$/, ',}')}`,
+      shouted,
+      text.replaceAll('\n', '\r\n'),
+      text.replaceAll('\n', '\r'),
+    ]
     const saved = [...forms, ...forms.map((one) => `\ufeff${one}`)]
-    for (const input of [...saved, ...saved.map((one) => Buffer.from(one, 'utf16le'))]) {
+    for (const input of [...saved, ...forms.map((one) => Buffer.from(`\ufeff${one}`, 'utf16le'))]) {
       await node.store.deleteRange({ all: true })
       expect((await run('txn -o value', { input })).out).toBe('true\n')
       expect((await node.store.get('Größe'))?.text()).toBe('日本')
     }
     const latin = await run('txn', { input: Buffer.from(text.replace('日本', 'x'), 'latin1') })
-    expect(latin.err).toContain('standard input: line 2 is not UTF-8, but perhaps of a code page')
+    expect(latin.err).toContain('standard input: line 2 is not valid text; save it as UTF-8')
     expect((await run('get Größe -o JSON')).out).toContain('日本')
   })
 

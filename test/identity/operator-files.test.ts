@@ -1,7 +1,6 @@
 /** Reading operator-supplied certificates from the file layouts that people use. */
 import { X509Certificate, createPublicKey } from 'node:crypto'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { utf8 } from '../../base/index.ts'
 import { readOperatorAuthorities, readOperatorPair, ticketKeysFor } from '../../src/identity/index.ts'
 import { TestAuthority, endMs, pkcs8 } from './test-authority.ts'
 import type { IssuedPair } from './test-authority.ts'
@@ -16,7 +15,7 @@ beforeAll(async () => {
   rsa = await authority.issue({ rsaBits: 2048 })
 })
 
-const read = (...texts: string[]) => readOperatorPair(texts.map(utf8), nowMs)
+const read = (...texts: string[]) => readOperatorPair(texts, nowMs)
 /** The reason for which files are refused. */
 const refusal = (...texts: string[]): Promise<string> =>
   read(...texts).then(
@@ -34,7 +33,7 @@ function isPair({ key, certificates }: { key: string; certificates: string }, wa
 const parameters = '-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----'
 
 describe('a certificate and its key are found', () => {
-  const forms: [string, () => readonly (string | Uint8Array)[]][] = [
+  const forms: [string, () => readonly string[]][] = [
     ['in two files', () => [ec.certificate, pkcs8(ec.key)]],
     ['in one file, the key first', () => [pkcs8(ec.key) + ec.certificate]],
     ['in files that were taken for each other', () => [pkcs8(ec.key), ec.certificate]],
@@ -47,7 +46,6 @@ describe('a certificate and its key are found', () => {
       () => [ec.certificate.replaceAll('\n', '\r\n'), pkcs8(ec.key).replaceAll('\n', '\r\n')],
     ],
     ['behind a byte order mark', () => [`\uFEFF${ec.certificate}`, `\uFEFF${pkcs8(ec.key)}`]],
-    ['in UTF-16', () => [Buffer.from(`\uFEFF${ec.certificate}`, 'utf16le'), pkcs8(ec.key)]],
     [
       'behind other text',
       () => [`Subject: CN = x\r\n-----\n${ec.certificate}`, `Bag Attributes\n  id: 1\n${pkcs8(ec.key)}`],
@@ -60,8 +58,7 @@ describe('a certificate and its key are found', () => {
     ],
   ]
   test.each(forms)('%s', async (_name, texts) => {
-    const contents = texts().map((one) => (typeof one === 'string' ? utf8(one) : one))
-    expect(isPair(await readOperatorPair(contents, nowMs), ec)).toBe(true)
+    expect(isPair(await read(...texts()), ec)).toBe(true)
   })
 
   test('with an RSA key in the older form', async () => {
@@ -121,14 +118,14 @@ describe('authorities', () => {
   test('are taken together, whatever stands between them', async () => {
     const other = await TestAuthority.found()
     const file = `\uFEFFfirst\r\n${authority.certificate.replaceAll('\n', '\r\n')}second\r\n${other.certificate}`
-    expect(readOperatorAuthorities([utf8(file)])).toHaveLength(2)
+    expect(readOperatorAuthorities([file])).toHaveLength(2)
   })
 
   test('are refused if one is none', () => {
-    expect(() => readOperatorAuthorities([utf8(authority.certificate + ec.certificate)])).toThrow(
+    expect(() => readOperatorAuthorities([authority.certificate + ec.certificate])).toThrow(
       /CN=somebody is not that of/,
     )
-    expect(() => readOperatorAuthorities([utf8('')])).toThrow('there is no certificate in PEM form')
+    expect(() => readOperatorAuthorities([''])).toThrow('there is no certificate in PEM form')
   })
 
   test('give other keys for tickets, of the same length', () => {

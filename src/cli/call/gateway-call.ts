@@ -15,7 +15,7 @@ export interface GatewayAccess {
   readonly namespace: string
   readonly token: string | undefined
   /** PEM; undefined for those that Node trusts. */
-  readonly authorities: Buffer | undefined
+  readonly authorities: string | undefined
 }
 
 /** The gateway enforces the deadline, and its error says more. This is the time for that error to arrive. */

@@ -5,6 +5,7 @@ import { NitroError, isBytes, isNitroError, messageOf, text, utf8 } from '../../
 import { isLoopback } from '../../../net/index.ts'
 import type { Description } from '../../platform/service/index.ts'
 import { homePath } from '../../server/index.ts'
+import { decodeInput, normalizePem } from '../../text/index.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { namespaceOf } from '../namespace.ts'
@@ -59,12 +60,13 @@ function urlOf(address: string): URL {
   throw new NitroError('InvalidArgument', message)
 }
 
-async function authoritiesOf({ environment }: CliContext, command: Command): Promise<Buffer | undefined> {
+async function authoritiesOf({ environment }: CliContext, command: Command): Promise<string | undefined> {
   const { gatewayCa: path = environment['NITROSTATE_GATEWAY_CA'] } = command.opts<{ readonly gatewayCa?: string }>()
   if (!path) return undefined
-  return readFile(homePath(path)).catch((cause: unknown) => {
+  const bytes = await readFile(homePath(path)).catch((cause: unknown) => {
     throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(cause)}`, { cause })
   })
+  return normalizePem(await decodeInput(bytes, path))
 }
 
 async function describe(gateway: GatewayAccess, service: string, timeoutMs: number): Promise<Description> {

@@ -4,7 +4,8 @@
  */
 import { createReadStream } from 'node:fs'
 import { NitroError, messageOf, utf8 } from '../../../base/index.ts'
-import { decodeChunks, homePath } from '../../server/index.ts'
+import { homePath } from '../../server/index.ts'
+import { decodeChunks } from '../../text/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { jsonTexts } from '../json-records.ts'
 

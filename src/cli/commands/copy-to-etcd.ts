@@ -1,11 +1,12 @@
 /** `nitrostate snapshot copy-to-etcd URL`: moves the keys and leases of a cluster into an empty etcd. */
 import { readFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { NitroError, decodeInput, isNitroError, messageOf } from '../../../base/index.ts'
+import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { auditStream } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { CopyOptions } from '../../platform/gateway/etcd/copy/copy.ts'
 import { homePath, shellLine } from '../../server/index.ts'
+import { decodeInput, normalizePem } from '../../text/index.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
@@ -79,7 +80,8 @@ async function targetOf(typed: string, flags: Flags): Promise<Pick<CopyOptions, 
     throw new NitroError('InvalidArgument', `give the URL of one member of etcd, such as ${example}`)
   }
   try {
-    const read = async (path?: string): Promise<string | undefined> => path && decodeInput(await readFile(path), path)
+    const read = async (path?: string): Promise<string | undefined> =>
+      path && normalizePem(await decodeInput(await readFile(path), path))
     const tls = { ca: await read(etcdCacert), cert: await read(etcdCert), key: await read(etcdKey) }
     const { createSecureContext } = await import('node:tls')
     createSecureContext(tls)

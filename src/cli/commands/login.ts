@@ -20,6 +20,7 @@ import {
   writeTokenFile,
 } from '../../identity/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
+import { secretIn } from '../../text/index.ts'
 import { endpointList } from '../arguments.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, readText, type CliContext } from '../context.ts'
@@ -111,7 +112,7 @@ async function fileFor(context: CliContext, given: string | undefined): Promise<
 
 async function saveToken(context: CliContext, given: string | undefined): Promise<void> {
   const path = await fileFor(context, given)
-  const token = (await readText(context.stdin)).trim()
+  const token = secretIn(await readText(context.stdin), 'token', 'standard input')
   if (!/^[\w.~+/=-]+$/.test(token)) throw new NitroError('InvalidArgument', 'standard input holds no token')
   const endMs = tokenEndMs(token)
   if (endMs !== undefined && endMs <= context.clock.wallMs()) {

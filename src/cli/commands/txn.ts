@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { parseJson } from '../../server/index.ts'
+import { parseJsonSettings } from '../../text/json-settings.ts'
 import { declareCommand } from '../command-effect.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -52,5 +53,6 @@ export function txnCommand(context: CliContext): Command {
 
 function parse(text: string): unknown {
   if (text.trim() === '') throw new NitroError('InvalidArgument', 'standard input is empty')
-  return text.trimStart().startsWith('{') ? parseJson(text, 'standard input') : parseTxn(text)
+  const isJson = /^\s*(?:\{|\/[/*])/.test(text)
+  return isJson ? parseJsonSettings(text, (json) => parseJson(json, 'standard input')) : parseTxn(text)
 }

@@ -1,6 +1,7 @@
 /** Finds the certificates and keys in the directory of `--cert-dir`, by the names that common tools give them. */
 import { readFile, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { decodeInput } from '../../text/index.ts'
 
 export interface PairFiles {
   readonly certFile: string
@@ -38,7 +39,8 @@ async function certificateNames(name: string, path: string): Promise<readonly st
   if (name === 'key.pem') return ['fullchain.pem', 'cert.pem']
   const [, stem] = /^(.+)(?:\.key|[-.]key\.pem)$/.exec(name) ?? []
   if (stem !== undefined) return [`${stem}.crt`, `${stem}.pem`, 'fullchain.cer', `${stem}.cer`]
-  return name.endsWith('.pem') && (await readFile(path)).includes('PRIVATE KEY-----') ? [name] : []
+  if (!name.endsWith('.pem')) return []
+  return (await decodeInput(await readFile(path), path)).includes('PRIVATE KEY-----') ? [name] : []
 }
 
 /** Whether both files are certainly gone, as opposed to unreadable. */

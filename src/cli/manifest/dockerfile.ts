@@ -11,7 +11,7 @@ export const startScript = '/app/start'
  * from the service's folder.
  */
 export function dockerignoreOf(secret: string): string {
-  return `**/node_modules\n**/.git\n**/.env\n**/.env.*\n${secret.startsWith('../') ? '' : `${secret}\n`}`
+  return `**/node_modules\n**/.git\n**/.env\n**/.env.*\n**/.env-*\n**/.env_*\n**/.envrc\n${secret.startsWith('../') ? '' : `${secret}\n`}`
 }
 
 export function dockerfileOf({ spec }: Project): string {

@@ -1,8 +1,9 @@
 /** Reads and writes the files in which operators pass a proposal around. */
 import { randomUUID } from 'node:crypto'
 import { readFile, realpath, rename, rm, writeFile } from 'node:fs/promises'
-import { NitroError, decodeInput, messageOf } from '../../../base/index.ts'
+import { NitroError, messageOf } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
+import { decodeInput } from '../../text/index.ts'
 import { withHint } from '../failure.ts'
 import { armor, rearmor, unarmor } from './armor.ts'
 import { decodeProposal, encodeProposal, merged } from './proposal.ts'

@@ -4,7 +4,6 @@
  */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
@@ -16,7 +15,7 @@ import { enter } from '../../client/index.ts'
 import type { Client, Identity } from '../../client/index.ts'
 import { connect, openIdentity } from '../../client/environment/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
-import { homePath } from '../../server/index.ts'
+import { homePath, readInvite } from '../../server/index.ts'
 import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 
@@ -106,14 +105,14 @@ async function connectAs(
   const path = named === undefined ? directory && join(directory, 'identity.json') : homePath(named)
   let content = path === undefined || which === 'new' ? undefined : await readIdentityFile(path)
   if (content === undefined && invite !== undefined) {
-    content = await enter(decodeInvite(await textOf(invite)), nodeCertificates)
+    content = await enter(decodeInvite(await readInvite(invite)), nodeCertificates)
     if (path !== undefined) await writeIdentityFile(path, content)
   }
   if (content === undefined && named !== undefined) {
     throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${inviteHint(who)}`)
   }
   const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
-  const sources = { path, invite: invite === undefined ? undefined : () => textOf(invite) }
+  const sources = { path, invite: invite === undefined ? undefined : () => readInvite(invite) }
   const identity = content && openIdentity(content, sources, context.clock)
   const ports = flags.route && { transport: withRoute(wsTransport({ scheduler: context.scheduler }), flags.route) }
   const client = await connect({ endpoints, identity, logger, signal, connectTimeoutMs, ...(ports && { ports }) })
@@ -125,16 +124,6 @@ async function connectAs(
     `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${inviteHint(who)}` +
       (path === undefined ? '' : ', and --identity a file that is not there yet'),
   )
-}
-
-async function textOf(invite: string): Promise<string> {
-  if (!invite.startsWith('@')) return invite
-  const path = homePath(invite.slice(1))
-  try {
-    return (await readFile(path, 'utf8')).trim()
-  } catch (error) {
-    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}`, { cause: error })
-  }
 }
 
 /**

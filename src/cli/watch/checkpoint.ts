@@ -3,6 +3,7 @@ import { fdatasync } from 'node:fs'
 import { open, readFile, rename } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { NitroError, messageOf } from '../../../base/index.ts'
+import { decodeInput } from '../../text/index.ts'
 import { note, type CliContext } from '../context.ts'
 
 /**
@@ -10,19 +11,20 @@ import { note, type CliContext } from '../context.ts'
  * cause. Throws `InvalidArgument` if the file holds something else.
  */
 export async function readCheckpoint(context: CliContext, file: string): Promise<number | undefined> {
-  let text: string
+  let bytes: Uint8Array
   try {
-    text = await readFile(file, 'utf8')
+    bytes = await readFile(file)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw unusable(file, error)
   }
   // After a power loss, some file systems have zeros in place of bytes that were not written yet.
-  if (/^\0*$/.test(text)) {
+  if (bytes.every((byte) => byte === 0)) {
     await note(context, `--resume ${file}: the file is empty, so the watch begins anew`)
     return undefined
   }
-  const revision = /^\d+\n?$/.test(text) ? Number(text) : Number.NaN
+  const text = (await decodeInput(bytes, `--resume ${file}`)).trim()
+  const revision = /^\d+$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(revision)) return revision
   throw new NitroError('InvalidArgument', `--resume ${file}: the file holds no revision`)
 }

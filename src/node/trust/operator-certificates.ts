@@ -2,10 +2,11 @@
  * Loads and reloads the TLS certificate and the trusted authorities that the operator supplies as files. The files are
  * polled, because in containers they are symbolic links that get swapped, which file watchers miss.
  */
-import { NitroError, latin1, messageOf } from '../../../base/index.ts'
+import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Files, Logger, Scheduler, Timer } from '../../../base/index.ts'
 import { isCutOff, readOperatorAuthorities, readOperatorPair } from '../../identity/index.ts'
 import type { OperatorPair } from '../../identity/index.ts'
+import { decodeInput } from '../../text/index.ts'
 
 /** Paths of PEM files. Without `keyFile`, the key is read from `certFile`. */
 export interface OperatorPaths {
@@ -82,13 +83,13 @@ export class OperatorCertificates {
     source: Source,
     paths: readonly string[],
     hasEnded: boolean,
-    take: (contents: readonly Uint8Array[]) => Promise<void>,
+    take: (contents: readonly string[]) => Promise<void>,
   ): Promise<void> {
     const { files, logger } = this.options
     const names = paths.join(' and ')
     try {
       const contents = await Promise.all(paths.map((path) => contentOf(files, path)))
-      const content = contents.map((one) => latin1(one)).join('\0')
+      const content = contents.join('\0')
       // Rejected files are retried even if unchanged, because a certificate may have become valid meanwhile.
       if (content === source.content && source.reason === undefined && !hasEnded) return
       source.content = content
@@ -118,8 +119,8 @@ export function reloadUntil(scheduler: Scheduler, end: Promise<unknown>, read: (
   })
 }
 
-async function contentOf(files: OperatorOptions['files'], path: string): Promise<Uint8Array> {
+async function contentOf(files: OperatorOptions['files'], path: string): Promise<string> {
   const content = await files.readFile(path)
   if (content === undefined) throw new NitroError('NotFound', `there is no file ${path}`)
-  return content
+  return decodeInput(content, path)
 }

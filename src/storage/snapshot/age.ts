@@ -3,8 +3,9 @@
  * loaded on first use. Its cipher is JavaScript, so callers that serve requests pass pieces of about 64 KiB.
  */
 import type { Stanza } from 'age-encryption'
-import { NitroError, concatBytes, decodeInput, isNitroError, latin1, messageOf } from '../../../base/index.ts'
+import { NitroError, concatBytes, isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
+import { decodeInput, secretsIn } from '../../text/index.ts'
 import { invalid } from './format.ts'
 
 const intro = 'age-encryption.org/'
@@ -62,18 +63,15 @@ export async function readKeyFile(files: Files, path: string): Promise<Extract<D
   if (isEncrypted(bytes)) throw refusal('is itself encrypted; if it has a passphrase, decrypt it with "age -d" first')
   const { Decrypter } = await import('age-encryption')
   const privateKeys: string[] = []
-  for (const [at, raw] of decodeInput(bytes, path).split('\n').entries()) {
-    const line = raw.trim()
-    if (line === '' || line.startsWith('#')) continue
+  for (const { value, line } of secretsIn(await decodeInput(bytes, path), 'key', `the key file ${path}`)) {
     try {
-      new Decrypter().addIdentity(line)
+      new Decrypter().addIdentity(value)
     } catch {
-      const what = line.startsWith('age1') ? 'a public key' : 'something else'
-      throw refusal(`has ${what} in line ${at + 1}, where a private key (AGE-SECRET-KEY-1...) must be`)
+      const what = value.startsWith('age1') ? 'a public key' : 'something else'
+      throw refusal(`has ${what} in line ${line}, where a private key (AGE-SECRET-KEY-1...) must be`)
     }
-    privateKeys.push(line)
+    privateKeys.push(value)
   }
-  if (privateKeys.length === 0) throw refusal('holds no key')
   return { path, privateKeys }
 }
 

@@ -262,10 +262,12 @@ export function typedEntry<T>(
   return { id, value, createRevision, modRevision, version, lease }
 }
 
+/** Stored records are UTF-8. The decoder drops the byte order mark of one that was put from a file. */
+const recordDecoder = new TextDecoder('utf-8', { fatal: true })
+
 function parse(bytes: Uint8Array): unknown {
   try {
-    // Editors on Windows begin a file with a byte order mark.
-    return parseExactJson(strictText(bytes).replace(/^\uFEFF/, ''))
+    return parseExactJson(recordDecoder.decode(bytes))
   } catch (error) {
     // The parser's message quotes the value, which may be secret.
     throw isNitroError(error) ? error : new Error('it is not JSON in UTF-8')

@@ -58,6 +58,17 @@ describe('the files', () => {
     }
   }
 
+  test('may be big-endian UTF-16, and one that is not text is named', async () => {
+    const { key, certificate } = await authority.issue({})
+    await write('tls.crt', certificate)
+    await replaceFile(files, 'tls', 'tls.key', Buffer.from(pkcs8(key), 'utf16le'))
+    await operator.read()
+    expect(() => operator.checkLoaded()).toThrow('tls/tls.key: line 1 is not valid text; save it as UTF-8')
+    await replaceFile(files, 'tls', 'tls.key', Buffer.from(`\ufeff${pkcs8(key)}`, 'utf16le').swap16())
+    await operator.read()
+    expect(shown()).toBe(certificate.trim())
+  })
+
   test('are read again every 10 s', async () => {
     const first = await renew()
     await operator.read()

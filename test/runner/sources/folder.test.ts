@@ -42,9 +42,13 @@ describe('a packed folder', () => {
     expect(await filesOf(folder)).toEqual(['.gitignore', 'a/.gitignore/b'])
   })
 
+  test('leaves out what a .gitignore with carriage returns as line ends names', async () => {
+    expect(await filesOf(folderWith({ '.gitignore': 'log\rsecret\r', secret: '' }))).toEqual(['.gitignore'])
+  })
+
   test('is refused for a package.json in UTF-16', async () => {
     const folder = folderWith({ 'package.json': Buffer.from('\uFEFF{}', 'utf16le') })
-    await expect(readObject(folder, 'package.json')).rejects.toThrow(/package.json: it is UTF-16/)
+    await expect(readObject(folder, 'package.json')).rejects.toThrow(/package.json: .* save it as UTF-8/)
   })
 
   test.runIf(process.platform === 'linux')('is refused for a name in Latin-1, unless that is ignored', async () => {

@@ -80,7 +80,8 @@ describe('an address', () => {
 
 describe('parameters', () => {
   const contents = new Map([
-    ['ca.pem', 'authority'],
+    ['ca.pem', 'an \r\n\r\n  authority'],
+    ['empty.pem', ''],
     ['token', 'sesame \n'],
   ])
   const files = { readFile: async (path: string) => (contents.has(path) ? utf8(contents.get(path)) : undefined) }
@@ -88,13 +89,17 @@ describe('parameters', () => {
   test('TLS is off by default, and on with any of its parameters', async () => {
     expect(await tlsOf(parse('x://a'), files)).toBeUndefined()
     expect(await tlsOf(parse('x://a?tls=true'), files)).toStrictEqual({})
-    expect(await tlsOf(parse('x://a?ca=ca.pem&server-name=b'), files)).toEqual({ ca: 'authority', servername: 'b' })
+    expect(await tlsOf(parse('x://a?ca=ca.pem&server-name=b'), files)).toEqual({
+      ca: 'an\nauthority\n',
+      servername: 'b',
+    })
   })
 
   test.each([
     ['tls=yes', 'tls must be true or false'],
     ['tls=false&ca=ca.pem', 'both tls=false and ca'],
     ['cert=ca.pem', 'cert and key go together'],
+    ['ca=empty.pem', 'the file that ca names is empty'],
     ['ca=other.pem', 'the file that ca names does not exist'],
     ['cert=ca.pem&key=-----BEGIN PRIVATE KEY', 'the path of a file, not its content'],
   ])('%s is refused', async (query, why) => {
@@ -103,8 +108,18 @@ describe('parameters', () => {
 
   test('a secret stands in the address or in a file, but not in both', async () => {
     expect(await secretOf(parse('x://ada:pw@a'), 'password', files)).toBe('pw')
-    expect(await secretOf(parse('x://a?token-file=token'), 'token', files)).toBe('sesame ')
+    expect(await secretOf(parse('x://a?token-file=token'), 'token', files)).toBe('sesame')
     await expect(secretOf(parse('x://a?token=t&token-file=token'), 'token', files)).rejects.toThrow('leave out one')
+  })
+
+  test('a password file may be UTF-16 with empty lines, and the error for an ambiguous one names the parameter', async () => {
+    const password = (bytes: Uint8Array): Promise<unknown> =>
+      secretOf(parse('x://a?password-file=pw'), 'password', { readFile: async () => bytes })
+    expect(await password(Buffer.from('\ufeff#sésame\r\n\r\n', 'utf16le').swap16())).toBe('#sésame')
+    await expect(password(Buffer.from('ada\nsesame\n'))).rejects.toThrow(
+      'the file that password-file names must hold one',
+    )
+    await expect(password(Buffer.from('sésame', 'latin1'))).rejects.toThrow('pw: line 1 is not valid text')
   })
 
   test('a number is whole and within its range', () => {

@@ -18,7 +18,7 @@ describe('a file', () => {
     ['a byte order mark and line ends of Windows', '\ufeff{\r\n  "name": "Käse"\r\n}\r\n'],
     ['UTF-16', utf16('{ "name": "Käse" }')],
     ['UTF-16 the other way round', utf16('{ "name": "Käse" }', true)],
-    ['UTF-16 without a mark', utf16('{ "name": "Käse" }').subarray(2)],
+    ['a $schema for editors', '{ "$schema": "./shop.schema.json", "name": "Käse" }'],
   ])('may have %s', async (_what, text) => {
     const fixture = new ConfigFixture()
     fixture.write('shop.json', text)
@@ -83,8 +83,7 @@ describe('a file', () => {
     fixture.write('shop.json', Uint8Array.of(0x22, 0xff, 0x22))
     await expect(fixture.follow({ sources })).rejects.toMatchObject({
       code: 'InvalidArgument',
-      message:
-        'shop.json is no configuration: the file: line 1 is not UTF-8, but perhaps of a code page such as Windows-1252: save it as UTF-8',
+      message: 'shop.json is no configuration: the file: line 1 is not valid text; save it as UTF-8',
     })
   })
 })

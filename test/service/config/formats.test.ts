@@ -39,6 +39,10 @@ test.each([
     '.env.local',
     `NAME="K//ä#se" # or "x"\n  # A=1\n \nexport DB_POOL_SIZE = 7\nA=\nDB_ID=${id} # one\nB=1\nDB_TLS=False`,
   ],
+  ...['.env-production', 'config/.env_test', '.envrc', 'shop.env-eu'].map((name) => [
+    name,
+    `export NAME="K//ä#se"\nDB_POOL_SIZE=7\nDB_ID=${id}\nDB_TLS=false`,
+  ]),
 ])('%s is read the same however it was saved', async (name, text) => {
   const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`
   for (const saved of [text, windows, Buffer.from(windows, 'utf16le'), text.replaceAll('\n', '\r')]) {

@@ -33,6 +33,7 @@ function byDescriptors(codec, value) {
 
 test.each([
   ['a byte order mark and CRLF', { 'a.proto': `\ufeff${money.replaceAll('\n', '\r\n')}` }],
+  ['carriage returns as line ends', { 'a.proto': money.replaceAll('\n', '\r') }],
   ['UTF-16', { 'a.proto': Buffer.from(`\ufeff${money}`, 'utf16le') }],
   ['an empty import', { 'a.proto': `${money}import "b.proto";`, 'b.proto': '' }],
   [

@@ -116,7 +116,23 @@ describe('a body is read by its type', () => {
     ['nothing', 'application/json', '', {}],
     ['JSON with a mark at its beginning', 'application/json', '\ufeff{"a":"ü"}', { a: 'ü' }],
     ['UTF-16 with a mark', 'application/json', new Uint8Array(Buffer.from('\ufeff{"a":"ü"}', 'utf16le')), { a: 'ü' }],
-    ['UTF-16 without a mark', 'application/json', new Uint8Array(Buffer.from('{"a":"ü"}', 'utf16le')), { a: 'ü' }],
+    ['UTF-16 that says so', 'text/plain; charset=utf-16le', Uint8Array.of(0xfc, 0), 'ü'],
+    ['UTF-16 as Java writes it', 'text/plain; charset=UTF-16', Uint8Array.of(0xfe, 0xff, 0, 0xfc), 'ü'],
+    ['UTF-8 whose second character is NUL', 'text/plain; charset=utf-8', '.\0./a\0', '.\0./a\0'],
+    ['Latin-1 that begins like a mark', 'text/plain; charset=iso-8859-1', Uint8Array.of(0xff, 0xfe), 'ÿþ'],
+    ['Windows-1252', 'text/plain; charset=windows-1252', Uint8Array.of(0x80), '€'],
+    ['Shift_JIS', 'text/plain; charset=Shift_JIS', Uint8Array.of(0x93, 0xfa), '日'],
+    [
+      'a part of a form that names its charset',
+      'multipart/form-data; boundary=b',
+      new Uint8Array(
+        Buffer.from(
+          '--b\r\nContent-Disposition: form-data; name="a"\r\nContent-Type: text/plain; charset=ISO-8859-1\r\n\r\nü\r\n--b--',
+          'latin1',
+        ),
+      ),
+      { a: 'ü' },
+    ],
     [
       'Latin-1 that says so',
       'application/json; charset="ISO-8859-1"',
@@ -140,9 +156,20 @@ describe('a body is read by its type', () => {
     ['JSON that curl calls a form', 'application/x-www-form-urlencoded', '{"a":"b=c&d"}', { a: 'b=c&d' }],
     ['a file with only a mark', 'application/json', '\ufeff', {}],
     ['a file of empty lines', 'application/json', '\r\n\r\n', {}],
+    ['a form that ends with a blank', 'application/x-www-form-urlencoded', 'a=1 ', { a: '1 ' }],
+    ['a form with blank lines at its end', 'application/x-www-form-urlencoded', 'a=1 \n  \n', { a: '1' }],
     ['a form that an editor has saved', 'application/x-www-form-urlencoded', '\ufeffa=1&b=2\r\n', { a: '1', b: '2' }],
   ])('%s', async (_what, type, body, value) => {
     expect(await post('/helloworld/echo', type, body)).toMatchObject({ status: 200, body: value })
+  })
+
+  test.each([
+    ['application/json', '{"a":1}'],
+    ['application/x-www-form-urlencoded', 'a=1'],
+    ['application/json; charset=utf-8', '\ufeff{"a":1}'],
+  ])('UTF-16 is refused as %s with the text %j', async (type, text) => {
+    const body = new Uint8Array(Buffer.from(text, 'utf16le'))
+    expect((await post('/helloworld/echo', type, body)).status).toBe(400)
   })
 
   test('a form of several parts', async () => {

@@ -100,6 +100,12 @@ test('many inputs are lines of JSON, and may come in pieces', async () => {
     const saved = [...Buffer.from('\ufeff10\r\n20\r\n', encoding)].map((byte) => Buffer.of(byte))
     expect(await (await post(ReadableStream.from(saved))).text()).toBe('30')
   }
+  const declared = await fetch((await post('')).url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/jsonl; charset=utf-16le' },
+    body: Buffer.from('10\n20\n', 'utf16le'),
+  })
+  expect(await declared.text()).toBe('30')
 })
 
 describe('server-sent events', () => {

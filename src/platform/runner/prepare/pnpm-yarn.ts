@@ -3,10 +3,9 @@
  * stores, and write absolute paths into `node_modules`.
  */
 import { existsSync, realpathSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { listFolder } from '../sources/folder.ts'
-import { readObject, textOf } from '../sources/manifest.ts'
+import { readObject, readText } from '../sources/manifest.ts'
 import { runTool, searchPath } from '../sources/tools.ts'
 import { replace, withFiles } from './files.ts'
 import { withoutPrepare } from './installation.ts'
@@ -92,6 +91,5 @@ async function hasBerryLockfile(directory: string): Promise<boolean> {
 
 /** Empty if there is no such file. */
 async function textIn(directory: string, name: string): Promise<string> {
-  const path = join(directory, name)
-  return existsSync(path) ? textOf(await readFile(path)) : ''
+  return existsSync(join(directory, name)) ? readText(directory, name) : ''
 }

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { lstat, readFile, readdir, readlink, realpath } from 'node:fs/promises'
+import { lstat, readdir, readlink, realpath } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Readable, pipeline } from 'node:stream'
 import { createGzip } from 'node:zlib'
@@ -14,7 +14,7 @@ import type { SourceArchive } from '../deploy/upload.ts'
 import { runLimits } from '../state/values.ts'
 import { isIgnored, rulesWithin } from './ignore.ts'
 import type { IgnoreFile } from './ignore.ts'
-import { textOf } from './manifest.ts'
+import { readText } from './manifest.ts'
 import { headerOf, paddingAfter, tarEnd } from './tar.ts'
 import type { TarEntry } from './tar.ts'
 import { isWithin } from './unpack.ts'
@@ -44,7 +44,7 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
     const names = found.map(({ name }) => name).sort()
     if (base !== '' && isDataDirectory(names)) return
     const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
-    const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
+    const text = hasRules ? await readText(root, `${base}.gitignore`) : ''
     const rules = rulesWithin(above, base, text)
     const envNames = found.filter((one) => envFile.test(one.name) && !one.isDirectory()).map(({ name }) => name)
     envFiles.push(...envNames.map((name) => base + name))

@@ -14,7 +14,9 @@ const newMatcher = (): Ignore => ignore({ ignorecase: false })
 /** Returns the rules within a directory that is not ignored: those from above, and `text`, its own `.gitignore`. */
 export function rulesWithin(above: readonly IgnoreFile[], directory: string, text: string): readonly IgnoreFile[] {
   const inherited = above.map((file) => including(file, directory))
-  return text === '' ? inherited : [...inherited, { base: directory, matcher: newMatcher().add(text) }]
+  // Where lines end with a line feed, a carriage return can be part of a name, as in the icon files of macOS.
+  const rules = text.includes('\n') ? text : text.split('\r')
+  return text === '' ? inherited : [...inherited, { base: directory, matcher: newMatcher().add(rules) }]
 }
 
 /**

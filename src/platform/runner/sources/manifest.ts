@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NitroError, messageOf } from '../../../../base/index.ts'
+import { decodeInput } from '../../../text/index.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
@@ -13,24 +14,17 @@ export const dependencySections = [
   'devDependencies',
 ] as const
 
-/** Windows' shells write UTF-16, with a byte-order mark. */
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
-}
-
-/** The text of a file, without a byte-order mark. */
-export function textOf(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes)
+/** The text of a file. Throws the system's error, or `InvalidArgument` if it is not text. */
+export async function readText(directory: string, name: string): Promise<string> {
+  return decodeInput(await readFile(join(directory, name)), name)
 }
 
 /** A JSON object in a file; undefined if there is no such file. Throws `InvalidArgument`. */
 export async function readObject(directory: string, name: string): Promise<JsonObject | undefined> {
   let value: unknown
   try {
-    const bytes = await readFile(join(directory, name))
-    if (encodingOf(bytes) !== 'utf-8') throw new Error('it is UTF-16, which Node and npm do not read: save it as UTF-8')
-    value = JSON.parse(textOf(bytes))
+    // Node and npm read no other encoding.
+    value = JSON.parse(await decodeInput(await readFile(join(directory, name)), 'the file', 'utf-8'))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new NitroError('InvalidArgument', `cannot read ${name}: ${messageOf(error)}`, { cause: error })

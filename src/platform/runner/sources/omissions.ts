@@ -2,7 +2,7 @@
 import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Listing } from './folder.ts'
-import { textOf } from './manifest.ts'
+import { readText } from './manifest.ts'
 
 const namedMax = 10
 /** The specification of Git LFS keeps a pointer below this size. */
@@ -40,7 +40,7 @@ export async function missingFileWarnings(listing: Listing, origin: Origin): Pro
 }
 
 async function emptySubmodules({ root, entries }: Listing, origin: Origin): Promise<readonly string[]> {
-  const settings = await readFile(join(root, '.gitmodules')).then(textOf, () => '')
+  const settings = await readText(root, '.gitmodules').catch(() => '')
   const declared = new Set(Array.from(settings.matchAll(/^[ \t]*path[ \t]*=[ \t"]*([^"\r\n]*)/gim), ([, path]) => path))
   const found: string[] = []
   for (const { type, path } of entries) {

@@ -1,9 +1,7 @@
 /** Finds what a user should know about a project before it is deployed: files that stay behind, and tokens that do not. */
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { BuildRules } from '../state/model.ts'
 import type { Listing } from './folder.ts'
-import { dependencySections, objectOf, textOf } from './manifest.ts'
+import { dependencySections, objectOf, readText } from './manifest.ts'
 import type { JsonObject } from './manifest.ts'
 import { missingFileWarnings, namesOf } from './omissions.ts'
 
@@ -21,7 +19,7 @@ export async function folderWarnings(listing: Listing, envRemedy: string): Promi
   if (leftOut.length > 0) warnings.push(`the release leaves out ${namesOf(leftOut)}; ${envRemedy}`)
   for (const { type, path } of entries) {
     if (type !== 'file' || !registrySettings.test(path)) continue
-    if (!credential.test(textOf(await readFile(join(root, path))))) continue
+    if (!credential.test(await readText(root, path))) continue
     warnings.push(
       `${path} has a token or password, which everybody who may read the release can see; write \${NPM_TOKEN} in its place, ` +
         'keep it in a secret setting, and add "installEnv": { "NPM_TOKEN": "config:npm.token" } to nitrostate.json',

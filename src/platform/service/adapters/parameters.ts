@@ -1,5 +1,7 @@
 /** Reads the parameters that addresses of several schemes share: switches, numbers, secrets and TLS. */
 import { messageOf } from '../../../../base/index.ts'
+import { decodeInputSync } from '../../../text/decoder.ts'
+import { normalizePem, secretIn, type SecretKind } from '../../../text/index.ts'
 import { wrongAddress } from './address.ts'
 import type { AdapterAddress, AdapterContext } from './api.ts'
 
@@ -36,7 +38,7 @@ export function numberOf(address: AdapterAddress, name: string, min: number, max
 }
 
 /** Reads the file that a parameter names. The path is not shown if it may be the secret itself. */
-export async function fileOf(address: AdapterAddress, name: string, files: Files): Promise<string | undefined> {
+async function textOf(address: AdapterAddress, name: string, files: Files): Promise<string | undefined> {
   const path = address.parameters.get(name)
   if (path === undefined) return undefined
   if (path.includes('-----BEGIN')) throw wrongAddress(address, `${name} must be the path of a file, not its content`)
@@ -44,18 +46,51 @@ export async function fileOf(address: AdapterAddress, name: string, files: Files
     throw wrongAddress(address, `the file that ${name} names can't be read: ${messageOf(error)}`)
   })
   if (bytes === undefined) throw wrongAddress(address, `the file that ${name} names does not exist`)
-  return new TextDecoder().decode(bytes)
+  return orWrongAddress(address, () => decodeInputSync(bytes, path))
+}
+
+/** Reads the file of certificates, keys or credentials that a parameter names. */
+export async function fileOf(address: AdapterAddress, name: string, files: Files): Promise<string | undefined> {
+  const text = await textOf(address, name, files)
+  // Node would take an empty list of authorities for the wish to trust all public ones.
+  if (text?.trim() === '') throw wrongAddress(address, `the file that ${name} names is empty`)
+  return text && normalizePem(text)
+}
+
+/** Reads the one secret in the file that a parameter names. */
+export async function secretFileOf(
+  address: AdapterAddress,
+  name: string,
+  kind: SecretKind,
+  files: Files,
+): Promise<string | undefined> {
+  const text = await textOf(address, name, files)
+  return text === undefined
+    ? undefined
+    : orWrongAddress(address, () => secretIn(text, kind, `the file that ${name} names`))
+}
+
+function orWrongAddress(address: AdapterAddress, read: () => string): string {
+  try {
+    return read()
+  } catch (error) {
+    throw wrongAddress(address, messageOf(error))
+  }
 }
 
 /**
- * Reads a secret from the address, or from the file that `NAME-file` names, without its last line break. The secret
- * `password` stands before the hosts. Each call reads the file again, so that a rotated secret is found.
+ * Reads a secret from the address, or from the file that `NAME-file` names. The secret `password` stands
+ * before the hosts. Each call reads the file again, so that a rotated secret is found.
  */
-export async function secretOf(address: AdapterAddress, name: string, files: Files): Promise<string | undefined> {
+export async function secretOf(
+  address: AdapterAddress,
+  name: 'password' | 'token',
+  files: Files,
+): Promise<string | undefined> {
   const given = name === 'password' ? address.password : address.parameters.get(name)
   if (given !== undefined && address.parameters.has(`${name}-file`))
     throw wrongAddress(address, `it has both a ${name} and ${name}-file; leave out one`)
-  return given ?? (await fileOf(address, `${name}-file`, files))?.replace(/\r?\n$/, '')
+  return given ?? secretFileOf(address, `${name}-file`, name, files)
 }
 
 /** Returns undefined for plain text. Each of the other parameters implies `tls=true`. */

@@ -89,7 +89,11 @@ class Loader {
 
   /** Returns the file's imports. */
   private parse(name: string, text: string): readonly string[] {
-    const { package: scope, imports = [], weakImports = [] } = this.library.parse(text, this.root)
+    const {
+      package: scope,
+      imports = [],
+      weakImports = [],
+    } = this.library.parse(text.replaceAll(/\r\n?/g, '\n'), this.root)
     this.addFile(name, scope === undefined ? this.root : this.root.define(scope))
     return [...imports, ...weakImports]
   }

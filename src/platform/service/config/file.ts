@@ -1,5 +1,6 @@
 /** The `file` configuration source, which polls a file for changes while the app runs. */
-import { NitroError, OptionRules, checkObject, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, equalBytes, messageOf } from '../../../../base/index.ts'
+import { decodeInputSync } from '../../../text/decoder.ts'
 import { pause } from '../../../waiting/index.ts'
 import { wrongOption } from '../wrong-option.ts'
 import { formatOf, formats, layerOf } from './formats/formats.ts'
@@ -16,7 +17,7 @@ const fileBytesMax = 1024 * 1024
 
 /** Options of {@link file}. */
 interface FileOptions {
-  /** Default: by the name of the file (`.yaml`, `.yml`, `.toml`, `.env`, `.env.local`), and otherwise `json`. */
+  /** Default: by the name of the file (`.yaml`, `.yml`, `.toml`, `.env`, `.env.local`, `.env-production`), and otherwise `json`. */
   readonly format?: 'json' | 'yaml' | 'toml' | 'env' | undefined
   /** For the format `env`: the prefix of the variables to use, as in `env('SHOP_')`. */
   readonly prefix?: string | undefined
@@ -130,7 +131,7 @@ class FilePoller {
 
   /** A file that becomes empty is probably about to be written. Throws `InvalidArgument`. */
   private parse(bytes: Uint8Array, { isFirst }: { readonly isFirst: boolean }): Promise<Layer> {
-    const text = decodeInput(bytes, 'the file')
+    const text = decodeInputSync(bytes, 'the file')
     const isJson = this.file.format === 'json'
     if (text.trim() !== '' || (isFirst && !isJson)) return layerOf(text, this.file, this.ports)
     throw new NitroError('InvalidArgument', `the file is empty; write ${isJson ? '{}' : 'a comment'} for no values`)

@@ -2,12 +2,11 @@
  * Message framing for streamed HTTP bodies: JSON lines, and Connect envelopes (one byte of flags, four bytes of length,
  * then the message).
  */
-import { TextDecoder } from 'node:util'
-import { ByteWriter } from '../../../../base/index.ts'
+import { ByteWriter, emptyBytes } from '../../../../base/index.ts'
+import { BodyDecoder } from './body-text.ts'
 import { missingEncoding } from './decompress.ts'
 import type { ReceivedMessage } from './decompress.ts'
 import { invalid, tooLarge } from './errors.ts'
-import { detectCharset } from './input.ts'
 
 const headBytes = 5
 const compressedFlag = 1
@@ -110,58 +109,24 @@ export class EnvelopeSplitter implements MessageSplitter {
   }
 }
 
-const nothing = Buffer.alloc(0)
-
-/**
- * Converts text saved by editors and shells to UTF-8 without a byte order mark. The encoding is detected from the first
- * bytes.
- */
-class Utf8Transcoder {
-  /** The first bytes, buffered until there are enough to detect the encoding. Undefined afterwards. */
-  private first: Buffer | undefined = nothing
-  private decoder: TextDecoder | undefined
-
-  push(chunk: Buffer): Buffer {
-    if (this.first === undefined) return this.decoded(chunk)
-    const bytes = this.first.length === 0 ? chunk : Buffer.concat([this.first, chunk])
-    const neededBytes = bytes[0] === 0xef ? 3 : 2
-    if (bytes.length < neededBytes) {
-      this.first = bytes
-      return nothing
-    }
-    this.first = undefined
-    const charset = detectCharset(bytes.subarray(0, neededBytes))
-    if (charset === 'utf-8') return bytes.subarray(neededBytes)
-    if (charset !== undefined) this.decoder = new TextDecoder(charset)
-    return this.decoded(bytes)
-  }
-
-  end(): Buffer {
-    const { first, decoder } = this
-    return first ?? (decoder === undefined ? nothing : Buffer.from(decoder.decode()))
-  }
-
-  private decoded(bytes: Buffer): Buffer {
-    return this.decoder === undefined ? bytes : Buffer.from(this.decoder.decode(bytes, { stream: true }))
-  }
-}
-
 /** Splits newline-delimited messages, as in JSON lines. */
 export class LineSplitter implements MessageSplitter {
   private readonly bytesMax: number
   private readonly partial = new PartialMessage()
-  private readonly plain = new Utf8Transcoder()
+  private readonly decoder: BodyDecoder
 
-  constructor(bytesMax: number) {
+  /** Throws if the charset is not supported. */
+  constructor(bytesMax: number, charset?: string) {
     this.bytesMax = bytesMax
+    this.decoder = new BodyDecoder(charset)
   }
 
   push(bytes: Buffer, take: (message: ReceivedMessage) => void): void {
-    this.cut(this.plain.push(bytes), take)
+    this.cut(Buffer.from(this.decoder.decode(bytes, false)), take)
   }
 
   end(take: (message: ReceivedMessage) => void): void {
-    this.cut(this.plain.end(), take)
+    this.cut(Buffer.from(this.decoder.decode(emptyBytes, true)), take)
     this.pass(take)
   }
 

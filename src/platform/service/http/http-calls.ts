@@ -118,12 +118,12 @@ export class HttpCalls {
     if (exchange.method === 'GET' || exchange.method === 'HEAD') {
       return this.one(request, { inputOf: (target) => this.queryInput(request, target), writerOf, fail })
     }
-    const type = mediaTypeOf(exchange.header('content-type'))?.name ?? ''
+    const { name: type = '', charset } = mediaTypeOf(exchange.header('content-type')) ?? {}
     if (type.startsWith('application/grpc'))
       throw unsupported('gRPC needs HTTP/2, and gRPC-Web is not spoken here; use Connect')
     const { codecs, limits } = this.options
     if (lineTypes.has(type)) {
-      const splitter = new LineSplitter(limits.messageBytesMax)
+      const splitter = new LineSplitter(limits.messageBytesMax, charset)
       return this.many(request, this.streamKind(codecNamed(codecs, 'json'), splitter, writerOf, fail))
     }
     if (type.startsWith('application/connect+')) return this.connectStream(request, type)

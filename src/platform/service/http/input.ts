@@ -3,8 +3,8 @@
  * response.
  */
 import { isUtf8 } from 'node:buffer'
-import { TextDecoder } from 'node:util'
 import type { Codec } from '../codecs/codec.ts'
+import { BodyDecoder } from './body-text.ts'
 import { invalid, unsupported } from './errors.ts'
 import { fieldsOf, jsonOfFields, wantsNested } from './form-fields.ts'
 import { partsOf } from './multipart.ts'
@@ -63,7 +63,7 @@ export function inputOf(
   const { input: schema } = target.about
   const { name, charset, boundary } = type
   if (name === 'application/x-www-form-urlencoded') {
-    const text = withoutLineEnd(textOf(body, charset))
+    const text = withoutLineEnd(refuseNul(textOf(body, charset)))
     // `curl -d '{"name":"alice"}'` labels JSON as a form. Real forms percent-encode braces and brackets, so they never
     // start like this. Windows shells may keep the single quotes or strip the double ones, and then the codec reports
     // the syntax error.
@@ -100,47 +100,25 @@ const emptyObject = Buffer.from('{}')
 /** Converts a JSON body to UTF-8 without a byte order mark. An empty or blank body becomes `{}`. */
 function jsonBytes(body: Uint8Array, charset: string | undefined): Uint8Array {
   const [first = 0, second] = body
-  // JSON begins with ASCII, so a zero among the first two bytes, or a byte above 0xee, tells that this is not plain UTF-8.
+  // A body that begins with ASCII characters, as JSON does, needs no conversion if it is UTF-8.
   const isPlain = charset === undefined || charset === 'utf-8' || charset === 'utf8'
-  if (isPlain && first > 0x20 && second !== 0 && first < 0xef && isUtf8(body)) return body
-  const text = textOf(body, charset)
+  if (isPlain && first > 0x20 && first < 0x80 && second !== 0 && isUtf8(body)) return body
+  const text = refuseNul(textOf(body, charset))
   return text.trim() === '' ? emptyObject : Buffer.from(text)
 }
 
-/** Strips the trailing newlines that editors add. Newlines that belong to a form are percent-encoded. */
+/** Strips the line ends that editors add, with the blanks around them. Newlines that belong to a form are percent-encoded. */
 function withoutLineEnd(text: string): string {
-  let end = text.length
-  while (text[end - 1] === '\n' || text[end - 1] === '\r') end--
-  return text.slice(0, end)
+  const trimmed = text.trimEnd()
+  return /[\r\n]/.test(text.slice(trimmed.length)) ? trimmed : text
 }
 
-/** Decodes text with the charset detected from its first bytes, or else the declared one. Throws `InvalidArgument`. */
+/** JSON and forms escape NUL, so a body that has it was not sent in UTF-8. Throws `InvalidArgument`. */
+function refuseNul(text: string): string {
+  if (text.includes('\0')) throw invalid('the body has NUL characters; send UTF-8, or name its charset in Content-Type')
+  return text
+}
+
 function textOf(body: Uint8Array, charset: string | undefined): string {
-  const guessed = detectCharset(body)
-  const label = guessed ?? charset ?? 'utf-8'
-  let decoder: TextDecoder
-  try {
-    decoder = new TextDecoder(label, { fatal: true })
-  } catch {
-    throw unsupported(`the charset ${JSON.stringify(label)} is not known; send UTF-8`)
-  }
-  try {
-    return decoder.decode(body)
-  } catch {
-    const remedy =
-      charset === undefined ? '; if it has another charset, name it: Content-Type: ...; charset=iso-8859-1' : ''
-    throw invalid(`the body is not ${label.toUpperCase()}${remedy}`, { charset: label })
-  }
-}
-
-/**
- * Detects the charset from a byte order mark. UTF-16 is also recognized without one, by the zero byte in each ASCII
- * character.
- */
-export function detectCharset(body: Uint8Array): string | undefined {
-  const [first, second, third] = body
-  if (first === 0xef && second === 0xbb && third === 0xbf) return 'utf-8'
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && body.length % 2 === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && body.length % 2 === 0)) return 'utf-16be'
-  return undefined
+  return new BodyDecoder(charset).decode(body, true)
 }

@@ -1,4 +1,5 @@
 /** Parses `multipart/form-data` bodies (RFC 7578) of service calls. Only text fields are supported. */
+import { BodyDecoder } from './body-text.ts'
 import { invalid } from './errors.ts'
 import type { Field } from './form-fields.ts'
 
@@ -31,11 +32,9 @@ function partOf(part: Buffer): Field {
   if (parameterOf(disposition, 'filename') !== undefined) {
     throw invalid(`${name} is a file, and forms are taken with texts only: send the file as the body`, { path: name })
   }
-  const text = part.subarray(end + 4)
-  const value = text.toString()
-  if (value.includes('\ufffd') && !Buffer.from(value).equals(text))
-    throw invalid(`${name} is not UTF-8`, { path: name })
-  return [name, value]
+  const [, type = ''] = /^content-type:(.*)$/im.exec(head) ?? []
+  const decoder = new BodyDecoder(parameterOf(type, 'charset')?.toLowerCase())
+  return [name, decoder.decode(part.subarray(end + 4), true, name)]
 }
 
 /** A parameter as browsers write it: in quotes, with quotes and line ends as `%22`, `%0D` and `%0A`. */

@@ -1,6 +1,6 @@
 /** Chooses the format of a configuration file, and reads it. Parsers other than that of JSON are loaded on demand. */
-import stripComments from 'strip-json-comments'
 import { NitroError } from '../../../../../base/index.ts'
+import { parseJsonSettings } from '../../../../text/json-settings.ts'
 import { parseJson } from '../../codecs/json.ts'
 import { isJson } from '../../codecs/texts.ts'
 import { deepMerge, isBranch } from '../merge.ts'
@@ -22,7 +22,7 @@ export interface ConfigFile {
 export function formatOf(path: string): Format {
   if (/\.ya?ml$/i.test(path)) return 'yaml'
   if (/\.toml$/i.test(path)) return 'toml'
-  return /\.env(?:\.[\w.-]+)?$/i.test(path) && !/\.jsonc?$/i.test(path) ? 'env' : 'json'
+  return /\.env(?:rc|[._-][\w.-]+)?$/i.test(path) && !/\.jsonc?$/i.test(path) ? 'env' : 'json'
 }
 
 /** Throws `InvalidArgument`. Its message names the line but does not quote it, because it may hold a secret. */
@@ -33,11 +33,9 @@ export async function layerOf(
 ): Promise<Layer> {
   const text = content.replaceAll(/\r\n?/g, '\n')
   // JSON is read as such, whatever the name of its file.
-  if (isJson(text)) return valuesLayer(parseJson(text, ports.largeIntegers))
-  switch (format) {
+  switch (isJson(text) ? 'json' : format) {
     case 'json':
-      // Comments become spaces, so errors keep their positions.
-      return valuesLayer(parseJson(stripComments(text, { trailingCommas: true }), ports.largeIntegers))
+      return valuesLayer(parseJsonSettings(text, (json) => parseJson(json, ports.largeIntegers)))
     case 'yaml':
       return valuesLayer((await import('./yaml.ts')).readYaml(text, path))
     case 'toml':

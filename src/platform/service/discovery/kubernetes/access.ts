@@ -1,5 +1,6 @@
 /** Finds the API server of Kubernetes and the credentials for it: in the address, or else in the pod's service account. */
 import { formatAddress } from '../../../../../net/index.ts'
+import { decodeInputSync } from '../../../../text/decoder.ts'
 import { hostAndPort, wrongAddress } from '../../adapters/address.ts'
 import type { AdapterAddress, AdapterContext } from '../../adapters/api.ts'
 import { secretOf, switchOf, tlsOf } from '../../adapters/parameters.ts'
@@ -28,7 +29,7 @@ export async function accessOf(address: AdapterAddress, context: AdapterContext)
   const accountPath = parameters.get('service-account') ?? defaultAccountPath
   const accountFile = async (name: string): Promise<string | undefined> => {
     const bytes = await context.readFile(`${accountPath}/${name}`, fileBytesMax)
-    return bytes && new TextDecoder().decode(bytes).trim()
+    return bytes && decodeInputSync(bytes, `${accountPath}/${name}`).trim()
   }
   const isPlain = switchOf(address, 'tls') === false
   // The pod's token goes only to a server that the pod's own authority has certified.
