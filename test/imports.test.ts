@@ -21,6 +21,7 @@ const allowed: Readonly<Record<string, string>> = {
   'net/gossip': 'base',
   'src/waiting': 'base',
   'src/tracing': 'base',
+  'src/text': 'base @exodus/bytes/encoding-lite.js strip-json-comments',
   'src/release': 'base node:module node:worker_threads',
   'src/api': 'base types:crdt types:execution',
   'src/documents': 'base src/waiting crdt net/gossip src/api types:execution node:worker_threads',
@@ -38,11 +39,11 @@ const allowed: Readonly<Record<string, string>> = {
     // With `verify`: the keys of invites, and the hashes of passwords.
     '@noble/curves/nist.js @noble/hashes/scrypt.js',
   'src/storage':
-    'base src/waiting consensus execution types:src/documents age-encryption classic-level @noble/hashes node:',
+    'base src/waiting consensus execution src/text types:src/documents age-encryption classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage src/proofs',
-  'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
+  'src/identity': 'base src/text node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/waiting src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/storage src/replica src/proofs ' +
+    'base src/waiting src/text src/release src/identity consensus execution net src/api src/channels src/wire src/documents src/store src/sync src/storage src/replica src/proofs ' +
     // This tells which errors of the process stem from a program.
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
@@ -68,11 +69,11 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment src/identity',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
-    'src/channels src/tracing dns-packet smol-toml strip-json-comments yaml protobufjs node: ' +
+    'src/channels src/tracing src/text @exodus/bytes/encoding.js dns-packet smol-toml yaml protobufjs node: ' +
     // Optional peers, which `importPackage` loads.
     '@nats-io/transport-node pg',
   'src/platform/runner':
-    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore yaml node:',
+    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service src/text ignore yaml node:',
   'src/platform/gateway/http':
     'base src/waiting net src/api src/store src/client src/platform/service src/platform/runner net/grpc types:net/http2 prom-client node:',
   'src/platform/gateway/yjs':
@@ -81,7 +82,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner src/platform/gateway/yjs preact',
   'src/server':
     'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
-    'src/monitoring pino picocolors ws node:',
+    'src/monitoring src/text pino picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/proofs src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
@@ -89,7 +90,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/proofs src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
     'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
-    'src/monitoring commander picocolors string-width node:',
+    'src/monitoring src/text commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples:
     'nitrostate node: vitest fastify esbuild react react-dom zod express express-session express-rate-limit keyv pino',
@@ -169,6 +170,8 @@ const furtherEntries = new Set([
   'src/store/deployments.ts',
   'src/store/updates.ts',
   'src/sync/cron.ts',
+  'src/text/decoder.ts',
+  'src/text/json-settings.ts',
 ])
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */

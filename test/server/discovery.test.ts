@@ -49,6 +49,7 @@ async function serve(flags, code) {
 test.each([
   ['no last newline', `${secret}\n${older}`],
   ['a BOM, CRLF, blanks and empty lines', `\uFEFF${secret} \r\n\r\n\t${older}\r\n\r\n`],
+  ['comments', `${'#'.repeat(40)}\n${secret}\n#${'1c2d'.repeat(8)}\n${older}\n`],
   ['UTF-16', Buffer.from(`\uFEFF${secret}\r\n${older}\r\n`, 'utf16le')],
   ['big-endian UTF-16', Buffer.from(`\uFEFF${secret}\r${older}\r`, 'utf16le').swap16()],
 ])('a file with %s gives one secret for each line', async (_, content) => {
@@ -58,7 +59,7 @@ test.each([
 test.each([
   ['\r\n', 'holds no join secret'],
   [`${older}\n\n${secret.slice(0, 31)}`, 'line 3: a join secret needs at least 32'],
-  [`# the join secret of the production cluster\n${secret}`, 'line 1: each line is a secret'],
+  [`# the join secret of the production cluster\n#${secret}`, 'holds no join secret, only comments'],
 ])('the file %j is refused without being quoted', async (content, message) => {
   const error = await optionsOf({ joinSecret: await fileWith(content) }).catch((thrown) => thrown)
   expect(error.message).toContain(message)

@@ -275,7 +275,7 @@ test('a configuration file that is missing or no JSON is refused by name', async
     expect(await readConfigFile(path)).toEqual({ path, content: { name: 'n7' } })
     await writeFile(path, Buffer.from('\ufeff{"name":"n7"}\r\n', 'utf16le'))
     expect(await readConfigFile(path)).toEqual({ path, content: { name: 'n7' } })
-    await writeFile(path, '{\n  "name": "n7",\n}')
+    await writeFile(path, '{\n  "name": "n7"\n  "tls": "on"\n}')
     await expect(readConfigFile(path)).rejects.toThrow(`${path} is not JSON, line 3: `)
   } finally {
     await rm(directory, { recursive: true })

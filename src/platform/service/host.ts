@@ -5,7 +5,8 @@
 import { readFileSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { NitroError, decodeInput, standardErrorLogger } from '../../../base/index.ts'
+import { NitroError, standardErrorLogger } from '../../../base/index.ts'
+import { decodeInputSync } from '../../text/decoder.ts'
 import type { Logger } from '../../../base/index.ts'
 
 /** Signals that ask a process to end. */
@@ -35,10 +36,10 @@ function isAbsent(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR'].includes(String((error as { readonly code?: unknown }).code))
 }
 
-/** Reads a text in UTF-8 or UTF-16 that belongs to the program's code. Returns undefined if it does not exist. */
+/** Reads a text that belongs to the program's code. Returns undefined if it does not exist. */
 export function readTextSync(path: string): string | undefined {
   try {
-    return decodeInput(readFileSync(path), 'the file')
+    return decodeInputSync(readFileSync(path), 'the file')
   } catch (error) {
     if (isAbsent(error)) return undefined
     throw error

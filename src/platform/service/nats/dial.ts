@@ -7,7 +7,7 @@ import { NitroError, isNitroError, messageOf, utf8 } from '../../../../base/inde
 import { hostAndPort, wrongAddress } from '../adapters/address.ts'
 import type { AdapterAddress, AdapterContext } from '../adapters/api.ts'
 import { importPackage } from '../adapters/packages.ts'
-import { fileOf, secretOf, tlsOf } from '../adapters/parameters.ts'
+import { fileOf, secretFileOf, secretOf, tlsOf } from '../adapters/parameters.ts'
 import type { TlsFiles } from '../adapters/parameters.ts'
 import type { ClientSockets } from './sockets.ts'
 
@@ -146,7 +146,7 @@ async function authenticatorOf(
     secretOf(address, 'password', context),
     secretOf(address, 'token', context),
     fileOf(address, 'creds', context),
-    fileOf(address, 'nkey', context),
+    secretFileOf(address, 'nkey', 'key', context),
   ])
   if ([user ?? password, token, creds, seed].filter((one) => one !== undefined).length > 1)
     throw wrongAddress(address, 'it must have only one of a user, token, creds and nkey')
@@ -158,7 +158,7 @@ async function authenticatorOf(
   try {
     const keyed = [
       ...(creds === undefined ? [] : [nats.credsAuthenticator(utf8(creds))]),
-      ...(seed === undefined ? [] : [nats.nkeyAuthenticator(utf8(seed.trim()))]),
+      ...(seed === undefined ? [] : [nats.nkeyAuthenticator(utf8(seed))]),
     ]
     // The client parses them only when it logs in.
     for (const authenticate of keyed) authenticate('check')
