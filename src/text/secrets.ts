@@ -51,10 +51,12 @@ export function secretIn(text: string, kind: SecretKind, origin: string): string
   throw invalid(`${origin} must hold one ${kind}, but has text in lines ${secrets[0]?.line} and ${secrets[1]?.line}`)
 }
 
-/** Whether the only line of a file is the secret even if it begins like a comment, as generated passwords can. */
+/**
+ * Whether the only line of a file is the secret even if it begins like a comment, as generated passwords can. A secret that
+ * admits others never is, since somebody may have put the mark before it to withdraw it.
+ */
 function isSecretAlone(value: string, kind: SecretKind): boolean {
-  if (kind === 'invite' || kind === 'key') return false
-  return kind === 'password' || !(/\s/.test(value) || banner.test(value))
+  return kind === 'password' || (kind === 'token' && !/\s/.test(value) && !banner.test(value))
 }
 
 function isComment(value: string): boolean {

@@ -46,7 +46,7 @@ test('a short line is no continuation of a hexadecimal secret', () => {
 })
 
 test.each<[SecretKind, string, string]>([
-  ['join secret', `#${hex}\n`, `#${hex}`],
+  ['token', `#${hex}\n`, `#${hex}`],
   ['join secret', 'only for this demo: use a random secret', 'only for this demo: use a random secret'],
   ['password', 'sesame\r\n\r\n', 'sesame'],
   ['password', '# open sesame\n', '# open sesame'],
@@ -61,6 +61,7 @@ test.each<[SecretKind, string, string]>([
 
 test.each<[SecretKind, string, string]>([
   ['join secret', '#'.repeat(40), 'the file holds no join secret, only comments'],
+  ['join secret', `#${hex}\n`, 'the file holds no join secret, only comments'],
   ['founding secret', '# put the sesame of your cluster into this file\n', 'holds no founding secret, only comments'],
   ['invite', '#nsi1.sesame', 'the file holds no invite, only comments'],
   ['password', '\n', 'the file holds no password'],
