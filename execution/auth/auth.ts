@@ -9,6 +9,7 @@ import { NitroError, emptyBytes, fromLatin1, latin1, text } from '../../base/ind
 import type { Hash128, KvChange } from '../../base/index.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { authLimits } from '../format/auth-limits.ts'
+import { credentialFormats } from '../format/credential-codec.ts'
 import { accessFrom, isRange } from '../format/permission.ts'
 import type { StoredPermission, UserAccess } from '../format/permission.ts'
 import type { RestoreRecord } from '../format/restore-record.ts'
@@ -17,6 +18,9 @@ import type { AuthRecord, StoredRole, StoredUser } from './record.ts'
 
 /** The name of the user, and of the role, that may do everything. */
 export const root = 'root'
+
+/** The time of a revocation that also covers all later credentials of other issuers. */
+const forever = Number.MAX_SAFE_INTEGER
 
 /** Converts a latin1 name to readable text. */
 export function displayName(name: string): string {
@@ -53,7 +57,10 @@ export class Auth {
   restore: RestoreRecord | undefined
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
-  /** The wall time at which a user was last revoked or deleted, for tokens of other issuers, which have no auth revision. */
+  /**
+   * The wall time at which a user was last revoked or deleted, for tokens of other issuers, which have no auth revision. It
+   * lies in the far future while the user is locked out.
+   */
   readonly revocations = new Map<string, number>()
   private readonly records = new HashedRecords('users and roles')
   private readonly access = new Map<string, UserAccess>()
@@ -150,6 +157,24 @@ export class Auth {
     if (user === undefined) return
     this.putUser({ ...user, credentialRevision: this.nextRevision })
     this.changed()
+  }
+
+  /**
+   * Ends a user's tokens and password, and refuses the credentials of other issuers until {@link readmit}. A user who had a
+   * password keeps a credential that nothing matches, because only the owner could replace an empty one.
+   */
+  lockOut(name: string): void {
+    this.changePassword(name, Uint8Array.of(credentialFormats.revoked), false)
+    this.noteRevoked(name, forever)
+  }
+
+  isLockedOut(name: string): boolean {
+    return this.revocations.get(name) === forever
+  }
+
+  /** Ends a lockout, if there is one. The old password, and tokens that were issued up to `wallMs`, stay invalid. */
+  readmit(name: string, wallMs: number): void {
+    if (this.isLockedOut(name)) this.noteRevoked(name, wallMs)
   }
 
   /** Adds to {@link revocations}. It keeps as many as there can be users, and forgets the oldest. */

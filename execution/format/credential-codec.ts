@@ -3,6 +3,7 @@
  *
  *   u8 format 1, u8 log2 of N, u8 r, u8 p, 16 bytes salt, 32 bytes scrypt(password, salt)
  *   u8 format 2, a hash of bcrypt as text; only from a snapshot of etcd, until the password is changed
+ *   u8 format 3; the password was revoked, and none is right until it is changed
  *
  * The cost parameters are those of OWASP's password storage cheat sheet for 16 MiB of memory. Each credential includes
  * them, so they can change.
@@ -11,7 +12,7 @@ import { NitroError, concatBytes } from '../../base/index.ts'
 import type { ScryptCost } from '../../base/index.ts'
 
 /** The first byte of a credential. */
-export const credentialFormats = { scrypt: 1, bcrypt: 2 } as const
+export const credentialFormats = { scrypt: 1, bcrypt: 2, revoked: 3 } as const
 /** Bytes of the random salt. */
 export const passwordSaltBytes = 16
 /** Bytes of the derived hash. */

@@ -95,6 +95,9 @@ export const downtimeFlag = flagNumbers.safeDefaults
 /** Streams keep what is unhandled, a dead letter is retried for its own group, and readers cannot act for other users' groups. */
 export const protectedGroupsFlag = flagNumbers.safeDefaults
 
+/** Revoking a user also ends the password, and refuses the credentials of other issuers until the user is invited again. */
+export const fullRevocationFlag = flagNumbers.safeDefaults
+
 /** The flags that only BFT members offer. */
 export const bftOnlyFlags: readonly number[] = [signedBatchesFlag, signedCommandsFlag]
 
@@ -193,7 +196,7 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.safeDefaults,
     summary:
-      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users.',
+      'Time without a leader counts for expiring keys, and every program has the guarded constructor of dates. Streams keep unhandled events and dead letters, a dead letter is retried for its group alone, and groups belong to their users. Revoking a user ends the password too, and shuts out later OIDC tokens and certificates of other authorities.',
   },
 ]
 

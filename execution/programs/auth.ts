@@ -39,11 +39,13 @@ export function disable({ activation, auth }: AuthContext, args: ByteReader): Ui
   return revisionOf(auth)
 }
 
-export function addUser({ auth }: AuthContext, args: ByteReader): Uint8Array {
+export function addUser(context: AuthContext & TxnContext, args: ByteReader): Uint8Array {
+  const { auth } = context
   const name = args.latin1()
   const credential = readCredential(args)
   args.finish()
   auth.addUser(name, credential)
+  auth.readmit(name, timesOf(context).wallTime)
   return revisionOf(auth)
 }
 
@@ -53,7 +55,9 @@ export function deleteUser(context: AuthContext & TxnContext, args: ByteReader):
   const name = args.latin1()
   args.finish()
   auth.deleteUser(name)
-  if (context.activation.flagOn(accessFlag)) auth.noteRevoked(name, timesOf(context).wallTime)
+  // A lockout outlasts the user, or the next OIDC token would bring the user back.
+  if (context.activation.flagOn(accessFlag) && !auth.isLockedOut(name))
+    auth.noteRevoked(name, timesOf(context).wallTime)
   signedSessions.forget(name)
   // The certificates and keys of a deleted user must not count for a later user of the same name.
   trust.removeKeysOf(name)

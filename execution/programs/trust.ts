@@ -8,7 +8,13 @@ import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
 import { authLimits } from '../format/auth-limits.ts'
-import { accessFlag, deviceRevocationFlag, signedBatchesFlag, signedCommandsFlag } from '../format/flags.ts'
+import {
+  accessFlag,
+  deviceRevocationFlag,
+  fullRevocationFlag,
+  signedBatchesFlag,
+  signedCommandsFlag,
+} from '../format/flags.ts'
 import { inviteArgsOf, isRoleOfMany, lineageOf, sealsOf, sharedRoleName, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import { trustLimits } from '../format/trust-limits.ts'
@@ -114,7 +120,7 @@ export function invite(context: TrustContext, args: ByteReader): Uint8Array {
   const request = { ...inviteArgsOf(fields), ...(hasKey && { key: keyIn(fields) }) }
   checkInvite(context.auth, request)
   const number = context.trust.invite(request, timesOf(context))
-  prepareUser(context.auth, request)
+  prepareUser(context.auth, request, timesOf(context).wallTime)
   return answer({ number })
 }
 
@@ -164,11 +170,16 @@ export function revoke(context: TrustContext, args: ByteReader): Uint8Array {
     const user = userOf(holder)
     if (auth.users.has(user) || trust.holders.has(holder)) trust.coverUnknownCertificates(holder, timesOf(context))
     trust.revoke(holder)
-    // Revocation also invalidates login tokens. The password is kept.
-    auth.endLogins(user)
-    if (auth.users.has(user) && context.activation.flagOn(accessFlag)) auth.noteRevoked(user, timesOf(context).wallTime)
+    if (auth.users.has(user)) revokeLogins(context, user)
   }
   return answer({})
+}
+
+function revokeLogins(context: TrustContext, user: string): void {
+  const { activation, auth } = context
+  if (activation.flagOn(fullRevocationFlag)) return auth.lockOut(user)
+  auth.endLogins(user)
+  if (activation.flagOn(accessFlag)) auth.noteRevoked(user, timesOf(context).wallTime)
 }
 
 export function setRequired({ trust }: TrustContext, args: ByteReader): Uint8Array {
@@ -223,10 +234,11 @@ function checkNewUser({ users }: Auth, user: string): void {
 }
 
 /** Makes the invited user, if there is none, and gives it its role. */
-function prepareUser(auth: Auth, { kind, name, role }: InviteArgs): void {
+function prepareUser(auth: Auth, { kind, name, role }: InviteArgs, wallMs: number): void {
   if (kind === 'member') return
   const user = latin1(utf8(name))
   if (!auth.users.has(user)) auth.addUser(user, emptyBytes)
+  auth.readmit(user, wallMs)
   if (role !== '') auth.grantRole(user, latin1(utf8(role)))
   if (kind === 'service') for (const one of rolesOf(name)) auth.grantRole(user, prepareRole(auth, one))
 }

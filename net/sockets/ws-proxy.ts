@@ -99,11 +99,11 @@ function whyRefused(status: number): string {
 }
 
 /**
- * Accepts the page's upgrade and pipes bytes both ways. `head` holds the bytes that followed its request. When one
+ * Accepts the page's upgrade with an {@link upgradeResponse}, and pipes bytes both ways. `head` holds the bytes that followed its request. When one
  * socket closes, so does the other.
  */
-export function pipeLink(page: Socket, node: Socket, key: string, head: Buffer): void {
-  page.write(upgradeResponse(key))
+export function pipeLink(page: Socket, node: Socket, response: string, head: Buffer): void {
+  page.write(response)
   if (head.length > 0) node.write(head)
   for (const [from, to] of [
     [page, node],
@@ -118,10 +118,10 @@ export function pipeLink(page: Socket, node: Socket, key: string, head: Buffer):
  * Accepts the page's upgrade only to close it with a reason, because browsers do not let pages see why an upgrade
  * failed.
  */
-export function refuseLink(page: Socket, key: string, error: NitroError, scheduler: Scheduler): void {
+export function refuseLink(page: Socket, response: string, error: NitroError, scheduler: Scheduler): void {
   const reason = Buffer.from(reasonOf(error))
   const close = Buffer.of(0x88, 2 + reason.length, ownCloseCode >> 8, ownCloseCode & 0xff)
-  page.write(Buffer.concat([Buffer.from(upgradeResponse(key)), close, reason]))
+  page.write(Buffer.concat([Buffer.from(response), close, reason]))
   // Closing a socket with unread bytes resets it, which could discard the reason.
   const timer = scheduler.after(closeTimeoutMs, () => page.destroy())
   page.once('close', () => timer.cancel())
@@ -129,9 +129,12 @@ export function refuseLink(page: Socket, key: string, error: NitroError, schedul
   page.resume()
 }
 
-function upgradeResponse(key: string): string {
+/** It selects the first subprotocol that is offered, because browsers drop a WebSocket whose offer is ignored. */
+export function upgradeResponse({ headers }: IncomingMessage, key: string): string {
+  const [offered] = /^[\w.-]+/.exec(headers['sec-websocket-protocol'] ?? '') ?? []
+  const protocol = offered === undefined ? '' : `Sec-WebSocket-Protocol: ${offered}\r\n`
   const accept = createHash('sha1').update(`${key}${acceptSalt}`).digest('base64')
-  return `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`
+  return `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n${protocol}\r\n`
 }
 
 function unreachable(address: string, why: string): NitroError {

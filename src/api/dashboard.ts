@@ -16,6 +16,8 @@ export interface DashboardSettings {
   readonly namespace: string
   /** The absolute path that `gateway dashboard` was given as `--data-dir`, for the commands that the page shows. */
   readonly dataDir?: string | undefined
+  /** Whether requests need the secret that the page has got for the link of `gateway dashboard`. */
+  readonly needsSecret?: boolean
   /**
    * The port for service calls, used in `curl` examples. It is on the same host as the page, unless it listens on
    * loopback only. Absent until the port is open.

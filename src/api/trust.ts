@@ -78,7 +78,8 @@ export interface Trust {
   invites(options?: RequestOptions): Promise<readonly InviteInfo[]>
   /**
    * Revokes the credentials and keys of a user or service (by name), or one invite (by number). Open connections of a
-   * revoked user or service close within a second. Throws `NotFound` for an unknown invite.
+   * revoked user or service close within a second. The password ends too, and OIDC tokens and certificates of other
+   * authorities are refused until the user is invited again; while an upgrade is not finished, these three still log in. Throws `NotFound` for an unknown invite.
    */
   revoke(what: string | number, options?: RequestOptions): Promise<void>
   /** Lists the devices of a person. Throws `NotFound` for an unknown user, and `UnsupportedVersion` until the cluster is upgraded. */

@@ -4,11 +4,6 @@ import { firstProblem, json, liveness, plain, readiness } from '../monitoring/in
 import type { Answer, MonitoringSources, Routes } from '../monitoring/internal.ts'
 import { noSpaceMembers } from '../platform/gateway/etcd/index.ts'
 
-export interface ProbeSources extends MonitoringSources {
-  /** The server's flag `--etcd-compatible`. */
-  readonly etcdCompatible?: boolean
-}
-
 /** etcd's checks by name. Each returns the reason why it fails, or undefined. */
 const checks = {
   data_corruption: (status) => (status?.divergence === undefined ? undefined : 'alarm activated: CORRUPT'),
@@ -21,7 +16,7 @@ const checks = {
 
 type CheckName = keyof typeof checks
 
-export const probeRoutes: Routes<ProbeSources> = {
+export const probeRoutes: Routes<MonitoringSources> = {
   '/health'(sources, query) {
     const status = sources.status()
     const read = query.get('serializable') === 'true' ? checks.serializable_read : checks.linearizable_read
@@ -32,7 +27,7 @@ export const probeRoutes: Routes<ProbeSources> = {
       read(status) ??
       alarm('CORRUPT', status?.divergence !== undefined)
     if (reason !== undefined) return json(503, { health: 'false', reason })
-    return json(200, { health: 'true', reason: sources.etcdCompatible === true ? '' : undefined })
+    return json(200, { health: 'true', reason: '' })
   },
   '/readyz'(sources, query) {
     const excluded = query.getAll('exclude')
@@ -47,7 +42,7 @@ export const probeRoutes: Routes<ProbeSources> = {
   '/readyz/non_learner': (sources, query) => answerChecks(['non_learner'], sources, query),
 }
 
-function answerChecks(names: readonly CheckName[], sources: ProbeSources, query: URLSearchParams): Answer {
+function answerChecks(names: readonly CheckName[], sources: MonitoringSources, query: URLSearchParams): Answer {
   const status = sources.status()
   const results = names.map((name) => ({ name, problem: checks[name](status) }))
   const lines = results.map(({ name, problem }) =>

@@ -3,7 +3,7 @@
  *
  *   /livez    the process answers; restart it when this fails
  *   /readyz   the node can serve; send it traffic while this holds
- *   /health   the same as /readyz, in etcd's form: {"health":"true"}; see `etcd-probes.ts`
+ *   /health   the same as /readyz, in etcd's form: {"health":"true","reason":""}; see `etcd-probes.ts`
  *   /v3/...   the JSON form of etcd's API, which the gateway answers
  *   /v1/...   logins of people and devices; see `login-routes.ts`
  *   /.well-known/jwks.json   the public keys of logins, by which others check them
@@ -15,13 +15,12 @@ import { headerBlock } from '../../net/http2/index.ts'
 import type { RequestHandler } from '../../net/http2/index.ts'
 import type { NodeAuth } from '../api/index.ts'
 import { answerOf, headersOf, json, monitoringRoutes, notFound, send } from '../monitoring/internal.ts'
-import type { Answer, RequestLine, Routes } from '../monitoring/internal.ts'
+import type { Answer, MonitoringSources, RequestLine, Routes } from '../monitoring/internal.ts'
 import { applyCors } from './cors.ts'
 import { probeRoutes } from './etcd-probes.ts'
-import type { ProbeSources } from './etcd-probes.ts'
 import { serveLogin, isLoginPath } from './login-routes.ts'
 
-export interface HttpSources extends ProbeSources {
+export interface HttpSources extends MonitoringSources {
   readonly version: string
   /** The version of etcd's API. */
   readonly etcdVersion: string
@@ -39,11 +38,8 @@ const routes: Routes<HttpSources> = {
   ...probeRoutes,
   '/version'(sources) {
     const status = sources.status()
-    const { version, etcdVersion, etcdCompatible } = sources
-    const etcd = {
-      etcdserver: etcdVersion,
-      etcdcluster: etcdCompatible === true ? etcdVersion.replace(/\d+$/, '0') : etcdVersion,
-    }
+    const { version, etcdVersion } = sources
+    const etcd = { etcdserver: etcdVersion, etcdcluster: etcdVersion.replace(/\d+$/, '0') }
     return json(200, { version, name: status?.name ?? '', clusterId: status?.clusterId ?? '', ...etcd })
   },
   '/.well-known/jwks.json': keySet,

@@ -57,7 +57,6 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     status: () => statusOf(node),
     version,
     etcdVersion,
-    etcdCompatible: options.etcdCompatible,
     allowOrigins,
     etcd: (request, response) => etcd.request(request, response),
     auth: () => running(node).auth,

@@ -39,7 +39,7 @@ const endings: Record<string, Ending> = {
     run: forEachUser(({ auth }, user) => auth.userChangePassword(user, 'another')),
   },
   'the user is revoked': {
-    ends: ['token', 'certificate', 'device', 'oidc'],
+    ends: ofUsers,
     run: forEachUser(({ trust }, user) => trust.revoke(user)),
   },
   'the device is revoked': { ends: ['token', 'certificate', 'device'], run: revokeDevice(true) },
@@ -67,7 +67,7 @@ const endings: Record<string, Ending> = {
   },
   'tokens expire': { expires: ['token', 'oidc'], run: ({ time }) => time.skip(tokenTtlMs) },
   'tokens expire, and then the user is revoked': {
-    ends: ['token', 'certificate', 'device', 'oidc'],
+    ends: ofUsers,
     async run(world, users) {
       await world.time.skip(tokenTtlMs + noticeMs)
       await endings['the user is revoked'].run(world, users)

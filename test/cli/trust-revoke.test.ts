@@ -7,7 +7,7 @@ import { restoreSnapshot } from '../../src/index.ts'
 import { TrustWorld } from '../node/trust/world.ts'
 import { runInHarness } from './harness.ts'
 
-test('it warns of a password, and after a restore of a device or user that the backup lacks', async () => {
+test('it warns after a restore of a device or user that the backup lacks', async () => {
   const world = new TrustWorld()
   const directory = await mkdtemp(join(tmpdir(), 'nitrostate-revoke-'))
   onTestFinished(() => world.close().then(() => rm(directory, { recursive: true })))
@@ -22,9 +22,20 @@ test('it warns of a password, and after a restore of a device or user that the b
   const restored = await world.node({ name: 'n1', dataDir, listen })
   const revoke = (...args) => runInHarness(['trust', 'revoke', ...args], { node: restored })
   const saying = (text) => ({ code: 0, err: expect.stringContaining(text) })
-  expect(await revoke('ada')).toMatchObject(saying('password stays valid'))
+  expect(await revoke('ada')).toMatchObject({ code: 0, err: '' })
   expect(await revoke('bob', '--device', '99')).toMatchObject(saying('could not be checked'))
   expect(await revoke('bob', '--device', device)).toMatchObject({ code: 0, err: '' })
   expect(await revoke('bob')).toMatchObject({ code: 0, err: '' })
   expect((await revoke('cy')).err).toContain('add the user and revoke it')
+})
+
+test('until the upgrade is finished, it says what still logs in', async () => {
+  const world = new TrustWorld()
+  onTestFinished(() => world.close())
+  const node = await world.node({ name: 'n1', flagsUpTo: 26 })
+  await node.auth.userAdd('ada', { password: 'secret' })
+  await node.auth.userAdd('bob', { noPassword: true })
+  const revoke = async (user) => (await runInHarness(['trust', 'revoke', user], { node, admin: node.admin })).err
+  expect(await revoke('ada')).toMatch(/can still log in with the password, a new OIDC token.*finish-upgrade/)
+  expect(await revoke('bob')).toContain('can still log in with a new OIDC token')
 })

@@ -55,7 +55,7 @@ async function ask(path: string, init?: RequestInit): Promise<{ status: number; 
 
 test('a ready node is healthy, live and ready', async () => {
   status = nodeStatus()
-  expect(await ask('/health')).toMatchObject({ status: 200, body: '{"health":"true"}\n' })
+  expect(await ask('/health')).toMatchObject({ status: 200, body: '{"health":"true","reason":""}\n' })
   expect(await ask('/livez')).toMatchObject({ status: 200, body: 'ok\n' })
   expect(await ask('/readyz')).toMatchObject({ status: 200, body: 'ok\n' })
   expect(await ask('/readyz?verbose')).toMatchObject({
@@ -167,7 +167,7 @@ test('listed pages may read answers, and others get no permission to', async () 
 test('HEAD answers like GET without a body', async () => {
   status = nodeStatus()
   const { status: code, body, headers } = await ask('/health', { method: 'HEAD' })
-  expect([code, body, headers.get('content-length')]).toEqual([200, '', '18'])
+  expect([code, body, headers.get('content-length')]).toEqual([200, '', '30'])
 })
 
 test('other paths and methods are refused as JSON', async () => {

@@ -3,7 +3,7 @@
  * encryption requirement and the BFT operator key.
  */
 import { Command } from 'commander'
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, flagNumbers } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { makeOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
@@ -24,7 +24,7 @@ const examples = `
 Examples:
   nitrostate trust status              # who has the cluster secret, and who is still plain
   nitrostate trust status -o value     # the id of the authority, for NITROSTATE_TRUST
-  nitrostate trust revoke ada          # revoke what was issued to ada, open connections included
+  nitrostate trust revoke ada          # end all logins of ada, her password and open connections included
   nitrostate trust devices ada         # list ada's devices
   nitrostate trust whoami              # the user and the id of this device
   nitrostate trust revoke ada --device 7 # revoke one of them
@@ -157,14 +157,19 @@ function revokeCommand(context: CliContext): Command {
 
 /** Says how a user may still get in after a successful revocation. */
 async function caveatOf(
-  { auth, trust }: Pick<Client, 'auth' | 'trust'>,
+  { admin, auth, trust }: Pick<Client, 'admin' | 'auth' | 'trust'>,
   user: string,
   device: string | undefined,
 ): Promise<string | undefined> {
   const options = { timeoutMs: caveatMs }
   if (device === undefined) {
-    const { noPassword } = await auth.userGet(user, options)
-    return noPassword ? undefined : `the user's password stays valid; "nitrostate user passwd" changes it`
+    if (/^\d+$/.test(user) || (await admin.status(options)).active.includes(`flag ${flagNumbers.safeDefaults}`))
+      return undefined
+    const password = (await auth.userGet(user, options)).noPassword ? '' : 'the password, '
+    return (
+      `the upgrade is not finished, so the user can still log in with ${password}a new OIDC token or a certificate of --trusted-ca-file; ` +
+      'run "nitrostate member finish-upgrade" and revoke again, or delete the user'
+    )
   }
   if ((await trust.devices(user, options)).some(({ id }) => id === device.toLowerCase())) return undefined
   return 'the restored backup does not know this device, so its id could not be checked; without --device, all devices are revoked'

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { ownerOf } from '../../node/index.ts'
-import { startGateway } from '../../platform/gateway/http/index.ts'
+import { newDashboardSecret, startGateway } from '../../platform/gateway/http/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import type { RoutedProof } from '../../wire/index.ts'
 import { note } from '../context.ts'
@@ -25,6 +25,8 @@ interface Access {
   readonly gateway: ConnectFlags
   /** Undefined if the cluster needs no login, or knows only passwords. */
   readonly browserInvite: string | undefined
+  /** Whether the node has a port that needs no login, so that the dashboard gives nobody more than they have. */
+  readonly isOpen: boolean
 }
 
 interface OwnerLogin {
@@ -39,7 +41,7 @@ const connectTimeoutMs = 3_000
 /** Resolves after the shutdown. Throws if it cannot start. */
 export async function runDashboard(context: CliContext, { dataDir, port, readOnly }: DashboardFlags): Promise<void> {
   const { client, directory, owner } = await connectAsOwner(context, homePath(dataDir))
-  const { gateway, browserInvite } = await accessBy(client, owner)
+  const { gateway, browserInvite, isOpen } = await accessBy(client, owner)
     .catch((error: unknown) => {
       if (!isNitroError(error) || !error.retryable) throw error
       const status = shellLine(['nitrostate', 'status', '--cluster', '--data-dir', directory])
@@ -59,14 +61,17 @@ export async function runDashboard(context: CliContext, { dataDir, port, readOnl
   // The variables of the application's shell may name another identity or cluster.
   await runProcess({ ...context, environment: {} }, flags, async (options, connection) => {
     const dashboard = dashboardOf(flags, connection)
+    const linkSecret = isOpen ? undefined : newDashboardSecret(context.random)
     const running = await startGateway({
       ...options,
-      dashboard: dashboard && { ...dashboard, dataDir: resolve(homePath(dataDir)) },
+      dashboard: dashboard && { ...dashboard, dataDir: resolve(homePath(dataDir)), linkSecret },
     })
-    const login = browserInvite === undefined ? '' : `#invite=${browserInvite}`
+    const login = browserInvite === undefined ? '' : `&invite=${browserInvite}`
+    const fragment = linkSecret === undefined ? '' : `#secret=${linkSecret}${login}`
     await note(context, `This is the dashboard of the cluster in ${directory}. Ctrl-C stops it.`)
     if (login !== '') await note(context, `The link logs one browser in as root, within ${inviteMinutes} minutes.`)
-    await context.stdout.write(`http://${running.dashboardAddress}/${login}\n`)
+    else if (!isOpen) await note(context, 'The link works in the first browser that opens it.')
+    await context.stdout.write(`http://${running.dashboardAddress}/${fragment}\n`)
     return running
   })
 }
@@ -95,12 +100,15 @@ async function accessBy({ admin, auth, trust, endpoint }: Client, { route }: Rou
   const endpoints = (await admin.members()).map(({ address }) => address)
   const usesSocket = route !== undefined && (await route(endpoint)) !== endpoint
   const plain = usesSocket ? { endpoints, route } : { endpoints }
+  const { enabled: needsLogin } = await auth.status()
+  const isOpen = !usesSocket && !needsLogin
   // The first invite would give the cluster an authority, which a look at it must not do.
-  if (status.trust === '') return { gateway: plain, browserInvite: undefined }
+  if (status.trust === '') return { gateway: plain, browserInvite: undefined, isOpen }
   const ttlMs = inviteMinutes * 60_000
   const isEncrypted = !usesSocket && (status.isRequired || status.plainConnections === 0)
   return {
     gateway: isEncrypted ? { invite: (await trust.invite({ service: 'nitro/gateway', ttlMs })).invite } : plain,
-    browserInvite: (await auth.status()).enabled ? (await trust.invite({ user: 'root', ttlMs })).invite : undefined,
+    browserInvite: needsLogin ? (await trust.invite({ user: 'root', ttlMs })).invite : undefined,
+    isOpen,
   }
 }

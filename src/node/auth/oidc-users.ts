@@ -72,7 +72,10 @@ export class OidcUsers {
 
   private mustNotBeRevoked(login: OidcLogin): void {
     if (!this.isRevoked(login)) return
-    throw new NitroError('InvalidAuthToken', `${login.user} was revoked or deleted after this OIDC token was issued`)
+    const why = this.options.machine().auth.isLockedOut(nameOf(login.user))
+      ? 'was revoked, and is refused until "nitrostate invite --user" lets the user in again'
+      : 'was revoked or deleted after this OIDC token was issued'
+    throw new NitroError('InvalidAuthToken', `${login.user} ${why}`)
   }
 
   private isRevoked({ user, endMs, issuedMs = endMs - assumedLifetimeMs }: OidcLogin): boolean {

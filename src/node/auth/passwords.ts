@@ -63,7 +63,7 @@ export class Passwords {
   }
 
   /**
-   * Whether a password matches a credential; false without a credential. The hashing queue is fair across user names,
+   * Whether a password matches a credential; false without a credential, and for the empty password. The hashing queue is fair across user names,
    * and callers with too many failures are throttled first. Throws `InvalidArgument`, `UnsupportedFormat`,
    * `Overloaded`, `Timeout` or `signal.reason`.
    */
@@ -114,7 +114,7 @@ export class Passwords {
   }
 
   private async derivesTo(credential: Uint8Array | undefined, password: string): Promise<boolean> {
-    if (credential === undefined) {
+    if (credential === undefined || credential[0] === credentialFormats.revoked || password === '') {
       this.decoy ??= this.random.bytes(passwordSaltBytes)
       await this.secrets.derive(password, this.decoy, passwordCost)
       return false

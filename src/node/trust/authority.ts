@@ -320,7 +320,8 @@ export class Authority {
       const { holder = '', serial, device } = facts
       if (
         trust !== undefined &&
-        (trust.isRevoked(holder, serial, device) || isRevokedAfterExpiry(machine, holder, facts.endMs))
+        (trust.isRevoked(holder, serial, device) ||
+          isRevokedAfterExpiry(machine, { holder, serial, endMs: facts.endMs }))
       )
         throw revoked(trust, holder, device ?? serial)
       if (issuerEpoch === 'retired') throw notRenewed()
@@ -340,10 +341,12 @@ export class Authority {
     if (!isIssued)
       throw invalid('another authority than that of this cluster has issued the certificate', { reason: 'ended' })
     // The handshake may have been made under an authority of this cluster that was replaced since.
-    if (trustedCaUser !== undefined && facts.holder === undefined)
-      return { user: trustedCaUser, holder: '', serial: 0, epoch, endMs: facts.endMs }
-    const user = facts.commonName
-    if (user === 'root' || user.includes('/')) throw invalid(`only the authority of this cluster can certify ${user}`)
+    const fixedUser = facts.holder === undefined ? trustedCaUser : undefined
+    const user = fixedUser ?? facts.commonName
+    if (fixedUser === undefined && (user === 'root' || user.includes('/')))
+      throw invalid(`only the authority of this cluster can certify ${user}`)
+    const refusal = machine && lockoutOf(machine, user)
+    if (refusal !== undefined) throw refusal
     return user === '' ? undefined : { user, holder: '', serial: 0, epoch, endMs: facts.endMs }
   }
 
@@ -413,9 +416,21 @@ function spanOf(ms: number): string {
 }
 
 /** The machine forgets a holder whose certificates have expired, although what they have opened may go on. */
-export function isRevokedAfterExpiry(machine: Machine | undefined, holder: string, endMs: number): boolean {
+export function isRevokedAfterExpiry(
+  machine: Machine | undefined,
+  { holder, serial, endMs }: Pick<CertifiedUser, 'holder' | 'serial' | 'endMs'>,
+): boolean {
   if (machine === undefined || machine.trust.holders.has(holder) || !holder.startsWith('user/')) return false
+  // A member that lags may know a lockout, but not yet the invite that has ended it.
+  if (serial > machine.trust.serial) return false
   return (machine.auth.revocations.get(latin1(utf8(holder.slice('user/'.length)))) ?? 0) > endMs
+}
+
+/** The refusal of a certificate of another authority, which the cluster can revoke only together with its user. */
+export function lockoutOf({ auth }: Machine, user: string): NitroError | undefined {
+  if (!auth.isLockedOut(latin1(utf8(user)))) return undefined
+  const message = `${user} was revoked, and is refused until "nitrostate invite --user" lets the user in again`
+  return new NitroError('CertificateRevoked', message)
 }
 
 /** Names the device if that was revoked by itself. */

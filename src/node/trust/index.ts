@@ -9,7 +9,7 @@ import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
 import { offersOf } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
-import { Authority, isRevokedAfterExpiry, notRenewed, revoked } from './authority.ts'
+import { Authority, isRevokedAfterExpiry, lockoutOf, notRenewed, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
@@ -158,11 +158,13 @@ export class NodeTrust {
   }
 
   /** Returns an error if a previously verified certificate has been revoked or its authority replaced. */
-  refusal({ holder, serial, device, epoch, endMs }: CertifiedUser): NitroError | undefined {
+  refusal(certified: CertifiedUser): NitroError | undefined {
+    const { user, holder, serial, device, epoch } = certified
     const machine = this.options.replica.group?.machine
-    if (machine === undefined || holder === '') return undefined
+    if (machine === undefined) return undefined
+    if (holder === '') return lockoutOf(machine, user)
     const { trust } = machine
-    if (trust.isRevoked(holder, serial, device) || isRevokedAfterExpiry(machine, holder, endMs))
+    if (trust.isRevoked(holder, serial, device) || isRevokedAfterExpiry(machine, certified))
       return revoked(trust, holder, device ?? serial)
     const { epoch: newest = 0, lineage, previous } = trust.authority ?? {}
     if (epoch === newest || (epoch === newest - 1 && previous !== undefined)) return undefined

@@ -8,6 +8,7 @@ import { appOn, createFailedJobs } from './app-data.ts'
 import type { Fixture } from './fixture.ts'
 
 const asRoot = /root\s+Log out/
+const needsLink = 'This dashboard needs its link'
 const command = (dataDir: string): string[] => ['gateway', 'dashboard', '--port', '0', '--data-dir', dataDir]
 
 async function startDashboard(dataDir: string, ...flags: string[]) {
@@ -41,15 +42,19 @@ export async function embedded(report: Report, fixture: Fixture): Promise<void> 
     await using node = await openNode({ dataDir })
     await node.store.put('teapot', '3')
     await using site = await startDashboard(dataDir)
-    await (await fixture.open(site, '#/data')).shows('teapot')
+    const tab = await fixture.open(site, site.hash)
+    await tab.shows('Overview')
+    await tab.go('#/data')
+    await tab.shows('teapot')
   })
+  await secret(report, fixture)
   await report.check('the overview shows failed jobs, with a command that reaches the node', async () => {
     const dataDir = join(fixture.directory, 'jobs')
     await using node = await openNode({ dataDir })
     await using app = appOn(node)
     await createFailedJobs(app, 'mails', ['a', 'b'], 'no mailbox')
     await using site = await startDashboard(dataDir)
-    const tab = await fixture.open(site)
+    const tab = await fixture.open(site, site.hash)
     await tab.shows('The queue mails has 2 failed jobs')
     const line = await tab.page.locator('.command code', { hasText: 'queue jobs' }).innerText()
     const { out, err } = await nitrostate(line.split(' ').slice(1))
@@ -64,6 +69,50 @@ export async function embedded(report: Report, fixture: Fixture): Promise<void> 
     const tab = await fixture.open(site, site.hash)
     await tab.shows(asRoot)
     await tab.go('#/data')
+    await tab.shows('teapot')
+  })
+}
+
+async function secret(report: Report, fixture: Fixture): Promise<void> {
+  const dataDir = join(fixture.directory, 'secret')
+  await using node = await openNode({ dataDir })
+  await node.store.put('teapot', '3')
+  await report.check('only the browser that opens the link gets in, also after a reload and in more tabs', async () => {
+    await using site = await startDashboard(dataDir)
+    const stranger = await fixture.open(site, '#/data')
+    await stranger.shows(needsLink)
+    await stranger.audit('needs-link')
+    const tab = await fixture.open(site, site.hash)
+    await tab.shows('Overview')
+    const urls: string[] = []
+    tab.page.on('request', (request) => urls.push(request.url(), request.headers()['referer'] ?? ''))
+    tab.page.on('websocket', (socket) => urls.push(socket.url()))
+    await tab.go('#/data')
+    await tab.page.reload()
+    await tab.shows('teapot')
+    tab.expectQuiet()
+    const context = tab.page.context()
+    for (const hash of ['', site.hash]) {
+      const second = await context.newPage()
+      await second.goto(`${site.url}/${hash}`)
+      await second.getByRole('link', { name: 'Overview' }).waitFor()
+      urls.push(second.url())
+    }
+    expect(!/[\da-f]{32}/.test(urls.join(' ')), `a secret is in ${urls.join(' ')}`)
+    expect((await context.cookies()).length === 0, 'there is a cookie')
+    await (await fixture.open(site, site.hash)).shows(needsLink)
+  })
+  await report.check('after a restart, an open tab asks for the new link, and goes on once it is opened', async () => {
+    const port = ['--port', String((await freePorts(1))[0])]
+    const old = await startDashboard(dataDir, ...port)
+    const tab = await fixture.open(old, old.hash)
+    await tab.shows('Overview')
+    await tab.go('#/data')
+    await tab.shows('teapot')
+    await old[Symbol.asyncDispose]()
+    await using site = await startDashboard(dataDir, ...port)
+    await tab.shows(needsLink)
+    await (await tab.page.context().newPage()).goto(`${site.url}/${site.hash}`)
     await tab.shows('teapot')
   })
 }
@@ -90,13 +139,13 @@ async function replicas(report: Report, fixture: Fixture): Promise<void> {
     await tab.go('#/data')
     for (const text of ['teapot', 'New key']) await tab.shows(text)
     tab.expectQuiet()
-    await (await fixture.open(site, site.hash)).shows('Your login has ended')
+    await (await fixture.open(site, site.hash)).shows(needsLink)
   })
   await report.check('it starts while the first replica is down, and its link works in an open tab', async () => {
     await first.close()
     await using site = await startDashboard(dataDir, '--read-only')
     const tab = await fixture.open(site)
-    await tab.shows('Log in')
+    await tab.shows(needsLink)
     await tab.go(site.hash)
     await tab.shows(asRoot)
     await tab.go('#/data')

@@ -63,6 +63,16 @@ export async function revoked(report: Report, fixture: Fixture): Promise<void> {
       return `${tookMs} ms`
     })
   }
+  await report.check('a user who has logged in by her password is out once she is revoked', async () => {
+    await auth.userAdd('with-password', { password: 'secret' })
+    const tab = await fixture.open(site)
+    await tab.page.getByLabel('User', { exact: true }).fill('with-password')
+    await tab.page.locator('input[type=password]').fill('secret')
+    await button(tab.page, 'Log in').click()
+    await tab.shows('Log out')
+    await trust.revoke('with-password')
+    await tab.shows('Your login has ended')
+  })
 }
 
 /** Visits a route, and fails if the page crashes there. */

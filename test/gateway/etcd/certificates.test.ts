@@ -1,5 +1,5 @@
 /** etcd clients that present certificates from an authority that the operator trusts. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { replaceFile, silentLogger, systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
 import { etcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
 import type { EtcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
@@ -75,6 +75,23 @@ describe('the common name is the user', () => {
     const old = await put('app/x', { name: 'ada', endMs: startMs + 1_000 })
     expect(old.text).toMatch(/^etcdserver: the certificate ended \d+ days ago$/)
   })
+})
+
+test('revoking a user ends its open watch, and refuses its certificates until it is invited again', async () => {
+  await node.auth.userAdd('eve', { noPassword: true })
+  await node.auth.userGrantRole('eve', 'app')
+  const { certificate: cert, key } = await authority.issue({ name: 'eve' })
+  const caller = new Caller(node.address, undefined, { rejectUnauthorized: false, cert, key: pkcs8(key) })
+  onTestFinished(() => caller.close())
+  const watch = caller.open('etcdserverpb.Watch/Watch', 'WatchRequest')
+  watch.send({ create_request: { key: utf8('app/x') } })
+  expect(await watch.next()).toMatchObject({ created: true })
+  await node.trust.revoke('eve')
+  await node.store.put('app/x', 'later')
+  expect((await watch.next())?.events ?? []).toEqual([])
+  expect(await put('app/x', { name: 'eve' })).toEqual({ code: 16, text: expect.stringContaining('eve was revoked') })
+  await node.trust.invite({ user: 'eve' })
+  expect(await put('app/x', { name: 'eve' })).toEqual({ code: 0, text: '' })
 })
 
 test('whoever shows nothing is nobody', async () => {

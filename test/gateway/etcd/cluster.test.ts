@@ -25,11 +25,17 @@ describe('members', () => {
     expect(json).toMatchObject({ members: [{ name: 'n1', clientURLs: ['http://127.0.0.1:7401'] }] })
   })
 
-  test('are listed for gRPC without a scheme, which etcdctl 3.4 would make a part of the authority', async () => {
+  test('are listed for gRPC with a scheme too, by which clients choose TLS', async () => {
     for (const linearizable of [false, true]) {
       const { members, header } = await list(linearizable)
       expect(members).toMatchObject([
-        { ID: 1, name: 'n1', peerURLs: ['http://127.0.0.1:7401'], clientURLs: ['127.0.0.1:7401'], isLearner: false },
+        {
+          ID: 1,
+          name: 'n1',
+          peerURLs: ['http://127.0.0.1:7401'],
+          clientURLs: ['http://127.0.0.1:7401'],
+          isLearner: false,
+        },
       ])
       expect(header?.member_id).toBe(1)
     }
@@ -40,7 +46,7 @@ describe('members', () => {
       world.caller.call(`${cluster}/MemberAdd`, 'MemberAddRequest', { peerURLs, isLearner })
     const { response } = await add(['http://127.0.0.1:7402'], true)
     const ID = response?.member?.ID ?? 0
-    expect(response?.member).toMatchObject({ name: 'member-127.0.0.1-7402', isLearner: true, clientURLs: [] })
+    expect(response?.member).toMatchObject({ name: '', isLearner: true, clientURLs: [] })
     expect(response?.members.map(({ name }) => name)).toEqual(['n1', ''])
     expect(await add(['http://127.0.0.1:7402'])).toMatchObject({
       code: 9,

@@ -7,6 +7,7 @@ import { lease, put, restore, snapshot } from '../../storage/etcd/snapshot-file.
 import { openWorld } from './world.ts'
 
 const invalid = 'etcdserver: invalid auth token'
+const wrongLogin = 'etcdserver: authentication failed, invalid user ID or password'
 const key = btoa('k')
 
 async function open(etcdCompatible, options = {}) {
@@ -30,9 +31,14 @@ async function open(etcdCompatible, options = {}) {
   return { ...world, post, protect }
 }
 
-test.each([true, false])('client URLs have a scheme over gRPC: %s', async (isOn) => {
-  const { members } = await (await open(isOn)).caller.ok('etcdserverpb.Cluster/MemberList', 'MemberListRequest', {})
-  expect(members[0].clientURLs[0].startsWith('http://')).toBe(isOn)
+test('without the option, no password is right after a change to the empty one, by whichever API', async () => {
+  const { node, post, protect } = await open(false)
+  const token = await protect()
+  const logIn = (password) => post('auth/authenticate', { name: 'root', password })
+  expect(await post('auth/user/changepw', { name: 'root', password: '' }, token)).toHaveProperty('header')
+  expect([await logIn(''), await logIn('secret')]).toEqual(Array(2).fill(wrongLogin))
+  await node.auth.userChangePassword('root', '')
+  expect(await logIn('')).toBe(wrongLogin)
 })
 
 test.each([true, false])('use prolongs a token, until it is idle for its lifetime: %s', async (isOn) => {

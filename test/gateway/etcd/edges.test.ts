@@ -39,12 +39,11 @@ test('watch ids keep all 64 bits', async () => {
   expect(await call.next()).toMatchObject({ watch_id, canceled: true })
 })
 
-test('a watch from a negative revision replays history, as in earlier releases', async () => {
+test('a watch from a negative revision is refused as compacted', async () => {
   await put()
   const call = world.caller.open('etcdserverpb.Watch/Watch', 'WatchRequest')
   call.send({ create_request: { key, start_revision: -1 } })
-  expect(await call.next()).toMatchObject({ created: true, canceled: false })
-  expect((await call.next()).events).toHaveLength(1)
+  expect(await call.next()).toMatchObject({ canceled: true, cancel_reason: expect.stringContaining('compacted') })
 })
 
 test.skipIf(without('users'))('a user may read an empty range, and revision 1, within a permission', async () => {

@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { get } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -59,6 +61,54 @@ afterAll(async () => {
   await Promise.all(clients.map((one) => one.close()))
   await world.close()
   rmSync(directory, { recursive: true })
+})
+
+describe('a dashboard with a secret', () => {
+  const showing = (secret: string) => ({ 'nitro-dashboard-secret': secret })
+  const exchange = (port, secret) => ask(port, '/v1/secret', { method: 'POST', headers: showing(secret) })
+
+  async function guarded() {
+    const gateway = await world.gateway({ dashboard: { listen: '127.0.0.1:0', folder, linkSecret: 'of-link' } })
+    return { address: gateway.dashboardAddress ?? '', callsAddress: gateway.address }
+  }
+
+  test('serves only its files to others, and has no port for calls', async () => {
+    const port = await guarded()
+    const before = changes
+    const reads = ['/settings.json', '/v1/logs', '/v1/stats', '/v1/endpoints', '/v1/traffic', '/call/counter/get']
+    for (const headers of [{}, showing(''), showing('of-link')]) {
+      for (const path of reads) expect((await ask(port, path, { headers })).status, path).toBe(401)
+      expect((await ask(port, '/call/counter/add', { method: 'POST', headers })).status).toBe(401)
+      for (const path of ['/v1/link', '/call/counter/get'])
+        expect((await ask(port, path, { headers: { ...upgrade, ...headers } })).status, path).toBe(401)
+    }
+    expect([(await ask(port, '/')).status, changes, port.callsAddress]).toEqual([200, before, ''])
+  })
+
+  test("exchanges the link's secret once, for one that opens data, calls and links", async () => {
+    const port = await guarded()
+    expect((await exchange(port, 'wrong')).status).toBe(401)
+    const { secret } = JSON.parse((await exchange(port, 'of-link')).text)
+    for (const shown of ['of-link', '', secret]) expect((await exchange(port, shown)).status).toBe(401)
+    for (const path of ['/settings.json', '/call/counter/get'])
+      expect((await ask(port, path, { headers: showing(secret) })).status, path).toBe(200)
+    const asked = get(`http://${port.address}/v1/link`, { headers: { ...upgrade, 'sec-websocket-protocol': secret } })
+    const [{ headers }, socket] = await once(asked, 'upgrade')
+    socket.destroy()
+    expect(headers['sec-websocket-protocol']).toBe(secret)
+  })
+
+  test('does not pass the secret on to a service', async () => {
+    const app = await world.app('mirror')
+    await app.handle(service('mirror', { get: {} }), { get: (_, { headers }) => Object.fromEntries(headers) }).start()
+    const port = await guarded()
+    const { secret } = JSON.parse((await exchange(port, 'of-link')).text)
+    const { text } = await ask(port, '/call/mirror/get', {
+      method: 'POST',
+      headers: { ...showing(secret), 'x-a': 'seen' },
+    })
+    expect([text.includes('seen'), text.includes(secret)], text).toEqual([true, false])
+  })
 })
 
 describe("the dashboard's port", () => {

@@ -191,22 +191,41 @@ test('a service that was never reached is told as that', async () => {
 })
 
 test.each([
-  ['revoking', (root) => root.trust.revoke('eve')],
-  ['deleting', (root) => root.auth.userDelete('eve')],
-])('%s a user ends its tokens, also those that no member has seen, but not later ones', async (_, end) => {
+  ['revoking', (root) => root.trust.revoke('eve'), 'InvalidAuthToken'],
+  ['deleting', (root) => root.auth.userDelete('eve'), 'ok'],
+])(
+  '%s a user ends its tokens, also those that no member has seen, and later ones only if it is revoking',
+  async (_, end, later) => {
+    const node = await open({ roles: 'groups' })
+    await node.auth.userChangePassword('root', 'secret')
+    await using root = await connect({ endpoints: [node.address], user: 'root', password: 'secret' })
+    const claims = { groups: ['app'] }
+    const [token, unseen] = [await issuer.token('eve', { claims }), await issuer.token('eve', { claims })]
+    await using eve = await connect({ endpoints: [node.address], token })
+    expect(await codeOf(end(eve))).toBe('PermissionDenied')
+    await node.auth.userChangePassword('eve', 'unused')
+    expect(await codeOf(eve.store.put('app/x', '1'))).toBe('ok')
+    await end(root)
+    expect(await codeOf(eve.store.put('app/x', '1'))).toBe('InvalidAuthToken')
+    expect(await codeOf(node.auth.principalOf(unseen))).toBe('InvalidAuthToken')
+    expect(await codeOf(logIn(node, { ...claims, iat: 2 ** 32 }))).toBe(later)
+  },
+)
+
+test.each([
+  ['an invite', ({ trust }) => trust.invite({ user: 'ada' })],
+  ['adding it', ({ auth }) => auth.userAdd('ada', { noPassword: true })],
+])('a user who was revoked and deleted stays out until %s, which revives no earlier token', async (_, readmit) => {
   const node = await open({ roles: 'groups' })
-  await node.auth.userChangePassword('root', 'secret')
-  await using root = await connect({ endpoints: [node.address], user: 'root', password: 'secret' })
   const claims = { groups: ['app'] }
-  const [token, unseen] = [await issuer.token('eve', { claims }), await issuer.token('eve', { claims })]
-  await using eve = await connect({ endpoints: [node.address], token })
-  expect(await codeOf(end(eve))).toBe('PermissionDenied')
-  await node.auth.userChangePassword('eve', 'unused')
-  expect(await codeOf(eve.store.put('app/x', '1'))).toBe('ok')
-  await end(root)
-  expect(await codeOf(eve.store.put('app/x', '1'))).toBe('InvalidAuthToken')
-  expect(await codeOf(node.auth.principalOf(unseen))).toBe('InvalidAuthToken')
-  expect(await codeOf(logIn(node, { ...claims, iat: 2 ** 32 }))).toBe('ok')
+  const earlier = await issuer.token('ada', { claims })
+  const later = await issuer.token('ada', { claims: { ...claims, iat: 2 ** 32 } })
+  await node.trust.revoke('ada')
+  await node.auth.userDelete('ada')
+  await expect(node.auth.principalOf(later)).rejects.toThrow('nitrostate invite --user')
+  await readmit(node)
+  expect(await codeOf(node.auth.principalOf(earlier))).toBe('InvalidAuthToken')
+  expect(await codeOf(node.auth.principalOf(later))).toBe('ok')
 })
 
 test('an expired token that the member has never seen keeps a call open until a revocation, and does nothing else', async () => {

@@ -67,7 +67,7 @@ test.each(Object.keys(endings))(
   },
 )
 
-test.each(Object.keys(endings).slice(0, 3))(
+test.each(['has expired', 'was ended with all others'])(
   'a client with a password keeps its lock and watch when its token %s',
   async (ending) => {
     using world = new CallsWorld()
@@ -85,6 +85,18 @@ test.each(Object.keys(endings).slice(0, 3))(
     expect(lock.signal.aborted).toBe(false)
   },
 )
+
+test.each([
+  [flagNumbers.safeDefaults - 1, 'ok'],
+  [flagNumbers.safeDefaults, 'AuthFailed'],
+])('with flags up to %i, the next request of a revoked client with a password is %s', async (flagsUpTo, outcome) => {
+  using world = new CallsWorld()
+  await using node = await world.node({ flagsUpTo })
+  await node.auth.enable()
+  await using client = await open(world, root)
+  await node.trust.revoke('root')
+  expect(await codeOf(client.store.put('a', '1'))).toBe(outcome)
+})
 
 test('after a reconnect, a client shows its password once, before its token expires', async () => {
   using world = new CallsWorld()

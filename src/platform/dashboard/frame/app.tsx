@@ -8,12 +8,13 @@ import { pause } from '../components/live.ts'
 import { Failure } from '../components/notice.tsx'
 import { UnsavedContext, editsOf } from '../components/unsaved.tsx'
 import type { UnsavedEdits } from '../components/unsaved.tsx'
-import { forgetLogin, isLoginError, savedLogin, takeLinkedLogin } from '../session/login.ts'
+import { forgetLogin, isLoginError, linkedLogin, savedLogin, takeLink } from '../session/login.ts'
 import type { Login } from '../session/login.ts'
 import type { CurrentUser } from '../session/rights.ts'
 import { openConnection, loggedOut, monitorConnection } from '../session/connection.ts'
 import type { Connection } from '../session/connection.ts'
-import { LoginLayout, LoginForm } from './login.tsx'
+import { exchangeSecret, fetchSettings, onSecretChecked } from '../session/secret.ts'
+import { LinkNeeded, LoginLayout, LoginForm } from './login.tsx'
 import { Shell } from './shell.tsx'
 
 type State =
@@ -33,7 +34,12 @@ type Show = (state: State) => void
 export function App(): VNode {
   const [state, show] = useState<State>({ at: 'start' })
   const [edits] = useState(() => new Map<string, UnsavedEdits>())
-  useEffect(() => void start(show), [])
+  const [needsLink, setNeedsLink] = useState(false)
+  useEffect(() => {
+    onSecretChecked(setNeedsLink)
+    void start(show)
+  }, [])
+  if (needsLink) return <LinkNeeded />
   if (state.at === 'start') {
     return (
       <LoginLayout title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
@@ -68,13 +74,17 @@ export function App(): VNode {
 /** Connects with the login of the link, or else with the one that the browser has saved, if any. */
 async function start(show: Show): Promise<void> {
   const never = new AbortController().signal
-  const linked = takeLinkedLogin()
+  const link = takeLink()
+  const linked = linkedLogin(link.get('invite'))
   for (;;) {
     const kept = linked ?? savedLogin()
     let login: Login = kept.kind === 'device' ? { ...kept, token: undefined } : kept
     let settings: DashboardSettings | undefined
     try {
-      const answer = await fetch('settings.json')
+      const secret = link.get('secret')
+      if (secret !== null) await exchangeSecret(secret)
+      link.delete('secret')
+      const answer = await fetchSettings()
       if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
       settings = (await answer.json()) as DashboardSettings
       if (kept.kind !== 'device' || kept.token === undefined) {

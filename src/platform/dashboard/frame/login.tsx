@@ -28,6 +28,17 @@ export function LoginLayout({
   )
 }
 
+export function LinkNeeded(): VNode {
+  return (
+    <LoginLayout title="This dashboard needs its link">
+      <p>
+        Open the whole link that <code>nitrostate gateway dashboard</code> has printed. It works in one browser, until
+        the command ends. For a new link, start the command again.
+      </p>
+    </LoginLayout>
+  )
+}
+
 const loginMethods = { password: 'Password', device: 'Invite', token: 'Token' } as const
 type LoginMethod = keyof typeof loginMethods
 

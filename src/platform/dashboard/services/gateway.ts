@@ -1,5 +1,6 @@
 /** Sends the dashboard's HTTP requests to its gateway, with the user's token. */
 import { NitroError } from '../../../../base/index.ts'
+import { secretHeader } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 
 export interface RequestOptions {
@@ -16,8 +17,9 @@ export async function fetchFromGateway(
   options: RequestOptions,
 ): Promise<Response> {
   const login = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  const headers = { ...options.headers, ...login, ...secretHeader(), 'nitro-namespace': namespace }
   try {
-    return await fetch(path, { ...options, headers: { ...options.headers, ...login, 'nitro-namespace': namespace } })
+    return await fetch(path, { ...options, headers })
   } catch (cause) {
     throw new NitroError('Unavailable', 'the gateway does not answer', { cause })
   }

@@ -131,7 +131,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
       </Card>
       <Card title="Answer">
         {sent === undefined ? <p class="empty">Nothing was called yet.</p> : <Answer call={sent} />}
-        {sent && (
+        {sent && settings.needsSecret !== true && (
           <Command words={curlOf(sent, callsUrl(settings, new URL(location.href)), settings.namespace, user !== '')} />
         )}
       </Card>

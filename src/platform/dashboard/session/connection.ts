@@ -5,6 +5,7 @@
 import { NitroError, silentLogger, systemScheduler } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import { webTransport } from '../../../../net/index.ts'
+import type { WebSocketPort } from '../../../../net/index.ts'
 import { connect } from '../../../client/web.ts'
 import type { Client, ConnectOptions } from '../../../client/web.ts'
 import { whenAborted } from '../../../waiting/index.ts'
@@ -12,16 +13,21 @@ import { pause } from '../components/live.ts'
 import { isLoginError, isLoginErrorCode, saveLogin, onDeviceLogout, optionsOf } from './login.ts'
 import type { Login } from './login.ts'
 import type { CurrentUser } from './rights.ts'
+import { SocketWithSecret, fetchSettings } from './secret.ts'
 import { dashboardClient, probeBeforeRedial } from './transport.ts'
 import { readCurrentUser } from './current-user.ts'
 
 const pollIntervalMs = 2000
 
+// The types of the DOM let a WebSocket send no view of shared memory, which a frame never is.
+const Socket = SocketWithSecret as new (url: string) => WebSocket & WebSocketPort
+const sockets = webTransport({ scheduler: systemScheduler, WebSocket: Socket })
+
 /** Shared by all connections, because the browser counts their failures together. */
-const transport = probeBeforeRedial(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
+const transport = probeBeforeRedial(sockets, async (timeoutMs) => {
   const late = new AbortController()
   const timer = systemScheduler.after(timeoutMs, () => late.abort())
-  const asked = fetch('settings.json', { method: 'HEAD', cache: 'no-store', signal: late.signal })
+  const asked = fetchSettings({ method: 'HEAD', cache: 'no-store', signal: late.signal })
   return (await asked.finally(() => timer.cancel())).ok
 })
 

@@ -5,6 +5,7 @@
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { ConnectOptions } from '../../../client/web.ts'
+import { tried } from './storage.ts'
 
 export type Login =
   | { readonly kind: 'none' }
@@ -28,15 +29,6 @@ export function optionsOf(login: Login): Partial<ConnectOptions> {
   return login.kind === 'device' ? { device, invite: login.invite } : {}
 }
 
-/** If storage is disabled, the browser throws on every access. A login then lasts until the page is reloaded. */
-function tried<T>(use: () => T): T | undefined {
-  try {
-    return use()
-  } catch {
-    return undefined
-  }
-}
-
 export function savedLogin(): Login {
   const token = tried(() => sessionStorage.getItem(names.token))
   if (typeof token === 'string') return { kind: 'token', token }
@@ -44,15 +36,18 @@ export function savedLogin(): Login {
   return { kind: 'device', token: tried(() => sessionStorage.getItem(names.deviceToken)) ?? undefined }
 }
 
-const inviteMark = '#invite='
+export const hasLink = (): boolean => /^#(?:secret|invite)=/.test(location.hash)
 
-export const hasLinkedLogin = (): boolean => location.hash.startsWith(inviteMark)
-
-/** Takes the invite of a link from `nitrostate gateway dashboard` out of the address bar. */
-export function takeLinkedLogin(): Login | undefined {
-  if (!hasLinkedLogin()) return undefined
-  const invite = location.hash.slice(inviteMark.length)
+/** Takes the `secret` and the `invite` of a link from `nitrostate gateway dashboard` out of the address bar. */
+export function takeLink(): URLSearchParams {
+  if (!hasLink()) return new URLSearchParams()
+  const link = new URLSearchParams(location.hash.slice(1))
   history.replaceState(null, '', '#/')
+  return link
+}
+
+export function linkedLogin(invite: string | null): Login | undefined {
+  if (invite === null) return undefined
   tried(() => sessionStorage.removeItem(names.token))
   return { kind: 'device', invite }
 }

@@ -11,6 +11,7 @@ import { DashboardRouter } from './dashboard/router.ts'
 import { LinkProxy } from './dashboard/links.ts'
 import { readsOnly } from './dashboard/reads-only.ts'
 import { RunnerProxy } from './dashboard/runners.ts'
+import { DashboardSecret } from './dashboard/secret.ts'
 import { serviceInfoQuery } from './service-info.ts'
 import type { Namespaces } from './catalog/namespaces.ts'
 import type { GatewayPorts } from './catalog/ports.ts'
@@ -32,8 +33,13 @@ export interface DashboardOptions {
   readonly encryption?: Encryption | undefined
   /** Where those connections are dialed. Default: at the members' addresses. */
   readonly route?: Route | undefined
-  /** The commands that the page shows get it as `--data-dir`. Whoever reaches the port can read it. */
+  /** The commands that the page shows get it as `--data-dir`. */
   readonly dataDir?: string | undefined
+  /**
+   * The secret in the link to the page. With it, only the browser that opens that link first is answered, and the gateway
+   * opens no port for calls, which would answer everybody.
+   */
+  readonly linkSecret?: string | undefined
 }
 
 /** The state that the gateway's two ports share. */
@@ -66,7 +72,7 @@ export class DashboardPort {
   private waiting: Promise<void> | undefined
 
   constructor(options: DashboardOptions, shared: SharedGatewayState) {
-    const { folder, encryption, isReadOnly = false } = options
+    const { folder, encryption, linkSecret, isReadOnly = false } = options
     const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
     // Excludes the domains of websites: a user who deploys one chooses its domain, and could point it at this port.
     const hosts = { has: (name: string) => names.has(name) || certificate?.().covers(name) === true }
@@ -99,11 +105,17 @@ export class DashboardPort {
     this.router = new DashboardRouter({
       pages,
       folder,
+      secret: linkSecret === undefined ? undefined : new DashboardSecret(linkSecret, shared.random),
       links: this.links,
       callListener: this.callListener,
       serviceInfo: serviceInfoQuery(shared),
       runners: () => (this.runners ??= new RunnerProxy(shared, this.ending.signal)),
-      settings: () => ({ ...shared.settings(), readOnly: isReadOnly, dataDir: options.dataDir }),
+      settings: () => ({
+        ...shared.settings(),
+        readOnly: isReadOnly,
+        dataDir: options.dataDir,
+        ...(linkSecret !== undefined && { needsSecret: true }),
+      }),
       begin: (request, response) => traffic.begin(request, response),
     })
   }

@@ -85,6 +85,7 @@ export interface GatewayOptions extends GatewayPorts {
 }
 
 export interface Gateway {
+  /** Empty if the dashboard has a `linkSecret`. */
   readonly address: string
   readonly metricsAddress: string | undefined
   /** Undefined without a dashboard, and while waiting for its port to become free. */
@@ -257,6 +258,7 @@ class RunningGateway implements Gateway {
     if (options.dashboard !== undefined) {
       this.dashboard = new DashboardPort(options.dashboard, this.shared)
       await this.dashboard.open()
+      if (options.dashboard.linkSecret !== undefined) return
     }
     const transport = wsTransport({
       ...common,

@@ -74,7 +74,7 @@ export interface BackendOptions {
   readonly crypto: Crypto
   /** Default: the system's. */
   readonly random?: Random
-  /** Whether to do as etcd does where earlier releases have differed from it. Default: false. */
+  /** Whether use prolongs a token, and anybody may renew a lease that came from etcd. Default: false. */
   readonly etcdCompatible?: boolean | undefined
 }
 

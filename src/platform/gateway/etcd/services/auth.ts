@@ -91,9 +91,8 @@ class AuthRows {
       ),
       this.change('UserChangePassword', 'AuthUserChangePasswordRequest', 'user/changepw', (auth, request, options) => {
         if (request.hashedPassword !== '') throw noHashes()
-        // In etcd, no password is right after a change to the empty one.
-        const locksOut = request.password === '' && this.backend.etcdCompatible
-        const password = locksOut ? hex(this.backend.random.bytes(32)) : request.password
+        // In etcd, no password is right after a change to the empty one. Members of release 0.5.0 would accept its hash.
+        const password = request.password === '' ? hex(this.backend.random.bytes(32)) : request.password
         return auth.userChangePassword(request.name, password, options)
       }),
       this.change('UserGrantRole', 'AuthUserGrantRoleRequest', 'user/grant', (auth, { user, role }, options) =>

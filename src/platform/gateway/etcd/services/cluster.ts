@@ -74,9 +74,7 @@ class ClusterService {
     const { header, members } = await this.answer(node, call)
     const added = (await admin.members()).find((member) => member.name === name)
     if (added === undefined) throw refuse('memberNotFound')
-    const member = memberOf(added, call, this.backend)
-    // Programs written against earlier releases start the member under the name in this answer.
-    return { header, member: this.backend.etcdCompatible ? member : { ...member, name }, members }
+    return { header, member: memberOf(added, call), members }
   }
 
   async remove({ ID }: Decoded<'MemberRemoveRequest'>, call: CallContext): Promise<Encodable<'MemberRemoveResponse'>> {
@@ -89,11 +87,11 @@ class ClusterService {
     } catch (error) {
       const lacksVoter = before.some(({ role, connected }) => role === 'voter' && !connected)
       const isUnhealthy = lacksVoter && isNitroError(error, 'UnsafeMembershipChange')
-      throw isUnhealthy && this.backend.etcdCompatible ? refuse('unhealthy') : error
+      throw isUnhealthy ? refuse('unhealthy') : error
     }
     if (ID === this.backend.position().id) {
       // This node is stopping, and can read nothing any more.
-      const members = before.filter(({ id }) => id !== ID).map((member) => memberOf(member, call, this.backend))
+      const members = before.filter(({ id }) => id !== ID).map((member) => memberOf(member, call))
       return { header: this.backend.header(), members }
     }
     await this.backend.barrier(timeoutMs)
@@ -151,24 +149,19 @@ class ClusterService {
     call: CallContext,
   ): Promise<{ header: Encodable<'ResponseHeader'>; members: Members }> {
     const members = await admin.members()
-    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call, this.backend)) }
+    return { header: this.backend.header(), members: members.map((member) => memberOf(member, call)) }
   }
 }
 
 /** A member in etcd's form. As in etcd, a member that has not started has no name and no address for clients. */
-function memberOf(
-  { id, name, address, role, incarnation }: MemberInfo,
-  { isJson, peer }: CallContext,
-  { etcdCompatible }: Backend,
-): Encodable<'Member'> {
+function memberOf({ id, name, address, role, incarnation }: MemberInfo, { peer }: CallContext): Encodable<'Member'> {
   const hasStarted = incarnation !== ''
   const url = `${isEncrypted(peer) ? 'https' : 'http'}://${address}`
   return {
     ID: id,
     name: hasStarted ? name : '',
     peerURLs: [url],
-    // By default, gRPC callers get the address without a scheme, as in version 0.1.0, because programs may compare addresses.
-    clientURLs: hasStarted ? [isJson || etcdCompatible ? url : address] : [],
+    clientURLs: hasStarted ? [url] : [],
     isLearner: role === 'learner',
   }
 }

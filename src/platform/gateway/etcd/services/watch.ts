@@ -121,8 +121,7 @@ class WatchStream {
 
   private create(request: Decoded<'WatchCreateRequest'>): void {
     const { backend, call } = this
-    const isBeforeHistory = request.start_revision < 0 && backend.etcdCompatible
-    const requested = isBeforeHistory ? refuse('compacted').message : watchRequestOf(request, this.options)
+    const requested = request.start_revision < 0 ? refuse('compacted').message : watchRequestOf(request, this.options)
     const id = typeof requested === 'string' ? undefined : this.idFor(request.watch_id)
     if (id === undefined || typeof requested === 'string') {
       const cancel_reason = typeof requested === 'string' ? requested : duplicateId

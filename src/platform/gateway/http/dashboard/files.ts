@@ -28,6 +28,16 @@ const types: ReadonlyMap<string, string> = new Map([
   ['ico', 'image/x-icon'],
 ])
 
+function fileOf(path: string): { readonly name: string; readonly type: string | undefined } {
+  const [, name = '', ending = ''] = /^\/([\w-]{1,64}\.([a-z]+))$/.exec(path === '/' ? '/index.html' : path) ?? []
+  return { name, type: types.get(ending) }
+}
+
+/** Whether a static file could have this path. */
+export function isFilePath(path: string): boolean {
+  return fileOf(path).type !== undefined
+}
+
 /**
  * Sends the requested file if it is directly in `folder`; returns false otherwise. Nothing is cached in memory, and
  * browsers revalidate on every use.
@@ -38,8 +48,7 @@ export async function sendFile(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<boolean> {
-  const [, name = '', ending = ''] = /^\/([\w-]{1,64}\.([a-z]+))$/.exec(path === '/' ? '/index.html' : path) ?? []
-  const type = types.get(ending)
+  const { name, type } = fileOf(path)
   const file = join(folder, name)
   const facts = type === undefined ? undefined : await stat(file).catch(() => undefined)
   if (facts?.isFile() !== true) return false

@@ -7,7 +7,13 @@ import type { Socket } from 'node:net'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import type { Timer } from '../../../../../base/index.ts'
 import type { Encryption, Route } from '../../../../../net/index.ts'
-import { dialUpstream, pipeLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-proxy.ts'
+import {
+  dialUpstream,
+  pipeLink,
+  refuseLink,
+  upgradeResponse,
+  webSocketKey,
+} from '../../../../../net/sockets/ws-proxy.ts'
 import type { ProxyLinkOptions } from '../../../../../net/sockets/ws-proxy.ts'
 import { HttpError, pathAndQuery } from '../../../service/gateway.ts'
 import type { GatewayPorts } from '../catalog/ports.ts'
@@ -70,7 +76,7 @@ export class LinkProxy {
       if (addresses?.length === 0) throw noMember(name ?? '')
       const refusal = await this.join({ request, page, head, key }, addresses).catch(asNitroError)
       counted(refusal?.code ?? 'ok')
-      if (refusal !== undefined && !page.destroyed) refuseLink(page, key, refusal, scheduler)
+      if (refusal !== undefined && !page.destroyed) refuseLink(page, upgradeResponse(request, key), refusal, scheduler)
     } catch (error) {
       counted(asNitroError(error).code)
       throw error
@@ -103,7 +109,7 @@ export class LinkProxy {
     }
     // The two ends monitor each other. TCP keep-alive covers the case that both disappear.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
-    pipeLink(page, node, key, head)
+    pipeLink(page, node, upgradeResponse(request, key), head)
     return undefined
   }
 

@@ -8,9 +8,10 @@ import type { DashboardSettings } from '../../../../api/index.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import type { HttpListener } from '../../../service/gateway.ts'
 import { isNavigation, refuse, responseOn } from '../sites/request.ts'
-import { policy, sendFile } from './files.ts'
+import { isFilePath, policy, sendFile } from './files.ts'
 import type { LinkProxy } from './links.ts'
 import type { RunnerProxy } from './runners.ts'
+import type { DashboardSecret } from './secret.ts'
 
 /** Returns a service's endpoints or a namespace's request counts, for a JSON response. Rejects if access is denied. */
 export type ServiceInfoQuery = (
@@ -23,6 +24,8 @@ export interface DashboardRouterOptions {
   readonly pages: PageRules
   /** The directory with the dashboard's static files. */
   readonly folder: string
+  /** If there is one, only the static files are served without it. */
+  readonly secret: DashboardSecret | undefined
   readonly settings: () => DashboardSettings
   readonly links: LinkProxy
   readonly serviceInfo: ServiceInfoQuery
@@ -49,12 +52,21 @@ export class DashboardRouter {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { callListener, folder, settings, runners, serviceInfo } = this.options
+    const { callListener, folder, settings, runners, secret, serviceInfo } = this.options
     const { path, query } = pathAndQuery(request.url ?? '/')
     // A link from another site, as in an alert, may open the dashboard. That site cannot read the content.
     this.checkOrigin(request, path === '/' && isNavigation(request))
+    const isRead = request.method === 'GET' || request.method === 'HEAD'
+    if (isRead && isFilePath(path)) {
+      request.resume()
+      if (await sendFile(folder, path, request, response)) return
+      throw notFound(path)
+    }
+    if (secret !== undefined && path === '/v1/secret' && request.method === 'POST')
+      return sendJson(response, { secret: secret.exchange(request.resume()) })
+    secret?.check(request)
     if (takeCallPrefix(request)) return callListener.http(request, response)
-    if (request.method !== 'GET' && request.method !== 'HEAD') {
+    if (!isRead) {
       const message = `this is the dashboard: its files are read by GET, and services are called below ${callPrefix}/`
       throw new HttpError('InvalidArgument', { code: 'unimplemented', status: 405 }, message, { allow: 'GET, HEAD' })
     }
@@ -67,13 +79,14 @@ export class DashboardRouter {
     if (path === '/v1/endpoints') sendJson(response, await ask('endpoints'))
     else if (path === '/v1/traffic') sendJson(response, await ask('traffic'))
     else if (path === '/settings.json') sendJson(response, settings())
-    else if (!(await sendFile(folder, path, request, response))) throw notFound(path)
+    else throw notFound(path)
   }
 
   readonly upgrade: UpgradeHandler = (request, socket, head, next) => {
     const take = async (): Promise<void> => {
       const { path } = pathAndQuery(request.url ?? '/')
       this.checkOrigin(request, false)
+      this.options.secret?.check(request)
       if (takeCallPrefix(request)) return next()
       if (path !== linkPath) throw noWebSocket()
       await this.options.links.take(request, socket, head)
