@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { restoreSnapshot } from '../../src/index.ts'
+import { openNode, restoreSnapshot } from '../../src/index.ts'
 import { TrustWorld } from '../node/trust/world.ts'
 import { runInHarness } from './harness.ts'
 
@@ -38,4 +38,10 @@ test('until the upgrade is finished, it says what still logs in', async () => {
   const revoke = async (user) => (await runInHarness(['trust', 'revoke', user], { node, admin: node.admin })).err
   expect(await revoke('ada')).toMatch(/can still log in with the password, a new OIDC token.*finish-upgrade/)
   expect(await revoke('bob')).toContain('can still log in with a new OIDC token')
+})
+
+test('it says so if nobody needs to log in', async () => {
+  await using node = await openNode()
+  await node.auth.userAdd('ada', { noPassword: true })
+  expect((await runInHarness(['trust', 'revoke', 'ada'], { node })).err).toContain('authentication is disabled')
 })

@@ -163,8 +163,10 @@ async function caveatOf(
 ): Promise<string | undefined> {
   const options = { timeoutMs: caveatMs }
   if (device === undefined) {
-    if (/^\d+$/.test(user) || (await admin.status(options)).active.includes(`flag ${flagNumbers.safeDefaults}`))
-      return undefined
+    if (/^\d+$/.test(user)) return undefined
+    if (!(await auth.status(options)).enabled)
+      return 'authentication is disabled, so whoever reaches a port still has full access; "nitrostate auth enable" ends that'
+    if ((await admin.status(options)).active.includes(`flag ${flagNumbers.safeDefaults}`)) return undefined
     const password = (await auth.userGet(user, options)).noPassword ? '' : 'the password, '
     return (
       `the upgrade is not finished, so the user can still log in with ${password}a new OIDC token or a certificate of --trusted-ca-file; ` +

@@ -81,7 +81,8 @@ async function secret(report: Report, fixture: Fixture): Promise<void> {
     await using site = await startDashboard(dataDir)
     const stranger = await fixture.open(site, '#/data')
     await stranger.shows(needsLink)
-    await stranger.audit('needs-link')
+    const faults = await stranger.faults('needs-link')
+    expect(faults.length === 0, () => faults.join('\n'))
     const tab = await fixture.open(site, site.hash)
     await tab.shows('Overview')
     const urls: string[] = []

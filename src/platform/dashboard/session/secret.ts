@@ -37,7 +37,7 @@ export class SocketWithSecret extends WebSocket {
 /** Requests `settings.json`, whose answer also tells whether the gateway accepts the secret. */
 export async function fetchSettings(options?: RequestInit): Promise<Response> {
   const answer = await fetch('settings.json', { ...options, headers: secretHeader() })
-  report(answer.status === 401)
+  report(answer.headers.has(header))
   return answer
 }
 

@@ -44,5 +44,6 @@ export class DashboardSecret {
 function mustMatch(shown: string | undefined, secret: string | undefined): void {
   if (secret !== undefined && sameSecret(utf8(shown ?? ''), utf8(secret))) return
   const message = 'this dashboard answers only the browser that has opened the link of "nitrostate gateway dashboard"'
-  throw new HttpError('PermissionDenied', { code: 'unauthenticated', status: 401 }, message)
+  // By the header, the page tells this refusal from that of a proxy.
+  throw new HttpError('PermissionDenied', { code: 'unauthenticated', status: 401 }, message, { [header]: 'refused' })
 }
