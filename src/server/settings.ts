@@ -374,7 +374,7 @@ export const settings = {
   etcdCompatible: setting(
     orElse(readBoolean, false),
     '--etcd-compatible',
-    "serve etcd's API as etcd does: use prolongs a token, client URLs have a scheme, and any token renews a lease that came from etcd",
+    "loosen logins for etcd's clients: use prolongs a token, and any token renews a lease that came from etcd",
   ),
   authTokenTtl: nodeSetting(
     'authTokenTtlMs',
