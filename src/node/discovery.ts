@@ -1,6 +1,6 @@
 /** What `discover` changes in opening a node: the options that it excludes and implies, and the port of a worker. */
 import { hostname } from 'node:os'
-import { NitroError, flagNumbers, isNitroError } from '../../base/index.ts'
+import { NitroError, flagNumbers, isNitroError, systemClock } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
 import { resolveDiscovery } from '../replica/index.ts'
 import type { DiscoveryOptions, ReplicaPorts } from '../replica/index.ts'
@@ -13,8 +13,9 @@ const bindPauseMs = 250
 /** Returns the options of discovery; undefined without `discover`. Throws `InvalidArgument`. */
 export function discoveryOf(options: NodeOptions): DiscoveryOptions | undefined {
   if (options.discover !== undefined) checkExclusions(options)
-  const discovery = resolveDiscovery(options)
-  if (discovery === undefined) return undefined
+  const resolved = resolveDiscovery(options, (options.ports?.clock ?? systemClock).wallMs())
+  if (resolved === undefined) return undefined
+  const discovery = { ...resolved, mustExist: options.backup?.mustExist }
   if (options.advertise !== undefined && parseAddress(options.advertise).port === 0) {
     throw new NitroError('InvalidArgument', 'advertise: port 0 cannot be dialed', { details: { option: 'advertise' } })
   }

@@ -24,7 +24,7 @@ const fields = {
   referrals: fc.array(text),
 }
 const greetings = fc.record(fields)
-const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 })!
+const parse = (discover) => resolveDiscovery({ discover, joinSecret: 'x'.repeat(32), voters: 1 }, 0)!
 
 function unlessRefused<T>(code: string, read: () => T): T | undefined {
   try {

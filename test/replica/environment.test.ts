@@ -45,7 +45,7 @@ function replicaAt(address: string, resolved: readonly string[] = [], sent: unkn
   }
   return new Environment({
     ports: { crypto: nodeCrypto, clock: { monotonicMs: () => 0 } },
-    discovery: resolveDiscovery({ discover: 'dns:peers:1', joinSecret: 's'.repeat(32) }),
+    discovery: resolveDiscovery({ discover: 'dns:peers:1', joinSecret: 's'.repeat(32) }, 0),
     calls: { call },
     self: () => greeting('a', { address }),
     resolved: () => resolved,

@@ -15,8 +15,8 @@ export interface DiscoveryContext {
   readonly options: DiscoveryOptions
   readonly dataDirectory: DataDirectory
   readonly surveyor: Surveyor
-  /** Reports what the replica waits for; empty for nothing. */
-  readonly waitsFor: (why: string) => void
+  /** Reports what the replica waits for; empty for nothing. If it `needsOperator`, the first report is already a warning. */
+  readonly waitsFor: (why: string, needsOperator?: boolean) => void
   /** Runs work on the data directory, which stays locked until the work has ended. Throws `Closed` once the replica stops. */
   readonly onDisk: <T>(work: () => Promise<T>) => Promise<T>
   /** Throws `Closed` once the replica stops. */

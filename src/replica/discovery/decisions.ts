@@ -10,6 +10,7 @@ import { membersMax } from '../ports/discovery-options.ts'
 import type { DiscoveryOptions } from '../ports/discovery-options.ts'
 import type { Greeting } from './greeting.ts'
 import { choosingAdvice } from './other-clusters.ts'
+import { emptyFoundingRefusal, firstStartAdvice, foundUntilOf } from './permission.ts'
 import { replicasOf } from './survey.ts'
 import type { Survey } from './survey.ts'
 
@@ -33,8 +34,18 @@ export function entryStep(survey: Survey, options: DiscoveryOptions, isSettled: 
   const candidates = candidatesOf(survey, options)
   // A backup needs to be restored only once. The others get its data when they join.
   const restored = candidates.filter(({ seed }) => seed !== '')
-  const obstacle = tooFew(candidates, options, restored.length > 0) ?? foundingObstacle(survey, candidates)
+  const expected = expectedCount(candidates, options, restored.length > 0)
+  // With an archive, nobody knows yet whether the cluster would be empty.
+  const isEmpty = restored.length === 0 && options.archive === undefined
+  const refusal = isEmpty ? emptyFoundingRefusal(replicasOf(survey), options, wallMs) : undefined
+  const obstacle = tooFew(candidates, options, expected) ?? foundingObstacle(survey, candidates)
   if (obstacle !== undefined) return wait(obstacle)
+  if (refusal !== undefined && isSettled) return wait(refusal)
+  if (expected === undefined && !isEmpty) {
+    return wait(
+      `no cluster is behind ${options.dns?.host}, and replicas restore the archive only with bootstrapExpect. ${firstStartAdvice(wallMs)}`,
+    )
+  }
   const founders = restored.length > 0 ? restored : candidates
   const task = restored[0]?.seed.startsWith(fetchedSeedPrefix) ? 'restore the archive' : 'found the cluster'
   if (!founders.includes(survey.self)) return wait(`waiting for ${namesOf(founders)} to ${task}`)
@@ -86,18 +97,23 @@ function candidatesOf(survey: Survey, { dns, list }: DiscoveryOptions): readonly
   )
 }
 
-function tooFew(candidates: readonly Greeting[], options: DiscoveryOptions, isRestored = false): string | undefined {
+/** How many replicas a founding needs; undefined if nobody has asked for one. */
+function expectedCount(
+  candidates: readonly Greeting[],
+  options: DiscoveryOptions,
+  isRestored = false,
+): number | undefined {
   const { dns, list, bootstrapExpect, voters } = options
-  const found = namesOf(candidates)
-  if (dns === undefined) {
-    return candidates.length < list.length ? `the ${list.length} listed addresses lead only to ${found}` : undefined
-  }
+  if (dns === undefined) return list.length
   // To restore a backup is to ask for a new cluster, once.
-  const expected = bootstrapExpect ?? (isRestored ? voters : undefined)
-  if (expected === undefined) {
-    return `no cluster is behind ${dns.host}, and replicas found one through DNS only with bootstrapExpect; found ${found}`
-  }
+  return bootstrapExpect ?? (isRestored || foundUntilOf(candidates) > 0 ? voters : undefined)
+}
+
+function tooFew(candidates: readonly Greeting[], options: DiscoveryOptions, expected = 0): string | undefined {
+  const { dns, bootstrapExpect } = options
   if (candidates.length >= expected) return undefined
+  const found = namesOf(candidates)
+  if (dns === undefined) return `the ${expected} listed addresses lead only to ${found}`
   const option = bootstrapExpect === undefined ? 'voters' : 'bootstrapExpect'
   return `waiting for ${expected} replicas behind ${dns.host} (${option}); found only ${found}`
 }
@@ -139,7 +155,8 @@ function clusterConflict(survey: Survey): string | undefined {
 
 /** Whether every discovered address has answered, and enough replicas for a new cluster are there. */
 export function isComplete(survey: Survey, options: DiscoveryOptions): boolean {
-  return survey.failures.length === 0 && tooFew(candidatesOf(survey, options), options) === undefined
+  const candidates = candidatesOf(survey, options)
+  return survey.failures.length === 0 && candidates.length >= (expectedCount(candidates, options) ?? Infinity)
 }
 
 /** The voters of a member's cluster that a survey did not find, if no leader can be elected without them. */

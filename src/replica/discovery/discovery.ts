@@ -90,7 +90,8 @@ export class Discovery {
         self: () => this.greeting(),
         heard: (greeting) => this.heard(greeting),
       }),
-      waitsFor: (why) => this.waitsFor(why && [why, this.environment.advice].filter(Boolean).join('. ')),
+      waitsFor: (why, needsOperator = false) =>
+        this.waitsFor(why && [why, this.environment.advice].filter(Boolean).join('. '), needsOperator),
       onDisk: (work) => {
         this.mustRun()
         return (this.diskWork = work())
@@ -222,7 +223,7 @@ export class Discovery {
     this.mustRun()
     const { dataDirectory, group, handshakes, own, startId } = this.replica
     const { name, incarnation, clusterId = emptyBytes, bootstrap = [] } = dataDirectory.identity
-    const { archive, list } = this.options
+    const { archive, foundUntilMs, list } = this.options
     return {
       name,
       incarnation,
@@ -237,6 +238,7 @@ export class Discovery {
       founders: bootstrap.filter(({ keys }) => keys !== undefined),
       hasOldFiles: dataDirectory.oldFiles.exist,
       seed: this.seed || (this.restorer?.seed ?? ''),
+      foundUntilMs,
       settings: [own.machine, ...list.toSorted(), ...(archive ? [archive.environment] : [])].join(' '),
       referrals: this.search?.leaderAddresses ?? this.context.surveyor.discovered,
     }
@@ -262,14 +264,14 @@ export class Discovery {
     )
   }
 
-  private waitsFor(waiting: string): void {
+  private waitsFor(waiting: string, needsOperator: boolean): void {
     this.mustRun()
     const { clock, logger } = this.replica.ports
     const isNew = waiting !== this.waitingFor
     this.waitingFor = waiting
     if (waiting === '' || (!isNew && clock.monotonicMs() - this.loggedAtMs < warnEveryMs)) return
     this.loggedAtMs = clock.monotonicMs()
-    logger[isNew ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
+    logger[isNew && !needsOperator ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
   }
 
   private mustRun(): void {

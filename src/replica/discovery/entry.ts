@@ -8,6 +8,7 @@ import { isOnOneMachine } from '../ports/discovery-options.ts'
 import { localSurveyMs, resetAfterMs } from './context.ts'
 import type { DiscoveryContext } from './context.ts'
 import { entryStep, isComplete, settleMs } from './decisions.ts'
+import { emptyFoundingRefusal } from './permission.ts'
 import type { Restorer } from './restorer.ts'
 import { Streak } from './streak.ts'
 import { replicasOf } from './survey.ts'
@@ -27,6 +28,10 @@ export class Entry {
   private readonly sameReplicas: Streak
   private readonly leaderless: Streak
   private readonly startedMs: number
+  /** Why the replicas of the last survey may not found an empty cluster. */
+  private refusal: string | undefined
+  /** Whether this worker may still find data in a single node, and so goes on beside an empty archive. */
+  private mayTakeOver: boolean
 
   constructor(
     context: DiscoveryContext,
@@ -37,6 +42,7 @@ export class Entry {
     this.context = context
     this.restorer = restorer
     this.takeover = takeover
+    this.mayTakeOver = takeover !== undefined
     this.askToJoin = askToJoin
     this.sameReplicas = new Streak(context.ports.clock)
     this.leaderless = new Streak(context.ports.clock)
@@ -49,7 +55,7 @@ export class Entry {
     for (;;) {
       const outcome = await this.attempt()
       if (typeof outcome !== 'string') return outcome
-      this.context.waitsFor(outcome)
+      this.context.waitsFor(outcome, outcome === this.refusal)
       if (outcome !== lastReason) backoff.reset()
       lastReason = outcome
       await this.context.pause(backoff.nextMs())
@@ -62,19 +68,27 @@ export class Entry {
     const listenedMs = ports.clock.monotonicMs() - this.startedMs
     const survey = await surveyor.survey()
     await this.reviewOldFiles(survey)
-    const seen = replicasOf(survey).map(({ incarnation }) => hex(incarnation))
+    const replicas = replicasOf(survey)
+    const seen = replicas.map(({ incarnation }) => hex(incarnation))
     const seenMs = this.sameReplicas.observe(survey.failures.length === 0 && seen.join())
-    let step = entryStep(survey, options, this.isSettled(seenMs, listenedMs), ports.clock.wallMs())
-    if (this.restorer !== undefined) step = await this.restorer.review(survey, step)
+    const wallMs = ports.clock.wallMs()
+    this.refusal = emptyFoundingRefusal(replicas, options, wallMs)
+    let step = entryStep(survey, options, this.isSettled(seenMs, listenedMs), wallMs)
+    if (this.restorer !== undefined)
+      step = await this.restorer.review(survey, step, this.mayTakeOver ? undefined : this.refusal)
     if (step.kind === 'wait') return step.why
     if (step.kind === 'join') return this.join(step.address)
     const outcome = await this.takeover?.attempt(survey, seenMs, this.restorer?.point)
     if (outcome?.kind === 'taken') return outcome.data
     if (outcome?.kind === 'waiting') return outcome.why
+    this.mayTakeOver = false
     if (outcome?.kind === 'failed') {
       await this.restorer?.giveUp('the seed was discarded for a takeover')
       return 'beginning anew, after a takeover has failed'
     }
+    // A stored list is no permission, since it may be of any age. Once a founder has formed the cluster, the others follow it.
+    const isEmpty = replicas.every(({ clusterId, seed }) => clusterId === '' && seed === '')
+    if (isEmpty && this.refusal !== undefined) return this.refusal
     this.restorer?.report()
     await onDisk(() => dataDirectory.saveIntent(step.founders))
     return step.kind === 'form' ? this.form(step.founders) : 'agreeing on the founding list'

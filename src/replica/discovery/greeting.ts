@@ -20,6 +20,8 @@ export interface Greeting extends Required<Founder> {
   readonly hasOldFiles: boolean
   /** The digest of the backup that was restored into its directory; empty for none. */
   readonly seed: string
+  /** Its `foundUntil`, in milliseconds since 1970; 0 for none. */
+  readonly foundUntilMs: number
   /** The settings that founders must agree on, as one text. */
   readonly settings: string
   /** Whom else to greet: its leader if it has one, and otherwise all that it has discovered. */
@@ -43,6 +45,7 @@ export function decodeGreeting(value: unknown): Greeting {
     founders: fields.list('founders', decodeFounder),
     hasOldFiles: fields.isTrue('hasOldFiles'),
     seed: fields.text('seed'),
+    foundUntilMs: fields.has('foundUntilMs') ? fields.count('foundUntilMs') : 0,
     settings: fields.text('settings'),
     referrals: fields.texts('referrals'),
   }

@@ -28,6 +28,10 @@ export class Restorer {
   private outcome: ArchiveOutcome | undefined
   /** The other replicas at the announcement. While one of them is still empty, no cluster has come and gone. */
   private companions: readonly string[] = []
+  /** Why no cluster may be founded if the archive is empty, as of the last survey. */
+  private refusal: string | undefined
+  /** Whether the last restore has found the archive empty, and was refused. */
+  private isRefused = false
   private stopping = new AbortController()
   private work: Promise<void> = Promise.resolve()
 
@@ -42,8 +46,9 @@ export class Restorer {
     return `${fetchedSeedPrefix}${hex(this.context.dataDirectory.identity.incarnation)}`
   }
 
-  /** Returns the step to take in place of the one that follows from the survey. */
-  async review(survey: Survey, step: EntryStep): Promise<EntryStep> {
+  /** Returns the step to take in place of the one that follows from the survey. With a `refusal`, an empty archive is fetched again and again. */
+  async review(survey: Survey, step: EntryStep, refusal: string | undefined): Promise<EntryStep> {
+    this.refusal = refusal
     const others = replicasOf(survey).filter((one) => one !== survey.self)
     const names = others.map(({ name }) => name)
     const hasOtherData = others.some(({ clusterId, seed }) => clusterId !== '' || seed !== '')
@@ -54,6 +59,9 @@ export class Restorer {
       return wait('telling the other replicas that this one fetches the archive')
     }
     if (hasOtherData) return this.giveUp('another replica has data, or fetches the archive')
+    if (this.isRefused && refusal === undefined) return this.giveUp('foundUntil now permits an empty cluster')
+    if (this.stage === 'empty' && refusal !== undefined) return this.giveUp('an empty cluster is not permitted')
+    if (this.isRefused && refusal !== undefined) this.progress = refusal
     if (survey.self.seed !== this.seed) return wait(this.progress)
     if (step.kind === 'wait') {
       if (this.stage === 'empty') this.stage = 'idle'
@@ -93,6 +101,7 @@ export class Restorer {
     await this.stop()
     await this.context.onDisk(() => this.discard())
     this.stage = 'idle'
+    this.isRefused = false
     this.outcome = undefined
     return wait(`gave up the restore, because ${why}`)
   }
@@ -103,9 +112,10 @@ export class Restorer {
       const waitMs = backoffMs(retryMs.first, retryMs.max, retries)
       try {
         this.stage = await this.restore(signal)
-        return
+        if (!this.isRefused) return
       } catch (error) {
         if (signal.aborted) return
+        this.isRefused = false
         const failure = 'the archive could not be restored, so no cluster is founded'
         // Anybody may read the status, and the reason can hold the output of a command.
         this.progress = `${failure} (${asNitroError(error).code}); this replica logs the reason, and tries again`
@@ -116,7 +126,8 @@ export class Restorer {
     }
   }
 
-  private async restore(signal: AbortSignal): Promise<'restored' | 'empty'> {
+  /** Returns the next stage. */
+  private async restore(signal: AbortSignal): Promise<'working' | 'restored' | 'empty'> {
     const { dataDirectory, ports } = this.context
     const { dataDir } = dataDirectory.options
     this.progress = 'fetching the archive'
@@ -127,10 +138,13 @@ export class Restorer {
     const scratch = `${dataDir}/${fetchedName}/${hex(ports.random.bytes(4))}`
     const onProgress = (share: number): void => {
       signal.throwIfAborted()
+      this.isRefused = false
       this.progress = `restoring the archive: ${Math.floor(share * 100)} %`
     }
     const outcome = await this.archive.restore({ dataDir, scratch, signal, onProgress })
     const { kind, firstRevision, confirm } = outcome
+    this.isRefused = kind === 'empty' && this.refusal !== undefined
+    if (this.isRefused) return 'working'
     if (kind === 'restored') await dataDirectory.prepareSeed(true)
     this.progress = 'shipping the record of this founding to the archive'
     await this.archive.recordFounding(firstRevision, signal)

@@ -2,6 +2,7 @@
 import { NitroError, utf8 } from '../../../base/index.ts'
 import { isLoopback, isWildcard, joinProofsMax, parseAddress } from '../../../net/index.ts'
 import type { Address } from '../../../net/index.ts'
+import { isLeftOut, readFoundUntil } from './found-until.ts'
 
 /** The options with which identical replicas form and heal a cluster. All but `discover` need `discover`. */
 export interface DiscoverySettings {
@@ -17,8 +18,19 @@ export interface DiscoverySettings {
   readonly joinSecret?: string | readonly string[] | undefined
   /** How many replicas vote, from 1 to 9. The highest value among the connected members counts. Default 3. */
   readonly voters?: number | undefined
-  /** Lets this many empty replicas, at least `voters`, found a cluster through DNS. Without it they only join one. */
+  /**
+   * With DNS: the number of replicas, at least `voters`. Fewer found no cluster, not even from the archive. Default: `voters` if
+   * `foundUntil` is given; otherwise the replicas only join a cluster.
+   */
   readonly bootstrapExpect?: number | undefined
+  /**
+   * With DNS or an automatic restore, replicas found a cluster without data only before this time, such as `'2027-03-01T15:00Z'`.
+   * Write a fixed time shortly after the first deploy, and leave it in place. A time that is computed at each start never passes, and protects nothing.
+   *
+   * It may be at most a week ahead. A time needs its zone, a date alone means 00:00 UTC, and an empty string means none. It is enough
+   * that one replica has it. It is not needed with `onQuorumLoss: 'reset'`, and `backup.mustExist` overrules it.
+   */
+  readonly foundUntil?: string | Date | undefined
   /**
    * What happens when most voters have lost their disks. With `wait`, the default, the others stay unready until somebody
    * recovers the cluster. With `reset`, they **discard all data** after a minute, and found a new cluster.
@@ -42,6 +54,10 @@ export interface DiscoveryOptions {
   readonly secrets: readonly Uint8Array[]
   readonly voters: number
   readonly bootstrapExpect: number | undefined
+  /** In milliseconds since 1970; 0 for none. */
+  readonly foundUntilMs: number
+  /** The option `backup.mustExist`. */
+  readonly mustExist?: boolean | undefined
   readonly onQuorumLoss: 'wait' | 'reset'
   /** Empty for none. */
   readonly zone: string
@@ -106,11 +122,12 @@ const zoneCharsMax = 64
 const dependents = ['joinSecret', 'voters', 'bootstrapExpect', 'onQuorumLoss', 'zone', 'removeAfterMs'] as const
 
 /** Returns undefined without `discover`. Throws `InvalidArgument`. */
-export function resolveDiscovery(settings: DiscoverySettings): DiscoveryOptions | undefined {
+export function resolveDiscovery(settings: DiscoverySettings, wallMs: number): DiscoveryOptions | undefined {
   const { discover, voters = 3, bootstrapExpect, onQuorumLoss = 'wait', zone = '', removeAfterMs = 300_000 } = settings
   if (discover === undefined) {
     const stray = dependents.find((name) => settings[name] !== undefined)
-    return stray && bad(stray, 'has no use without discover, which is missing')
+    if (stray === undefined && isLeftOut(settings.foundUntil)) return undefined
+    bad(stray ?? 'foundUntil', 'has no use without discover, which is missing')
   }
   const { list, dns } = sourceOf(discover)
   checkWhole('voters', voters, 1, votersMax)
@@ -134,7 +151,8 @@ export function resolveDiscovery(settings: DiscoverySettings): DiscoveryOptions 
     bad('zone', `must be a string of at most ${zoneCharsMax} characters`)
   }
   const secrets = secretsOf(settings.joinSecret)
-  return { list, dns, secrets, voters, bootstrapExpect, onQuorumLoss, zone: zone.trim(), removeAfterMs }
+  const foundUntilMs = readFoundUntil(settings.foundUntil, wallMs)
+  return { list, dns, secrets, voters, bootstrapExpect, foundUntilMs, onQuorumLoss, zone: zone.trim(), removeAfterMs }
 }
 
 /** Whether all replicas are on this machine, because only loopback addresses are listed. */

@@ -32,6 +32,7 @@ const table = {
   joinSecret: { type: 'any' },
   voters: { type: 'number' },
   bootstrapExpect: { type: 'number' },
+  foundUntil: { type: 'any' },
   onQuorumLoss: { type: 'string' },
   zone: { type: 'string' },
   removeAfterMs: { type: 'number' },

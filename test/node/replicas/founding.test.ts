@@ -34,14 +34,11 @@ describe('empty replicas', () => {
     expect(world.at('d').status()).toMatchObject({ id: 4, role: 'learner' })
   })
 
-  it('found nothing while a discovered address is silent, or without bootstrapExpect', async () => {
+  it('found nothing while a discovered address is silent', async () => {
     const world = new Replicas()
     world.dns = () => ['a', 'b', 'c', 'frozen']
-    for (const host of ['a', 'b']) await world.start(host)
-    await world.start('c', { bootstrapExpect: undefined })
+    for (const host of ['a', 'b', 'c']) await world.start(host)
     expect(await waitingOf(world, 'a')).toContain('waiting for frozen:1')
-    world.dns = () => ['a', 'b', 'c']
-    expect(await waitingOf(world, 'c')).toContain('only with bootstrapExpect')
     expect(clustersOf(world)).toEqual(new Set(['']))
   })
 

@@ -13,6 +13,10 @@ import { World } from '../world.ts'
 
 export const joinSecret = 'a secret of more than thirty-two characters'
 
+const startMs = 1.8e12
+/** A day after the start of a world. */
+export const foundUntil = new Date(startMs + 86_400_000)
+
 export class Replicas extends World {
   /** The running replicas by host. */
   readonly nodes = new Map<string, Node>()
@@ -20,7 +24,7 @@ export class Replicas extends World {
   readonly lines: string[] = []
   /** The answer of DNS to the replica on a host. */
   dns = (_asker: string): readonly string[] => [...this.nodes.keys()]
-  readonly clock = { monotonicMs: () => this.time.monotonicMs(), wallMs: () => 1.8e12 + this.time.wallMs() }
+  readonly clock = { monotonicMs: () => this.time.monotonicMs(), wallMs: () => startMs + this.time.wallMs() }
   private readonly entropy = new SeededRandom(1)
 
   constructor(options: NodeOptions = {}) {
@@ -38,14 +42,15 @@ export class Replicas extends World {
     const files = this.disk(disk)
     const log = (fields: object, message: string) =>
       void this.lines.push(`${host} ${message} ${JSON.stringify(fields)}`)
+    const given = { ...this.usual, ...options }
     const node = await openNode({
       name: host,
       dataDir: 'data',
       listen: `${host}:1`,
       sizes: { logSegmentBytes: 64 << 10 },
       logger: { ...silentLogger, info: log, warn: log, error: log },
-      ...this.usual,
-      ...options,
+      foundUntil: given.discover === undefined ? undefined : foundUntil,
+      ...given,
       ports: {
         ...this.code,
         clock: this.clock,
